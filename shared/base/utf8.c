@@ -1,5 +1,7 @@
 #include "shared/base/utf8.h"
 
+#include <string.h>
+
 size_t utf8_decode(const char *text, size_t len, int32_t *ret_code)
 {
     const unsigned char *p = (const unsigned char *)text;
@@ -22,4 +24,24 @@ size_t utf8_decode(const char *text, size_t len, int32_t *ret_code)
         return 1;
     *ret_code = code;
     return need;
+}
+
+/* The length of the ASCII at the start, in whole words. Long texts are mostly ASCII. */
+static size_t skip_ascii(const char *text, size_t len)
+{
+    size_t at = 0;
+    for (uint64_t word; len - at >= sizeof word; at += sizeof word) {
+        memcpy(&word, text + at, sizeof word);
+        if ((word & UINT64_C(0x8080808080808080)) != 0)
+            break;
+    }
+    return at;
+}
+
+bool utf8_is_valid(const char *text, size_t len)
+{
+    int32_t code = 0;
+    for (size_t at = skip_ascii(text, len); at < len && code >= 0; at += skip_ascii(text + at, len - at))
+        at += utf8_decode(text + at, len - at, &code);
+    return code >= 0;
 }

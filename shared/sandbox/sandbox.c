@@ -2,10 +2,10 @@
 #include "shared/sandbox/sandbox.h"
 
 #include "shared/base/log.h"
+#include "shared/base/url.h"
 #include "shared/sandbox/sandbox_internal.h"
 
 #include <arpa/inet.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
 
@@ -13,23 +13,10 @@
 
 bool sandbox_url_needs_files(const char *url, uint16_t *ret_port)
 {
-    const bool is_tls = strncmp(url, "https:", 6) == 0;
-    char host[256] = "";
+    const struct url_server server = url_find_server(url);
     struct in6_addr unused;
-    const char *at = strstr(url, "://");
-    at = at != NULL ? at + 3 : url;
-    const char *end = at + strcspn(at, "/?#");
-    const char *user_end = memrchr(at, '@', (size_t)(end - at));
-    if (user_end != NULL)
-        at = user_end + 1;
-    const bool is_bracketed = *at == '[';
-    at += is_bracketed;
-    const size_t len = strcspn(at, is_bracketed ? "]" : ":/?#");
-    if (len < sizeof host)
-        memcpy(host, at, len);
-    const char *colon = memchr(at + len, ':', (size_t)(end - at) - len);
-    *ret_port = colon != NULL ? (uint16_t)strtoul(colon + 1, NULL, 10) : is_tls ? 443 : 80;
-    return is_tls || inet_pton(is_bracketed ? AF_INET6 : AF_INET, host, &unused) != 1;
+    *ret_port = server.port;
+    return server.is_tls || inet_pton(strchr(server.host, ':') != NULL ? AF_INET6 : AF_INET, server.host, &unused) != 1;
 }
 
 static struct sandbox_limits find_limits(const struct sandbox_needs *needs)

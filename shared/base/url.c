@@ -1,0 +1,55 @@
+#include "shared/base/url.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+static bool starts_with(const char *text, const char *prefix)
+{
+    return strncmp(text, prefix, strlen(prefix)) == 0;
+}
+
+static const char *skip_scheme(const char *url)
+{
+    const char *end = url + strcspn(url, ":");
+    return starts_with(end, "://") ? end + 3 : url;
+}
+
+static const char *find_host(const char *url)
+{
+    const char *at = skip_scheme(url);
+    const char *user_end = memrchr(at, '@', strcspn(at, "/?#"));
+    return user_end != NULL ? user_end + 1 : at;
+}
+
+struct url_server url_find_server(const char *url)
+{
+    struct url_server server = {.is_tls = starts_with(url, "https:") || starts_with(url, "wss:")};
+    const char *at = find_host(url);
+    const bool is_bracketed = *at == '[';
+    at += is_bracketed;
+    const size_t len = strcspn(at, is_bracketed ? "]" : ":/?#");
+    if (len >= sizeof server.host || (is_bracketed && at[len] != ']'))
+        return server;
+    memcpy(server.host, at, len);
+    at += len + is_bracketed;
+    at += *at == ':';
+    const size_t digits = strspn(at, "0123456789");
+    const unsigned long port = digits > 0 ? strtoul(at, NULL, 10) : server.is_tls ? 443 : 80;
+    if (port <= UINT16_MAX && digits == strcspn(at, "/?#"))
+        server.port = (uint16_t)port;
+    return server;
+}
+
+bool url_is_websocket(const char *url)
+{
+    const struct url_server server = url_find_server(url);
+    return (starts_with(url, "ws://") || starts_with(url, "wss://")) && server.host[0] != '\0' && server.port != 0 &&
+           strpbrk(url, " \t\r\n") == NULL;
+}
+
+void url_hide_secrets(const char *url, char *ret, size_t size)
+{
+    const char *host = find_host(url);
+    snprintf(ret, size, "%.*s%.*s", (int)(skip_scheme(url) - url), url, (int)strcspn(host, "?#"), host);
+}

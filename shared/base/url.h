@@ -1,0 +1,24 @@
+/* Looks at URLs without libcurl, which the supervisor does not have. Pure. */
+#ifndef OC_SHARED_BASE_URL_H
+#define OC_SHARED_BASE_URL_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+struct url_server {
+    char host[256]; /* IPv6 without brackets; "": missing or malformed */
+    uint16_t port;  /* the scheme's if the URL has none; 0: malformed */
+    bool is_tls;
+};
+
+/* The server that a URL names. Without a scheme, it is http. */
+struct url_server url_find_server(const char *url);
+
+/* Whether it starts with ws:// or wss://, names a server, and has no blanks. */
+bool url_is_websocket(const char *url);
+
+/* The URL without user, password and query, for logs and metrics. */
+void url_hide_secrets(const char *url, char *ret, size_t size);
+
+#endif
