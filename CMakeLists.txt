@@ -53,6 +53,12 @@ else()
   target_compile_options(llhttp PRIVATE -w)
 endif()
 
+# Debian ships no pkg-config file for wslay.
+find_library(WSLAY_LIBRARY wslay)
+if(NOT WSLAY_LIBRARY)
+  message(FATAL_ERROR "wslay was not found: run packaging/install-deps")
+endif()
+
 # One id for all executables of a build: a supervisor refuses workers of another build (HELLO).
 string(TIMESTAMP OC_BUILD_STAMP "%Y%m%d%H%M%S" UTC)
 

@@ -13,7 +13,7 @@ file(GLOB OC_SANDBOX_SOURCES CONFIGURE_DEPENDS sandbox/*.c)
 add_library(oc_sandbox STATIC ${OC_SANDBOX_SOURCES})
 target_link_libraries(oc_sandbox PUBLIC oc_shared PRIVATE PkgConfig::SECCOMP)
 
-# Channels on a libuv loop: consensus and rpcd.
+# Channels on a libuv loop: consensus, rpcd and the relay.
 add_library(oc_loop STATIC loop/chan_poll.c loop/loop_init.c)
 target_link_libraries(oc_loop PUBLIC oc_shared PkgConfig::UV)
 
@@ -21,3 +21,8 @@ target_link_libraries(oc_loop PUBLIC oc_shared PkgConfig::UV)
 file(GLOB OC_HTTP_SOURCES CONFIGURE_DEPENDS http/*.c)
 add_library(oc_http STATIC ${OC_HTTP_SOURCES})
 target_link_libraries(oc_http PUBLIC oc_shared PkgConfig::UV PRIVATE llhttp PkgConfig::CURL)
+
+# The WebSocket server and client (wslay): the relay, conductorctl and the op-node simulator.
+file(GLOB OC_WEBSOCKET_SOURCES CONFIGURE_DEPENDS websocket/*.c)
+add_library(oc_websocket STATIC ${OC_WEBSOCKET_SOURCES})
+target_link_libraries(oc_websocket PUBLIC oc_http PkgConfig::CURL PRIVATE ${WSLAY_LIBRARY} PkgConfig::CRYPTO)

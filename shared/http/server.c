@@ -25,6 +25,7 @@ void http_server_options_init(struct http_server_options *options)
     options->write_queue_bytes = 1 << 20;
     options->unsent_total_bytes = UINT64_C(256) << 20;
     options->read_ahead_bytes = 64 << 10;
+    options->keep_alive = true;
 }
 
 static uint32_t min_u32(uint32_t a, uint32_t b)

@@ -28,6 +28,7 @@ struct http_server_options {
     uint64_t unsent_total_bytes; /* unsent answers of all clients; an answer that exceeds this is cut off, unless it is
                                     the only one */
     uint32_t read_ahead_bytes;   /* pipelined bytes kept while a request is being answered */
+    bool keep_alive;             /* false: one request for each connection */
     http_handler_fn handler;
     void *ctx;
 };
@@ -93,6 +94,9 @@ void http_respond(struct http_request *req, int status, const char *content_type
 void http_respond_text(struct http_request *req, int status, const char *text);
 /* Takes over the body, which must come from malloc. */
 void http_respond_take(struct http_request *req, int status, const char *content_type, char *body, size_t len);
+/* Sends `head`, a whole "101 Switching Protocols", and gives the socket to the caller. Returns its fd or a negative
+ * code. Only for servers without keep_alive, where no earlier answer can be on its way. */
+int http_respond_upgrade(struct http_request *req, const char *head, size_t len);
 /* Closes the connection without an answer. */
 void http_respond_abort(struct http_request *req);
 

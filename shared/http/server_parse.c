@@ -135,7 +135,7 @@ static int on_headers_complete(llhttp_t *parser)
     req->piece = PIECE_NONE;
     req->method = parser->method;
     req->http_minor = parser->http_minor;
-    parser->upgrade = 0; /* not supported: treat it as a normal request */
+    parser->upgrade = 0; /* a normal request, unless the handler takes the socket */
     c->state = CONN_BODY;
     c->state_since_ms = uv_now(c->server->loop);
     bool has_length = (parser->flags & F_CONTENT_LENGTH) != 0;
@@ -187,7 +187,8 @@ static int on_message_complete(llhttp_t *parser)
 {
     struct http_conn *c = parser->data;
     c->message_complete = true;
-    c->keep_alive = llhttp_should_keep_alive(parser) != 0 && !c->has_trailer && parser->method != HTTP_CONNECT;
+    c->keep_alive = c->server->options.keep_alive && llhttp_should_keep_alive(parser) != 0 && !c->has_trailer &&
+                    parser->method != HTTP_CONNECT;
     return HPE_PAUSED;
 }
 

@@ -1,6 +1,7 @@
 #include "shared/http/server_internal.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -188,6 +189,18 @@ void http_respond_text(struct http_request *req, int status, const char *text)
 void http_respond_take(struct http_request *req, int status, const char *content_type, char *body, size_t len)
 {
     respond(req, status, content_type, body, len, body);
+}
+
+int http_respond_upgrade(struct http_request *req, const char *head, size_t len)
+{
+    int fd, rc = -EPIPE;
+    if (req->conn != NULL && uv_fileno(&req->conn->uv.handle, &fd) == 0 &&
+        send(fd, head, len, MSG_NOSIGNAL) == (ssize_t)len) {
+        rc = fcntl(fd, F_DUPFD_CLOEXEC, 0); /* libuv closes the original */
+        rc = rc < 0 ? -errno : rc;
+    }
+    http_respond_abort(req);
+    return rc;
 }
 
 void http_respond_abort(struct http_request *req)

@@ -29,6 +29,7 @@ static const char *status_text(int status)
         {413, "Request Entity Too Large"},
         {415, "Unsupported Media Type"},
         {417, "Expectation Failed"},
+        {426, "Upgrade Required"},
         {431, "Request Header Fields Too Large"},
         {500, "Internal Server Error"},
         {501, "Not Implemented"},

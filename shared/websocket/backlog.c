@@ -1,0 +1,114 @@
+#include "shared/websocket/backlog.h"
+
+#include "shared/base/utf8.h"
+
+#include <errno.h>
+#include <stdlib.h>
+
+struct backlog_message {
+    struct backlog_message *next;
+    unsigned holders;      /* places, the message before it, and backlog.newest */
+    uint64_t bytes_before; /* the memory of all earlier messages, freed or not */
+    uint64_t added_ms;
+    uint64_t tag;
+    size_t len;
+    uint8_t frame[];
+};
+
+static struct backlog_message *hold(struct backlog_message *m)
+{
+    m->holders++;
+    return m;
+}
+
+static void release(struct backlog_message *m)
+{
+    while (m != NULL && --m->holders == 0) {
+        struct backlog_message *next = m->next;
+        free(m);
+        m = next;
+    }
+}
+
+static void move_to_next(struct backlog_message **holder)
+{
+    struct backlog_message *old = *holder;
+    *holder = hold(old->next);
+    release(old);
+}
+
+static uint64_t bytes_up_to(const struct backlog_message *m)
+{
+    return m->bytes_before + sizeof *m + FRAMES_HEADER_MAX_BYTES + m->len;
+}
+
+int backlog_init(struct backlog *b, backlog_filter_fn filter, void *ctx)
+{
+    struct backlog_message *empty = calloc(1, sizeof *empty); /* the place of clients that come before any message */
+    struct frames *frames = empty != NULL ? frames_new(WEBSOCKET_SERVER, 0) : NULL;
+    if (frames == NULL) {
+        free(empty);
+        return -ENOMEM;
+    }
+    *b = (struct backlog){.newest = hold(empty), .frames = frames, .filter = filter, .ctx = ctx};
+    return 0;
+}
+
+void backlog_free(struct backlog *b)
+{
+    release(b->newest);
+    frames_free(b->frames);
+}
+
+int backlog_add(struct backlog *b, const uint8_t *payload, size_t len, uint64_t tag, uint64_t now_ms)
+{
+    /* Clients must hang up if a text is not UTF-8. */
+    enum wslay_opcode opcode = utf8_is_valid((const char *)payload, len) ? WSLAY_TEXT_FRAME : WSLAY_BINARY_FRAME;
+    struct backlog_message *m = malloc(sizeof *m + FRAMES_HEADER_MAX_BYTES + len);
+    if (m == NULL)
+        return -ENOMEM;
+    *m = (struct backlog_message){.bytes_before = bytes_up_to(b->newest), .added_ms = now_ms, .tag = tag};
+    m->len = frames_write(b->frames, opcode, payload, len, m->frame);
+    b->newest->next = hold(m);
+    move_to_next(&b->newest);
+    return 0;
+}
+
+struct backlog_place backlog_enter(const struct backlog *b)
+{
+    return (struct backlog_place){.backlog = b, .message = hold(b->newest), .sent_bytes = b->newest->len};
+}
+
+void backlog_leave(struct backlog_place *p)
+{
+    release(p->message);
+    p->message = NULL;
+}
+
+size_t backlog_peek(struct backlog_place *p, const uint8_t **ret_data)
+{
+    const struct backlog *b = p->backlog;
+    for (;;) {
+        const struct backlog_message *m = p->message;
+        if (p->sent_bytes == 0 && b->filter != NULL && !b->filter(b->ctx, m->tag))
+            p->sent_bytes = m->len;
+        if (p->sent_bytes < m->len || m->next == NULL) {
+            *ret_data = m->frame + p->sent_bytes;
+            return m->len - p->sent_bytes;
+        }
+        move_to_next(&p->message);
+        p->sent_bytes = 0;
+    }
+}
+
+bool backlog_is_inside_message(const struct backlog_place *p)
+{
+    return p->sent_bytes > 0 && p->sent_bytes < p->message->len;
+}
+
+bool backlog_is_too_slow(const struct backlog_place *p, uint64_t now_ms)
+{
+    const struct backlog_message *oldest = p->sent_bytes < p->message->len ? p->message : p->message->next;
+    return oldest != NULL && (bytes_up_to(p->backlog->newest) - p->message->bytes_before > BACKLOG_MAX_BYTES ||
+                              now_ms > oldest->added_ms + BACKLOG_MAX_AGE_MS);
+}

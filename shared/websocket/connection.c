@@ -1,0 +1,295 @@
+#include "shared/websocket/connection.h"
+
+#include "shared/base/err.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <sys/ioctl.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#define PING_EVERY_MS 15000
+#define PONG_LIMIT_MS 10000
+#define CLOSE_LIMIT_MS 1000
+
+/* What one connection may do in one turn of the loop. A server expects only pings and pongs, so it reads little. */
+#define SERVER_READ_BYTES 1024
+#define CLIENT_READ_BYTES ((size_t)64 << 10)
+#define CLIENT_READS_MAX 4
+#define WRITE_BYTES ((size_t)256 << 10)
+#define WRITES_MAX 16
+
+/* A connection goes through these states in this order, and may skip some. */
+enum state {
+    STATE_OPEN,
+    STATE_CLOSING,   /* sends the rest of its message and the close frame */
+    STATE_LINGERING, /* waits until the client hangs up. To close earlier could destroy what it has not read yet. */
+    STATE_ENDED,
+};
+
+struct websocket {
+    struct websocket_options options;
+    uv_poll_t poll;
+    int polled_events;
+    struct frames *frames;
+    enum state state;
+    const char *close_reason;
+    uint64_t next_ping_ms;
+    uint64_t deadline_ms; /* for a sign of life, or for the end of closing; UINT64_MAX: none */
+    bool has_unread;      /* TLS may hold bytes that the socket no longer shows */
+    bool has_unsent;
+    /* Pings, pongs and the close frame. They overtake the messages that wait. */
+    uint8_t control[1024];
+    size_t control_len, control_sent_bytes;
+};
+
+static bool is_client(const struct websocket *ws)
+{
+    return ws->options.curl != NULL;
+}
+
+/* ---- the socket ---- */
+
+/* Returns the number of bytes, 0 at the end of the stream, or -errno. */
+static ssize_t socket_read(struct websocket *ws, uint8_t *buf, size_t size)
+{
+    if (!is_client(ws)) {
+        ssize_t n = recv(ws->options.fd, buf, size, 0);
+        return n < 0 ? -errno : n;
+    }
+    CURLcode code = curl_easy_recv(ws->options.curl, buf, size, &size);
+    return code == CURLE_OK ? (ssize_t)size : code == CURLE_AGAIN ? -EAGAIN : -ECONNRESET;
+}
+
+/* Returns the number of bytes or -errno. */
+static ssize_t socket_write(struct websocket *ws, const uint8_t *data, size_t len)
+{
+    if (!is_client(ws)) {
+        ssize_t n = send(ws->options.fd, data, len, MSG_NOSIGNAL);
+        return n < 0 ? -errno : n;
+    }
+    CURLcode code = curl_easy_send(ws->options.curl, data, len, &len);
+    return code == CURLE_OK ? (ssize_t)len : code == CURLE_AGAIN ? -EAGAIN : -ECONNRESET;
+}
+
+static void socket_close(const struct websocket_options *options)
+{
+    if (options->curl != NULL)
+        curl_easy_cleanup(options->curl);
+    else
+        (void)close(options->fd);
+}
+
+/* ---- the end ---- */
+
+static void on_closed(uv_handle_t *handle)
+{
+    struct websocket *ws = handle->data;
+    frames_free(ws->frames);
+    free(ws);
+}
+
+static void end(struct websocket *ws, const char *reason)
+{
+    ws->state = STATE_ENDED;
+    uv_close((uv_handle_t *)&ws->poll, on_closed);
+    socket_close(&ws->options);
+    ws->options.on_end(ws->options.ctx, ws->close_reason != NULL ? ws->close_reason : reason);
+}
+
+void websocket_abort(struct websocket *ws, const char *reason)
+{
+    const struct linger reset = {.l_onoff = 1, .l_linger = 0};
+    (void)setsockopt(ws->options.fd, SOL_SOCKET, SO_LINGER, &reset, sizeof reset);
+    end(ws, reason);
+}
+
+/* ---- sending ---- */
+
+/* Only a flood of pings fills the buffer. Some of them get no answer then. */
+static void queue_control(struct websocket *ws, enum wslay_opcode opcode, const uint8_t *payload, size_t len)
+{
+    if (ws->control_len + FRAMES_HEADER_MAX_BYTES + len <= sizeof ws->control)
+        ws->control_len += frames_write(ws->frames, opcode, payload, len, ws->control + ws->control_len);
+}
+
+static void begin_closing(struct websocket *ws, enum wslay_status_code code, const char *reason)
+{
+    const uint8_t payload[] = {(uint8_t)(code >> 8), (uint8_t)code};
+    if (ws->state != STATE_OPEN)
+        return;
+    queue_control(ws, WSLAY_CONNECTION_CLOSE, payload, sizeof payload);
+    ws->state = STATE_CLOSING;
+    ws->close_reason = reason;
+    ws->deadline_ms = uv_now(ws->poll.loop) + CLOSE_LIMIT_MS;
+}
+
+struct unsent {
+    const uint8_t *data;
+    size_t len;
+    size_t *sent_bytes; /* counts what goes out */
+};
+
+static struct unsent find_unsent(struct websocket *ws)
+{
+    struct backlog_place *place = ws->options.outgoing;
+    if (ws->control_sent_bytes == ws->control_len)
+        ws->control_sent_bytes = ws->control_len = 0;
+    struct unsent next = {ws->control + ws->control_sent_bytes, ws->control_len - ws->control_sent_bytes,
+                          &ws->control_sent_bytes};
+    if (place != NULL && (backlog_is_inside_message(place) || (next.len == 0 && ws->state == STATE_OPEN))) {
+        next.len = backlog_peek(place, &next.data);
+        next.sent_bytes = &place->sent_bytes;
+    }
+    return next;
+}
+
+/* Returns 0 if all is sent, -EAGAIN if more waits, or another -errno. */
+static int write_some(struct websocket *ws)
+{
+    size_t allowed_bytes = WRITE_BYTES;
+    for (unsigned i = 0; i < WRITES_MAX && allowed_bytes > 0; i++) {
+        const struct unsent next = find_unsent(ws);
+        if (next.len == 0)
+            return 0;
+        ssize_t n = socket_write(ws, next.data, next.len < allowed_bytes ? next.len : allowed_bytes);
+        if (n < 0)
+            return (int)n;
+        *next.sent_bytes += (size_t)n;
+        allowed_bytes -= (size_t)n;
+    }
+    return -EAGAIN;
+}
+
+static void on_socket(uv_poll_t *poll, int status, int events);
+
+/* A client writes next to nothing. So if it waits for "writable", it comes back in the next turn. */
+static void update_events(struct websocket *ws)
+{
+    int wanted = UV_READABLE | (ws->has_unsent || ws->has_unread ? UV_WRITABLE : 0);
+    if (wanted != ws->polled_events && uv_poll_start(&ws->poll, wanted, on_socket) == 0)
+        ws->polled_events = wanted;
+}
+
+static void flush(struct websocket *ws)
+{
+    int rc = write_some(ws);
+    ws->has_unsent = rc == -EAGAIN;
+    if (rc < 0 && !ws->has_unsent) {
+        end(ws, err_text(rc));
+    } else if (ws->state == STATE_CLOSING && is_client(ws)) {
+        end(ws, ws->close_reason); /* to linger would delay the next connection */
+    } else {
+        if (ws->state == STATE_CLOSING && !ws->has_unsent) {
+            (void)shutdown(ws->options.fd, SHUT_WR);
+            ws->state = STATE_LINGERING;
+        }
+        update_events(ws);
+    }
+}
+
+void websocket_send(struct websocket *ws)
+{
+    if (!ws->has_unsent) /* else on_socket goes on when there is room */
+        flush(ws);
+}
+
+void websocket_close(struct websocket *ws)
+{
+    begin_closing(ws, WSLAY_CODE_GOING_AWAY, "this side is stopping");
+    flush(ws);
+}
+
+/* ---- receiving ---- */
+
+static void on_frame(void *ctx, enum wslay_opcode opcode, const uint8_t *payload, size_t len)
+{
+    struct websocket *ws = ctx;
+    if (ws->state != STATE_OPEN || opcode == WSLAY_PONG)
+        return;
+    if (opcode == WSLAY_PING)
+        queue_control(ws, WSLAY_PONG, payload, len);
+    else if (opcode == WSLAY_CONNECTION_CLOSE)
+        begin_closing(ws, WSLAY_CODE_NORMAL_CLOSURE, "the other side closed the connection");
+    else
+        ws->options.on_message(ws->options.ctx, payload, len);
+}
+
+static void take_bytes(struct websocket *ws, const uint8_t *data, size_t len)
+{
+    ws->deadline_ms = UINT64_MAX; /* any byte will do: a server that only writes never sees our pings */
+    int rc = frames_read(ws->frames, data, len, on_frame, ws);
+    if (rc == -EMSGSIZE)
+        begin_closing(ws, WSLAY_CODE_MESSAGE_TOO_BIG, "the other side sent a message that is too large");
+    else if (rc < 0)
+        begin_closing(ws, rc == OC_EPROTO ? WSLAY_CODE_PROTOCOL_ERROR : WSLAY_CODE_INTERNAL_SERVER_ERROR, err_text(rc));
+}
+
+/* Returns 0, or a negative code if the connection is gone. */
+static int read_some(struct websocket *ws)
+{
+    uint8_t buf[CLIENT_READ_BYTES];
+    ws->has_unread = false;
+    for (int i = 0; i < (is_client(ws) ? CLIENT_READS_MAX : 1); i++) {
+        ssize_t n = socket_read(ws, buf, is_client(ws) ? sizeof buf : SERVER_READ_BYTES);
+        if (n <= 0)
+            return n == -EAGAIN ? 0 : OC_ECLOSED;
+        if (ws->state == STATE_OPEN)
+            take_bytes(ws, buf, (size_t)n);
+    }
+    ws->has_unread = is_client(ws);
+    return 0;
+}
+
+static void on_socket(uv_poll_t *poll, int status, int events)
+{
+    struct websocket *ws = poll->data;
+    const bool can_read = status < 0 || (events & UV_READABLE) != 0 || ws->has_unread;
+    if ((can_read && read_some(ws) < 0) || status < 0)
+        websocket_abort(ws, "the other side hung up");
+    else
+        flush(ws);
+}
+
+bool websocket_is_drained(const struct websocket *ws)
+{
+    int bytes = 0;
+    return !ws->has_unread && !frames_is_inside_message(ws->frames) && ioctl(ws->options.fd, FIONREAD, &bytes) == 0 &&
+           bytes == 0;
+}
+
+/* ---- opening, and time ---- */
+
+struct websocket *websocket_open(uv_loop_t *loop, const struct websocket_options *options)
+{
+    struct frames *frames =
+        frames_new(options->curl != NULL ? WEBSOCKET_CLIENT : WEBSOCKET_SERVER, options->message_max_bytes);
+    struct websocket *ws = calloc(1, sizeof *ws);
+    if (frames == NULL || ws == NULL || uv_poll_init(loop, &ws->poll, options->fd) < 0) {
+        frames_free(frames);
+        free(ws);
+        socket_close(options);
+        return NULL;
+    }
+    ws->options = *options;
+    ws->poll.data = ws;
+    ws->frames = frames;
+    ws->next_ping_ms = uv_now(loop) + PING_EVERY_MS;
+    ws->deadline_ms = UINT64_MAX;
+    ws->has_unread = is_client(ws);
+    update_events(ws);
+    return ws;
+}
+
+void websocket_check_deadlines(struct websocket *ws)
+{
+    const uint64_t now_ms = uv_now(ws->poll.loop);
+    if (now_ms >= ws->deadline_ms) {
+        websocket_abort(ws, "the other side does not answer pings");
+    } else if (ws->state == STATE_OPEN && now_ms >= ws->next_ping_ms) {
+        ws->next_ping_ms = now_ms + PING_EVERY_MS;
+        ws->deadline_ms = now_ms + PONG_LIMIT_MS;
+        queue_control(ws, WSLAY_PING, NULL, 0);
+        flush(ws);
+    }
+}

@@ -1,0 +1,117 @@
+#include "shared/websocket/handshake.h"
+
+#include "shared/base/err.h"
+
+#include <errno.h>
+#include <openssl/evp.h>
+#include <openssl/sha.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#define PROOF_SIZE 29
+
+/* The value of Sec-WebSocket-Accept. It proves that the server has understood the request. */
+static void make_proof(const char *key, char ret[PROOF_SIZE])
+{
+    char text[64];
+    unsigned char digest[SHA_DIGEST_LENGTH] = {0};
+    snprintf(text, sizeof text, "%.24s258EAFA5-E914-47DA-95CA-C5AB0DC85B11", key);
+    (void)SHA1((const unsigned char *)text, strlen(text), digest);
+    (void)EVP_EncodeBlock((unsigned char *)ret, digest, sizeof digest);
+}
+
+/* Whether a header such as "keep-alive, Upgrade" lists the word. */
+static bool has_word(const char *list, const char *word)
+{
+    while (list != NULL && *list != '\0') {
+        list += strspn(list, ", \t");
+        size_t len = strcspn(list, ", \t");
+        if (len == strlen(word) && strncasecmp(list, word, len) == 0)
+            return true;
+        list += len;
+    }
+    return false;
+}
+
+static bool is_key(const char *key)
+{
+    static const char base64[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+    return key != NULL && strspn(key, base64) == 22 && strcmp(key + 22, "==") == 0;
+}
+
+/* Browsers name the page that opens a connection. Other clients name none. */
+static bool is_from_foreign_page(const struct handshake_request *r)
+{
+    if (r->origin == NULL || r->origin[0] == '\0')
+        return false;
+    const char *scheme_end = strstr(r->origin, "://");
+    return scheme_end == NULL || r->host == NULL || strcasecmp(scheme_end + 3, r->host) != 0;
+}
+
+const struct handshake_refusal *handshake_check_request(const struct handshake_request *r)
+{
+    static const struct handshake_refusal no_upgrade = {426, "Upgrade: websocket\r\n", "use a WebSocket client\n"};
+    static const struct handshake_refusal method = {405, "Allow: GET\r\n", "the method must be GET\n"};
+    static const struct handshake_refusal version = {400, "Sec-WebSocket-Version: 13\r\n",
+                                                     "Sec-WebSocket-Version must be 13\n"};
+    static const struct handshake_refusal key = {400, "", "Sec-WebSocket-Key must be 16 bytes in base64\n"};
+    static const struct handshake_refusal origin = {403, "", "web pages of other hosts may not connect\n"};
+
+    if (!has_word(r->connection, "upgrade") || !has_word(r->upgrade, "websocket"))
+        return &no_upgrade;
+    if (strcmp(r->method, "GET") != 0)
+        return &method;
+    if (!has_word(r->version, "13"))
+        return &version;
+    if (!is_key(r->key))
+        return &key;
+    return is_from_foreign_page(r) ? &origin : NULL;
+}
+
+size_t handshake_write_answer(const char *key, char ret[HANDSHAKE_ANSWER_SIZE])
+{
+    char proof[PROOF_SIZE];
+    make_proof(key, proof);
+    return (size_t)snprintf(ret, HANDSHAKE_ANSWER_SIZE,
+                            "HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n"
+                            "Sec-WebSocket-Accept: %s\r\n\r\n",
+                            proof);
+}
+
+int handshake_make_key(char ret[HANDSHAKE_KEY_SIZE])
+{
+    unsigned char bytes[16];
+    if (getentropy(bytes, sizeof bytes) < 0)
+        return -errno;
+    (void)EVP_EncodeBlock((unsigned char *)ret, bytes, sizeof bytes);
+    return 0;
+}
+
+static bool has_proof(const char *head, const char *key)
+{
+    static const char name[] = "\r\nSec-WebSocket-Accept:";
+    char proof[PROOF_SIZE];
+    const char *value = strcasestr(head, name);
+    if (value == NULL)
+        return false;
+    value += strlen(name);
+    value += strspn(value, " \t");
+    make_proof(key, proof);
+    return strcspn(value, " \t\r") == strlen(proof) && strncmp(value, proof, strlen(proof)) == 0;
+}
+
+int handshake_check_answer(const char *head, const char *key, char *error, size_t error_size)
+{
+    char status[4];
+    if (sscanf(head, "HTTP/1.%*1[01] %3[0-9]", status) != 1)
+        snprintf(error, error_size, "the server does not speak HTTP: check the port, and ws:// or wss://");
+    else if (strcmp(status, "101") != 0)
+        snprintf(error, error_size, "the server answered with HTTP status %s instead of opening a WebSocket", status);
+    else if (!has_proof(head, key))
+        snprintf(error, error_size, "the server's Sec-WebSocket-Accept is missing or wrong");
+    else
+        return 0;
+    return OC_EPROTO;
+}
