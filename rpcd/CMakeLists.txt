@@ -15,11 +15,16 @@ add_executable(op-conductor-rpcd main.c)
 target_link_libraries(op-conductor-rpcd PRIVATE oc_rpcd oc_sandbox)
 install(TARGETS op-conductor-rpcd DESTINATION ${CMAKE_INSTALL_LIBEXECDIR}/op-conductor)
 
+# The flashblocks relay finds out who leads with the same code as rpcd.
+add_executable(op-conductor-relay relay/gate.c relay/main.c relay/relay.c status/status.c)
+target_link_libraries(op-conductor-relay PRIVATE oc_websocket oc_loop oc_sandbox)
+install(TARGETS op-conductor-relay DESTINATION ${CMAKE_INSTALL_LIBEXECDIR}/op-conductor)
+
 # conductorctl shares the method table and the tokens with rpcd.
 file(GLOB OC_CTL_SOURCES CONFIGURE_DEPENDS ctl/*.c ctl/pki/*.c)
 list(FILTER OC_CTL_SOURCES EXCLUDE REGEX "/conductorctl\\.c$")
 add_library(oc_ctl STATIC ${OC_CTL_SOURCES} access/token.c rpc/method_table.c)
-target_link_libraries(oc_ctl PUBLIC oc_shared PkgConfig::CURL PkgConfig::CJSON PkgConfig::CRYPTO)
+target_link_libraries(oc_ctl PUBLIC oc_shared oc_websocket PkgConfig::CURL PkgConfig::CJSON PkgConfig::CRYPTO)
 add_executable(conductorctl ctl/conductorctl.c)
 target_compile_definitions(conductorctl PRIVATE OC_VERSION="v${PROJECT_VERSION}")
 target_link_libraries(conductorctl PRIVATE oc_ctl)

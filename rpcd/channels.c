@@ -168,7 +168,8 @@ static int open_consensus(struct channels *l, struct chan_msg *msg)
 
 /* ---- supervisor ---- */
 
-static int take_page(struct channels *l, struct chan_msg *msg)
+/* A faulty worker can spoil its own page. That must not end rpcd. */
+static void take_page(struct channels *l, struct chan_msg *msg)
 {
     struct msg_page page;
     memcpy(&page, msg->body, sizeof page);
@@ -176,7 +177,6 @@ static int take_page(struct channels *l, struct chan_msg *msg)
     if (rc < 0)
         LOG_ERROR("Cannot map a shared page", LOG_S("owner", proc_role_name((enum proc_role)page.owner_role)),
                   LOG_E(rc));
-    return rc;
 }
 
 static int take_peer_down(struct channels *l, const struct chan_msg *msg)
@@ -209,7 +209,8 @@ static int on_supervisor_message(void *ctx, struct chan_msg *msg)
     case MSG_PEER_DOWN:
         return take_peer_down(l, msg);
     case MSG_PAGE:
-        return take_page(l, msg);
+        take_page(l, msg);
+        return 0;
     case MSG_EVENT_RING:
         return status_set_events(&app->status, msg->fd);
     case MSG_LISTENER:

@@ -173,11 +173,13 @@ void children_init(struct runtime *rt)
         size_t page_bytes;
         uint64_t start_ms;
         uint64_t drain_ms;
+        bool is_optional;
     } specs[CHILD_NODE] = {
         /* On a slow disk, consensus takes long to read its log at the start and to write it at the end. */
-        [CHILD_CONSENSUS] = {ROLE_CONSENSUS, sizeof(struct page_consensus), 120000, 5000},
-        [CHILD_HEALTHD] = {ROLE_HEALTHD, sizeof(struct page_health), 15000, 3000},
-        [CHILD_RPCD] = {ROLE_RPCD, 0, 15000, 3000},
+        [CHILD_CONSENSUS] = {ROLE_CONSENSUS, sizeof(struct page_consensus), 120000, 5000, false},
+        [CHILD_HEALTHD] = {ROLE_HEALTHD, sizeof(struct page_health), 15000, 3000, false},
+        [CHILD_RPCD] = {ROLE_RPCD, 0, 15000, 3000, false},
+        [CHILD_RELAY] = {ROLE_RELAY, sizeof(struct page_relay), 15000, 500, true},
     };
     const struct child_line_style node_style = {.format = rt->opts->log_format,
                                                 .role = "op-node",
@@ -209,6 +211,7 @@ void children_init(struct runtime *rt)
         c->limits_ms[LIFE_TERMINATING] = 500;
         c->limits_ms[LIFE_KILLING] = 1000;
         c->backoff_cap_ms = 5000;
+        c->is_optional = specs[i].is_optional;
         worker_channel_init(&rt->channels[i], specs[i].role, specs[i].page_bytes, rt->opts->log_level, c, rt->loop,
                             on_message, rt);
     }
@@ -217,6 +220,13 @@ void children_init(struct runtime *rt)
     node->limits_ms[LIFE_TERMINATING] = rt->opts->node_stop_timeout_ms > 0 ? rt->opts->node_stop_timeout_ms : 1;
     node->limits_ms[LIFE_KILLING] = 2000;
     node->backoff_cap_ms = rt->opts->node_restart_delay_max_ms;
+}
+
+void children_start_workers(struct runtime *rt)
+{
+    for (unsigned i = 0; i < CHILD_NODE; i++)
+        if (i != CHILD_RELAY || rt->broker.relay_fd >= 0)
+            child_request_start(&rt->children[i]);
 }
 
 void children_start_node_when_due(struct runtime *rt)

@@ -75,6 +75,8 @@ int port_open(const char *host, uint32_t port, const char *flags_text, uint32_t 
         return rc;
     }
     int fd = socket(addr.any.sa_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    if (fd >= 0 && addr.any.sa_family == AF_INET6) /* "::" includes IPv4, whatever the machine's default is */
+        (void)setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &(int){0}, sizeof(int));
     if (fd >= 0 && setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &one, sizeof one) == 0 &&
         bind(fd, &addr.any, addr_len) == 0 && listen(fd, LISTENER_BACKLOG) == 0) {
         *ret_port = bound_port(fd);
@@ -84,6 +86,14 @@ int port_open(const char *host, uint32_t port, const char *flags_text, uint32_t 
     fd_close(&fd);
     snprintf(error, error_size, "cannot listen on %s:%u (%s): %s%s", host, port, flags_text, err_text(rc), advice(-rc));
     return rc;
+}
+
+const char *port_any_address(void)
+{
+    int fd = socket(AF_INET6, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    const char *host = fd >= 0 ? "::" : "0.0.0.0";
+    fd_close(&fd);
+    return host;
 }
 
 void port_local_address(const char *host, uint32_t port, char *ret, size_t ret_size)

@@ -1,5 +1,5 @@
-/* Opens the listening sockets for RPC and metrics. The supervisor keeps them open, so that clients can connect even
- * while rpcd restarts. */
+/* Opens the listening sockets for RPC, metrics and flashblocks. The supervisor keeps them open, so that clients can
+ * connect even while a worker restarts. */
 #ifndef OC_SUPERVISOR_OPEN_PORT_H
 #define OC_SUPERVISOR_OPEN_PORT_H
 
@@ -11,6 +11,9 @@
  * negative code with a message in `error`. */
 int port_open(const char *host, uint32_t port, const char *flags_text, uint32_t *ret_port, char *error,
               size_t error_size);
+
+/* The host that stands for all addresses of this machine: "::", or "0.0.0.0" if it has no IPv6. */
+const char *port_any_address(void);
 
 /* Writes the "host:port" at which local clients reach a listener. A wildcard address becomes loopback. */
 void port_local_address(const char *host, uint32_t port, char *ret, size_t ret_size);

@@ -7,6 +7,7 @@
 
 #include <errno.h>
 #include <signal.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/signalfd.h>
 #include <unistd.h>
@@ -74,6 +75,8 @@ void runtime_publish(struct runtime *rt, uint64_t now_ns)
         (void)process_usage_read(rt->children[CHILD_NODE].pid, &node);
     rt->status.children[CHILD_NODE].resident_bytes = node.resident_bytes;
     rt->status.certificates_refused = rt->certificates.is_refused;
+    rt->status.relay_port = rt->broker.relay_port;
+    snprintf(rt->status.relay_host, sizeof rt->status.relay_host, "%s", rt->relay_host);
     rt->status.log_dropped_total = output_dropped_count(rt->out);
     rt->status.log_queued_bytes = output_queued_bytes(rt->out);
     rt->status.loop_times = rt->loop_times;
@@ -124,7 +127,7 @@ static void report_ready(struct runtime *rt)
     if (rt->said_ready || rt->stage != STOP_NOT)
         return;
     for (unsigned i = 0; i < CHILD_NODE; i++) {
-        if (rt->children[i].state != LIFE_RUNNING)
+        if (rt->children[i].state != LIFE_RUNNING && !rt->children[i].is_optional)
             return;
     }
     rt->said_ready = true;
@@ -178,8 +181,7 @@ static int run_loop(struct runtime *rt)
 {
     uint64_t now_ns = clock_mono_ns();
     uint64_t slept_ns = 0;
-    for (unsigned i = 0; i < CHILD_NODE; i++)
-        child_request_start(&rt->children[i]);
+    children_start_workers(rt);
     for (;;) {
         uint64_t deadline_ns = turn(rt, now_ns, slept_ns);
         uint64_t begun_ns = now_ns;
@@ -212,6 +214,8 @@ int runtime_run(const struct options *opts, char *const envp[], struct output *o
         .spawn_config_fd = -1,
         .broker.rpc_fd = -1,
         .broker.metrics_fd = -1,
+        .broker.relay_fd = -1,
+        .relay_host = "",
         .admin.fd = -1,
         .service_manager.fd = -1,
     };

@@ -20,6 +20,7 @@ enum stop_stage {
     STOP_NOT,
     STOP_HANDOVER,
     STOP_NODE,
+    STOP_RELAY,
     STOP_RPCD,
     STOP_HEALTHD,
     STOP_CONSENSUS,
@@ -46,7 +47,8 @@ struct runtime {
 
     struct certificate_files certificates;
     struct admin_socket admin;
-    struct broker broker; /* also holds the fds of the RPC and metrics ports */
+    struct broker broker;   /* also holds the fds of the ports */
+    const char *relay_host; /* where the relay listens; "": there is none */
 
     struct recorder *recorder; /* NULL: events are not recorded */
     struct conductor *conductor;
@@ -80,6 +82,7 @@ void setup_free(struct runtime *rt);
 
 /* children.c: starts the workers and op-node, and reacts when their state changes. */
 void children_init(struct runtime *rt);
+void children_start_workers(struct runtime *rt);
 /* Starts op-node as soon as healthd and rpcd run. */
 void children_start_node_when_due(struct runtime *rt);
 /* Reaps children that have ended. */

@@ -29,6 +29,20 @@ static int open_listeners(struct runtime *rt, char *error, size_t error_size)
     return 0;
 }
 
+static int open_relay_port(struct runtime *rt, char *error, size_t error_size)
+{
+    const struct options *o = rt->opts;
+    struct broker *b = &rt->broker;
+    if (o->relay_source[0] == '\0') {
+        LOG_INFO("flashblocks handler disabled, no rollup boost URL configured");
+        return 0;
+    }
+    rt->relay_host = o->relay_host[0] != '\0' ? o->relay_host : port_any_address();
+    b->relay_fd = port_open(rt->relay_host, o->relay_port, "--websocket.server-addr, --websocket.server-port",
+                            &b->relay_port, error, error_size);
+    return b->relay_fd < 0 ? b->relay_fd : 0;
+}
+
 /* Fails only if the operator chose the path. The default socket is optional. */
 static int open_admin_socket(struct runtime *rt, char *const envp[], char *error, size_t error_size)
 {
@@ -73,6 +87,7 @@ static void fill_broker(struct runtime *rt)
     rt->broker.consensus = &rt->channels[CHILD_CONSENSUS];
     rt->broker.healthd = &rt->channels[CHILD_HEALTHD];
     rt->broker.rpcd = &rt->channels[CHILD_RPCD];
+    rt->broker.relay = &rt->channels[CHILD_RELAY];
     rt->broker.page_fd = page_fd(rt->page);
     rt->broker.events_fd = rt->recorder != NULL ? recorder_fd(rt->recorder) : -1;
     rt->broker.admin_fd = rt->admin.fd;
@@ -88,6 +103,8 @@ int setup_make(struct runtime *rt, char *const envp[], char *error, size_t error
     rt->workers.tls = &rt->certificates.in_use;
     if (rc == 0)
         rc = open_listeners(rt, error, error_size);
+    if (rc == 0)
+        rc = open_relay_port(rt, error, error_size);
     if (rc == 0)
         rc = open_admin_socket(rt, envp, error, error_size);
     if (rc == 0)
@@ -124,6 +141,7 @@ void setup_free(struct runtime *rt)
     fd_close(&rt->signal_fd);
     fd_close(&rt->broker.rpc_fd);
     fd_close(&rt->broker.metrics_fd);
+    fd_close(&rt->broker.relay_fd);
     admin_socket_close(&rt->admin);
     service_manager_close(&rt->service_manager);
 }

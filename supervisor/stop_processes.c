@@ -1,4 +1,4 @@
-/* The ordered stop: hands over leadership, then stops op-node, rpcd, healthd and consensus. */
+/* The ordered stop: hands over leadership, then stops op-node, the relay, rpcd, healthd and consensus. */
 #include "supervisor/runtime_internal.h"
 
 #include "shared/base/log.h"
@@ -7,10 +7,8 @@
 #define HANDOVER_LIMIT_NS UINT64_C(30000000000)
 
 static const unsigned stage_child[] = {
-    [STOP_NODE] = CHILD_NODE,
-    [STOP_RPCD] = CHILD_RPCD,
-    [STOP_HEALTHD] = CHILD_HEALTHD,
-    [STOP_CONSENSUS] = CHILD_CONSENSUS,
+    [STOP_NODE] = CHILD_NODE,       [STOP_RELAY] = CHILD_RELAY,         [STOP_RPCD] = CHILD_RPCD,
+    [STOP_HEALTHD] = CHILD_HEALTHD, [STOP_CONSENSUS] = CHILD_CONSENSUS,
 };
 
 static void record(struct runtime *rt, uint64_t now_ns, enum event_kind kind, const char *why)

@@ -81,6 +81,8 @@ void ctl_hint_secret(FILE *err);
 /* A URL without its user and password, for messages. */
 const char *ctl_hide_password(const char *rpc);
 
+/* From now on, Ctrl-C ends the program with CTL_OK: it is the normal end of --follow. */
+void ctl_exit_on_interrupt(void);
 /* Flushes stdout, then sleeps. */
 void ctl_pause_ms(unsigned ms);
 
@@ -101,6 +103,7 @@ const char *ctl_judge_head(const struct ctl_request *req, const cJSON *status, c
 
 /* Commands that need more than one call. Each returns an exit code. */
 int ctl_events(const struct ctl_request *req);
+int ctl_flashblocks(const struct ctl_request *req);
 int ctl_wait_ready(const struct ctl_request *req);
 int ctl_bootstrap(const struct ctl_request *req);
 int ctl_doctor(const struct ctl_request *req);
@@ -121,6 +124,9 @@ int ctl_flush(void);
 /* Prints one line of compact JSON. `value` may be NULL after an allocation failure. */
 void ctl_print_json_line(const cJSON *value);
 void ctl_print_event(const cJSON *event);
+/* Local time, with milliseconds. */
+#define CTL_TIME_SIZE 96
+void ctl_format_time(uint64_t wall_ms, char *ret, size_t size);
 /* Prints the cluster as a table. */
 void ctl_print_cluster(const cJSON *status);
 /* Pure: what a member is doing, in one to three words. `server` is an element of "servers" in `status`. */

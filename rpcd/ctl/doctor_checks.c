@@ -163,6 +163,21 @@ static void judge_certificate(struct doctor_report *r, const cJSON *status)
                    date);
 }
 
+static void judge_flashblocks(struct doctor_report *r, const cJSON *status)
+{
+    const cJSON *relay = field_get(status, "flashblocks");
+    const char *state = field_text(relay, "state");
+    enum doctor_severity severity = DOCTOR_OK;
+    if (!cJSON_IsObject(relay) || strcmp(state, "down") == 0) /* judge_processes reports that */
+        return;
+    if (strcmp(state, "no_source") == 0 || strcmp(state, "silent") == 0)
+        severity = field_is(status, "sequencer_active") ? DOCTOR_ERROR : DOCTOR_WARNING;
+    doctor_add(r, severity, "flashblocks",
+               "check that rollup-boost and the builder run, and that --rollupboost.ws-url is right. If this node "
+               "leads, conductorctl transfer lets another one take over meanwhile",
+               "flashblocks: %s", field_text(relay, "text"));
+}
+
 void doctor_judge_node(struct doctor_report *r, const cJSON *status)
 {
     judge_processes(r, status);
@@ -170,6 +185,7 @@ void doctor_judge_node(struct doctor_report *r, const cJSON *status)
     judge_readiness(r, field_text(status, "ready_reason"));
     judge_switches(r, status);
     judge_certificate(r, status);
+    judge_flashblocks(r, status);
 }
 
 /* ---- the cluster ---- */

@@ -51,6 +51,8 @@ static void print_status(const cJSON *s)
     if (field_number(s, "last_commit_us") > 0)
         printf(", the last in %" PRIu64 " us", field_number(s, "last_commit_us"));
     printf("\n");
+    if (cJSON_IsObject(field_get(s, "flashblocks")))
+        printf("%-14s %s\n", "flashblocks", text(field_get(s, "flashblocks"), "text"));
     printf("processes\n");
     cJSON_ArrayForEach(item, field_get(s, "children"))
         printf("  %-12s %-12s pid %-8" PRIu64 " restarts %" PRIu64 "\n", text(item, "name"), text(item, "state"),

@@ -15,7 +15,6 @@
 #define RECONNECT_PERIOD_MS 1000
 /* Beyond this number, the recorder drops some of the repeated events. */
 #define REPEATS_KEPT 8
-#define TIME_SIZE 96
 
 static void format_duration(uint64_t us, char *ret, size_t size)
 {
@@ -33,7 +32,7 @@ static void format_duration(uint64_t us, char *ret, size_t size)
         snprintf(ret, size, "%.1f h", (double)us / 3.6e9);
 }
 
-static void format_time(uint64_t wall_ms, char *ret, size_t size)
+void ctl_format_time(uint64_t wall_ms, char *ret, size_t size)
 {
     const time_t seconds = (time_t)(wall_ms / 1000);
     struct tm tm;
@@ -54,9 +53,9 @@ static void print_detail(const char *label, const char *lines)
 
 void ctl_print_event(const cJSON *event)
 {
-    char when[TIME_SIZE], took[32];
+    char when[CTL_TIME_SIZE], took[32];
     const char *kind = field_text(event, "kind");
-    format_time(field_number(event, "time_ms"), when, sizeof when);
+    ctl_format_time(field_number(event, "time_ms"), when, sizeof when);
     format_duration(field_number(event, "duration_us"), took, sizeof took);
     printf("%s  %-16s %s%s%s%s", when, kind, field_text(event, "what"), took[0] != '\0' ? "  [" : "", took,
            took[0] != '\0' ? "]" : "");
@@ -102,11 +101,16 @@ static void show(const struct ctl_request *req, const cJSON *result, struct posi
     p->is_known = true;
 }
 
-/* Ctrl-C is the normal end of --follow. */
 static void on_interrupt(int number)
 {
     (void)number;
     _exit(CTL_OK);
+}
+
+void ctl_exit_on_interrupt(void)
+{
+    (void)signal(SIGINT, on_interrupt);
+    (void)signal(SIGTERM, on_interrupt);
 }
 
 /* Asks once. If the conductor cannot be reached and `can_wait`, sets *is_lost and returns CTL_OK without a result.
@@ -125,10 +129,8 @@ int ctl_events(const struct ctl_request *req)
 {
     struct position p = {0};
     bool is_lost = false;
-    if (req->is_follow) {
-        (void)signal(SIGINT, on_interrupt);
-        (void)signal(SIGTERM, on_interrupt);
-    }
+    if (req->is_follow)
+        ctl_exit_on_interrupt();
     for (;;) {
         char params[96];
         cJSON *result = NULL;

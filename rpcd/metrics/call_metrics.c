@@ -217,7 +217,6 @@ static void put_unused(struct text *out)
     static const struct {
         const char *name, *type, *help;
     } unused[] = {
-        {"op_conductor_rollup_boost_connection_attempts_count", "counter", "Connections to rollup-boost's stream."},
         {"op_conductor_rpc_server_notifications_sent_total", "counter", "Notifications sent by the RPC server."},
         {"op_conductor_rpc_client_requests_total", "counter", "Requests of RPC clients."},
         {"op_conductor_rpc_client_request_duration_seconds", "histogram", "Duration of requests of RPC clients."},
@@ -228,8 +227,6 @@ static void put_unused(struct text *out)
     };
     for (size_t i = 0; i < sizeof unused / sizeof unused[0]; i++)
         metrics_put_head(out, unused[i].name, unused[i].type, unused[i].help);
-    metrics_put_gauge(out, "op_conductor_websocket_clients_connected",
-                      "Connected flashblocks clients. Always 0, because there is no relay.", 0);
 }
 
 /* The metrics that Prometheus's HTTP handler for Go has about itself. */

@@ -1,6 +1,7 @@
 #include "rpcd/metrics/node_metrics.h"
 
 #include "rpcd/metrics/histogram.h"
+#include "rpcd/status/flashblocks.h"
 #include "rpcd/status/heads.h"
 #include "shared/base/clock.h"
 #include "shared/proto/health_text.h"
@@ -128,7 +129,8 @@ static void put_supervisor(struct text *out, const struct page_supervisor *p)
 static bool read_usage(const struct status *status, const struct page_supervisor *p, unsigned child,
                        struct process_usage *ret)
 {
-    static const enum proc_role roles[] = {[CHILD_CONSENSUS] = ROLE_CONSENSUS, [CHILD_HEALTHD] = ROLE_HEALTHD};
+    static const enum proc_role roles[] = {
+        [CHILD_CONSENSUS] = ROLE_CONSENSUS, [CHILD_HEALTHD] = ROLE_HEALTHD, [CHILD_RELAY] = ROLE_RELAY};
     if (child == CHILD_RPCD)
         return process_usage_read(0, ret) == 0;
     return p->children[child].pid != 0 && status_read_usage(status, roles[child], p->children[child].incarnation, ret);
@@ -136,15 +138,16 @@ static bool read_usage(const struct status *status, const struct page_supervisor
 
 static void put_children(const struct status *status, struct text *out, const struct page_supervisor *p)
 {
-    const unsigned count = p->node_managed != 0 ? CHILD_COUNT : CHILD_NODE;
     metrics_put_head(out, "op_conductor_worker_restarts_total", "counter", "Restarts of a process of this node.");
-    for (unsigned i = 0; i < count; i++)
-        text_put(out, "op_conductor_worker_restarts_total{worker=\"%s\"} %u\n", status_child_name(i),
-                 p->children[i].restarts);
+    for (unsigned i = 0; i < CHILD_COUNT; i++)
+        if (status_has_child(p, i))
+            text_put(out, "op_conductor_worker_restarts_total{worker=\"%s\"} %u\n", status_child_name(i),
+                     p->children[i].restarts);
     metrics_put_head(out, "op_conductor_worker_up", "gauge", "1 while the process runs.");
-    for (unsigned i = 0; i < count; i++)
-        text_put(out, "op_conductor_worker_up{worker=\"%s\"} %d\n", status_child_name(i),
-                 p->children[i].state == LIFE_RUNNING);
+    for (unsigned i = 0; i < CHILD_COUNT; i++)
+        if (status_has_child(p, i))
+            text_put(out, "op_conductor_worker_up{worker=\"%s\"} %d\n", status_child_name(i),
+                     p->children[i].state == LIFE_RUNNING);
     metrics_put_head(out, "op_conductor_worker_resident_memory_bytes", "gauge", "Resident memory of the process.");
     for (unsigned i = 0; i < CHILD_COUNT; i++) {
         struct process_usage usage = {.resident_bytes = p->children[i].resident_bytes};
@@ -152,6 +155,39 @@ static void put_children(const struct status *status, struct text *out, const st
             text_put(out, "op_conductor_worker_resident_memory_bytes{worker=\"%s\"} %" PRIu64 "\n",
                      status_child_name(i), usage.resident_bytes);
     }
+}
+
+static void put_dials(struct text *out, const struct page_relay *r)
+{
+    static const char name[] = "op_conductor_rollup_boost_connection_attempts_count";
+    metrics_put_head(out, name, "counter", "Attempts to connect to the source of the flashblocks.");
+    for (int is_ok = 0; is_ok <= 1 && r->source[0] != '\0'; is_ok++) {
+        text_put(out, "%s{source=", name);
+        text_add_json(out, r->source); /* the same escapes as a label's */
+        text_put(out, ",success=\"%s\"} %" PRIu64 "\n", is_ok ? "true" : "false",
+                 is_ok ? r->dials_ok_total : r->dials_failed_total);
+    }
+}
+
+/* Without a relay, all values are 0. */
+static void put_flashblocks(const struct status *status, struct text *out, const struct page_supervisor *p)
+{
+    struct page_relay r;
+    status_read_relay(status, p, &r);
+    put_dials(out, &r);
+    metrics_put_gauge(out, "op_conductor_websocket_clients_connected", "Connected flashblocks clients.",
+                      r.client_count);
+    put_counter(out, "op_conductor_flashblocks_forwarded_total", "Flashblocks that this node forwarded as leader.",
+                r.forwarded_total);
+    put_counter(out, "op_conductor_flashblocks_discarded_total", "Flashblocks that this node discarded as follower.",
+                r.discarded_total);
+    put_counter(out, "op_conductor_flashblocks_slow_clients_total", "Clients that were dropped as too slow.",
+                r.slow_clients_total);
+    metrics_put_gauge(out, "op_conductor_flashblocks_source_down", "1 while the relay is not connected to its source.",
+                      status_has_child(p, CHILD_RELAY) && r.is_connected == 0);
+    put_value(out, "op_conductor_flashblocks_silence_seconds", "gauge",
+              "Time since the last flashblock from the source, or since the relay started.",
+              (double)flashblocks_silence_ms(&r, clock_mono_ms()) / 1e3);
 }
 
 static void put_server(struct text *out, const char *name, const struct page_server *s, double value)
@@ -256,6 +292,7 @@ void metrics_put_pages(const struct status *status, struct metrics_cpu *cpu, str
     put_node(out, &health);
     put_supervisor(out, &supervisor);
     put_children(status, out, &supervisor);
+    put_flashblocks(status, out, &supervisor);
     put_raft(out, &consensus);
     put_process(status, out, &supervisor, cpu);
 }

@@ -11,7 +11,8 @@ int status_set_page(struct status *s, const struct msg_page *page, int fd)
 {
     static const size_t bytes[] = {[ROLE_SUPERVISOR] = sizeof(struct page_supervisor),
                                    [ROLE_CONSENSUS] = sizeof(struct page_consensus),
-                                   [ROLE_HEALTHD] = sizeof(struct page_health)};
+                                   [ROLE_HEALTHD] = sizeof(struct page_health),
+                                   [ROLE_RELAY] = sizeof(struct page_relay)};
     uint32_t owner = page->owner_role;
     if (owner >= sizeof bytes / sizeof bytes[0] || bytes[owner] == 0)
         return OC_EPROTO;
@@ -103,6 +104,29 @@ bool status_read_supervisor(const struct status *s, struct page_supervisor *ret)
     return read_page(s->pages[ROLE_SUPERVISOR], ret, sizeof *ret);
 }
 
+/* The relay's texts quote strangers, and one becomes the label of a metric. */
+static void make_printable(char text[TEXT_SIZE])
+{
+    text[TEXT_SIZE - 1] = '\0';
+    for (; *text != '\0'; text++)
+        if (*text < ' ' || *text > '~')
+            *text = '?';
+}
+
+void status_read_relay(const struct status *s, const struct page_supervisor *supervisor, struct page_relay *ret)
+{
+    (void)read_page(s->pages[ROLE_RELAY], ret, sizeof *ret);
+    make_printable(ret->source);
+    make_printable(ret->source_error);
+    if (supervisor->children[CHILD_RELAY].state != LIFE_RUNNING)
+        ret->is_connected = ret->client_count = 0;
+}
+
+bool status_has_child(const struct page_supervisor *supervisor, unsigned child)
+{
+    return child == CHILD_NODE ? supervisor->node_managed != 0 : child != CHILD_RELAY || supervisor->relay_port != 0;
+}
+
 bool status_read_usage(const struct status *s, enum proc_role owner, uint32_t incarnation, struct process_usage *ret)
 {
     const struct page_reader *page = s->pages[owner];
@@ -112,10 +136,20 @@ bool status_read_usage(const struct status *s, enum proc_role owner, uint32_t in
     return true;
 }
 
-bool status_answers_leader(const struct status *s)
+uint64_t status_leading_term(const struct status *s, uint64_t previous)
 {
     struct page_supervisor supervisor;
     struct page_consensus consensus;
-    (void)read_page(s->pages[ROLE_SUPERVISOR], &supervisor, offsetof(struct page_supervisor, leader));
-    return supervisor.overridden != 0 || (status_read_leadership(s, &consensus) && consensus.leader_ready != 0);
+    if (!read_page(s->pages[ROLE_SUPERVISOR], &supervisor, offsetof(struct page_supervisor, leader)))
+        supervisor.overridden = previous == STATUS_OVERRIDDEN;
+    if (supervisor.overridden != 0)
+        return STATUS_OVERRIDDEN;
+    if (!status_read_leadership(s, &consensus))
+        return fresh_consensus(s) != NULL ? previous : 0;
+    return consensus.leader_ready != 0 ? consensus.term : 0;
+}
+
+bool status_answers_leader(const struct status *s)
+{
+    return status_leading_term(s, 0) != 0;
 }

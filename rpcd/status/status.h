@@ -28,7 +28,9 @@
  *   window          {payloads, bytes}
  *   cluster_id      hex, "" before the node is in a cluster
  *   membership_version
- *   children        [{name, state, pid, incarnation, restarts}] for consensus, healthd, rpcd, op-node
+ *   children        [{name, state, pid, incarnation, restarts}] for consensus, healthd, rpcd, relay, op-node
+ *   flashblocks     {state, text, source, addr, port, clients, forwarded, discarded, slow_clients, silence_ms}; null
+ *                   without a relay. flashblocks.h explains the states
  *   servers         [{id, addr, suffrage, awaited, forked, contact_age_ms, record}]; forked: its op-node is on another
  *                   branch than the leader's; contact_age_ms null = never heard;
  *                   record null or {age_ms, ready_reason, paused, sequencing, unsafe_head, safe_head, wall_ms} */
@@ -47,9 +49,9 @@
 
 struct status {
     const struct config_common *config;
-    struct page_reader *pages[ROLE_HEALTHD + 1]; /* by owner; to be read with the functions below */
-    bool is_consensus_down;                      /* its page is stale until the next consensus process has one */
-    struct event_reader *events;                 /* NULL until the supervisor has sent it */
+    struct page_reader *pages[ROLE_RELAY + 1]; /* by owner; to be read with the functions below */
+    bool is_consensus_down;                    /* its page is stale until the next consensus process has one */
+    struct event_reader *events;               /* NULL until the supervisor has sent it */
     struct commit_history commits;
 };
 
@@ -67,10 +69,18 @@ bool status_read_consensus_any_age(const struct status *s, struct page_consensus
 bool status_read_health(const struct status *s, struct page_health *ret);
 /* This page is never stale, because rpcd exits when the supervisor dies. */
 bool status_read_supervisor(const struct status *s, struct page_supervisor *ret);
+/* Accepts a stale page. A relay that does not run has no source and no clients. */
+void status_read_relay(const struct status *s, const struct page_supervisor *supervisor, struct page_relay *ret);
+/* Whether this conductor is set up to run that process. */
+bool status_has_child(const struct page_supervisor *supervisor, unsigned child);
 
 /* Returns false if there is no page of that incarnation (0: any). */
 bool status_read_usage(const struct status *s, enum proc_role owner, uint32_t incarnation, struct process_usage *ret);
 
+/* The term in which this node leads, STATUS_OVERRIDDEN, or 0 if it does not lead. A page cannot be read while its owner
+ * is held up in the middle of a write. The answer is then `previous`, until the page is stale. */
+#define STATUS_OVERRIDDEN UINT64_MAX
+uint64_t status_leading_term(const struct status *s, uint64_t previous);
 /* What conductor_leader answers. */
 bool status_answers_leader(const struct status *s);
 

@@ -1,4 +1,5 @@
 /* Writes the shared pages as JSON. status.h describes the members. */
+#include "rpcd/status/flashblocks.h"
 #include "rpcd/status/heads.h"
 #include "rpcd/status/status.h"
 
@@ -65,10 +66,8 @@ static const char *health_reason_name(uint32_t reason)
 const char *status_child_name(unsigned child)
 {
     static const char *const names[CHILD_COUNT] = {
-        [CHILD_CONSENSUS] = "consensus",
-        [CHILD_HEALTHD] = "healthd",
-        [CHILD_RPCD] = "rpcd",
-        [CHILD_NODE] = "op-node",
+        [CHILD_CONSENSUS] = "consensus", [CHILD_HEALTHD] = "healthd", [CHILD_RPCD] = "rpcd",
+        [CHILD_RELAY] = "relay",         [CHILD_NODE] = "op-node",
     };
     return PICK(names, child);
 }
@@ -156,8 +155,10 @@ static void put_supervisor(struct text *o, const struct page_supervisor *p, bool
              bool_text(is_known && p->paused == 0 && p->stopped == 0), bool_text(p->healthy != 0),
              ready_reason_words(is_known ? p->ready_reason : READY_UNKNOWN)->name,
              bool_text(p->certificates_refused != 0), p->last_handover_us, p->last_handover_wall_ms);
-    for (unsigned i = 0; i < (p->node_managed != 0 ? CHILD_COUNT : CHILD_NODE); i++) {
+    for (unsigned i = 0; i < CHILD_COUNT; i++) {
         const struct page_child *c = &p->children[i];
+        if (!status_has_child(p, i))
+            continue;
         text_put(o, "%s{\"name\":\"%s\",\"state\":\"%s\",\"pid\":%u,\"incarnation\":%u,\"restarts\":%u}",
                  i > 0 ? "," : "", status_child_name(i), lifecycle_state_name((enum lifecycle_state)c->state), c->pid,
                  c->incarnation, c->restarts);
@@ -229,5 +230,7 @@ void status_put_json(const struct status *s, struct text *out)
     put_supervisor(out, &supervisor, has_supervisor);
     put_health(out, &health, has_health);
     put_consensus(out, &consensus, has_consensus);
+    text_put(out, ",\"flashblocks\":");
+    flashblocks_put_json(s, &supervisor, out);
     text_put(out, "}");
 }

@@ -193,6 +193,8 @@
       ['commits here', count(status.commits) + (status.commits_failed ? ', ' + count(status.commits_failed) + ' failed' : '')],
       ['window', count(status.window.payloads) + ' payloads, ' + (status.window.bytes / 1e6).toFixed(1) + ' MB'],
       ['term', count(status.term)], ['membership', 'version ' + count(status.membership_version)]);
+    const relay = status.flashblocks;
+    if (relay) facts.push(['flashblocks', [relay.text, relay.state === 'forwarding' ? 's-good' : relay.state === 'standby' ? '' : 's-bad']]);
     fill('facts', facts.map(f => row(f[0], [f[1]])));
     fill('processes', status.children.map(c => row(c.name, [[c.state, c.state === 'running' ? 's-good' : 's-warn'], c.pid ? String(c.pid) : '', String(c.restarts)])));
   }

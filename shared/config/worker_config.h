@@ -10,6 +10,7 @@
 
 #define CONFIG_URL_SIZE 1024
 #define CONFIG_PATH_SIZE 1024
+#define CONFIG_HOST_LIST_SIZE 16384
 #define CONFIG_PEM_SIZE 65536                /* of all certificates and keys together */
 #define RPC_TOKEN_SIZE 65                    /* 64 hex digits and a NUL */
 #define WINDOW_PAYLOADS_MAX 1024             /* of --raft.window-payloads */
@@ -91,6 +92,13 @@ struct config_rpcd {
     uint32_t has_jwt_secret;
     uint8_t jwt_secret[JWT_SECRET_BYTES];
     char node_token[RPC_TOKEN_SIZE]; /* of the managed op-node */
+};
+
+struct config_relay {
+    struct config_common common;
+    char source_url[CONFIG_URL_SIZE];
+    char proxy[CONFIG_URL_SIZE];
+    char no_proxy[CONFIG_HOST_LIST_SIZE];
 };
 
 #endif

@@ -15,4 +15,7 @@
 #define PAYLOAD_UNKNOWN_FIELDS_MAX 64
 #define PAYLOAD_UNKNOWN_FIELDS_MAX_BYTES ((size_t)64 << 10)
 
+/* The largest flashblock, as in the Go op-conductor. */
+#define FLASHBLOCK_MAX_BYTES ((size_t)10 << 20)
+
 #endif

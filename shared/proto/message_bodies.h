@@ -59,7 +59,7 @@ struct msg_page {
     uint32_t incarnation;
 };
 
-enum listener_kind { LISTENER_RPC = 1, LISTENER_METRICS, LISTENER_ADMIN };
+enum listener_kind { LISTENER_RPC = 1, LISTENER_METRICS, LISTENER_ADMIN, LISTENER_FLASHBLOCKS };
 struct msg_listener {
     uint32_t kind;
     uint32_t port; /* as bound; 0 for a Unix socket */

@@ -5,7 +5,8 @@
 #define CONS ROLE_CONSENSUS
 #define HEALTH ROLE_HEALTHD
 #define RPC ROLE_RPCD
-#define WORKERS (ROLE_CONSENSUS | ROLE_HEALTHD | ROLE_RPCD)
+#define RELAY ROLE_RELAY
+#define WORKERS (ROLE_CONSENSUS | ROLE_HEALTHD | ROLE_RPCD | ROLE_RELAY)
 #define H PHASE_HANDSHAKE
 #define S PHASE_STARTING
 #define R PHASE_RUNNING
@@ -50,6 +51,8 @@ const char *proc_role_name(enum proc_role role)
         return "healthd";
     case ROLE_RPCD:
         return "rpcd";
+    case ROLE_RELAY:
+        return "relay";
     }
     return "unknown";
 }

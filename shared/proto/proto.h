@@ -14,8 +14,9 @@ enum proc_role {
     ROLE_CONSENSUS = 2,
     ROLE_HEALTHD = 4,
     ROLE_RPCD = 8,
+    ROLE_RELAY = 16,
 };
-/* "supervisor", "consensus", "healthd", "rpcd". */
+/* "supervisor", "consensus", "healthd", "rpcd", "relay". */
 const char *proc_role_name(enum proc_role role);
 
 enum msg_phase { PHASE_HANDSHAKE = 1, PHASE_STARTING = 2, PHASE_RUNNING = 4 };

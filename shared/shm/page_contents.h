@@ -73,6 +73,19 @@ struct page_health {
     uint64_t safe_interval_ms;        /* --healthcheck.safe-interval */
 };
 
+/* Times are those of CLOCK_MONOTONIC. */
+struct page_relay {
+    uint64_t is_connected;      /* to its source */
+    uint64_t last_message_ms;   /* before the first: when the relay started */
+    uint64_t forwards_since_ms; /* 0: this node does not lead */
+    uint64_t client_count;
+    uint64_t forwarded_total, discarded_total;
+    uint64_t slow_clients_total;
+    uint64_t dials_ok_total, dials_failed_total;
+    char source[TEXT_SIZE];       /* its URL, without secrets */
+    char source_error[TEXT_SIZE]; /* why it is not connected */
+};
+
 enum lifecycle_state {
     LIFE_DOWN,
     LIFE_SPAWNING,
@@ -98,7 +111,7 @@ struct page_child {
     uint64_t resident_bytes; /* only of op-node; the workers publish it in their own pages */
 };
 
-enum { CHILD_CONSENSUS, CHILD_HEALTHD, CHILD_RPCD, CHILD_NODE, CHILD_COUNT };
+enum { CHILD_CONSENSUS, CHILD_HEALTHD, CHILD_RPCD, CHILD_RELAY, CHILD_NODE, CHILD_COUNT };
 
 struct page_supervisor {
     uint32_t paused;
@@ -110,6 +123,8 @@ struct page_supervisor {
     uint32_t active;               /* enum node_tristate */
     uint32_t ready_reason;         /* enum ready_reason of this node */
     uint64_t certificates_refused; /* the newest files cannot be used */
+    uint64_t relay_port;           /* where flashblocks clients connect; 0: there is no relay */
+    char relay_host[48];
     struct page_child children[CHILD_COUNT];
     uint64_t starts_ok_total, starts_already_total;
     uint64_t stops_ok_total, stops_already_total;
@@ -126,6 +141,7 @@ struct page_supervisor {
 
 _Static_assert(sizeof(struct page_consensus) % 8 == 0, "pages are copied in words");
 _Static_assert(sizeof(struct page_health) % 8 == 0, "pages are copied in words");
+_Static_assert(sizeof(struct page_relay) % 8 == 0, "pages are copied in words");
 _Static_assert(sizeof(struct page_supervisor) % 8 == 0, "pages are copied in words");
 
 #endif

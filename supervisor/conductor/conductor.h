@@ -24,7 +24,7 @@ struct conductor_io {
     int (*node_start)(void *ctx);
     int (*node_stop)(void *ctx);
     int (*node_restart)(void *ctx);
-    /* Restarts ROLE_CONSENSUS, ROLE_HEALTHD or ROLE_RPCD. Returns 0 or a negative code. */
+    /* Restarts a worker. Returns 0 or a negative code. */
     int (*worker_restart)(void *ctx, enum proc_role role);
     /* Publishes the status page. The loop fills in children[] and log_dropped_total, which are zero here. */
     void (*publish)(void *ctx, const struct page_supervisor *page);

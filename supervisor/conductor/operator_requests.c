@@ -188,10 +188,14 @@ static int hand_over_first(struct conductor *c, uint32_t verb, uint64_t request_
 
 static int restart_worker(struct conductor *c, const char *name, uint64_t request_id, char *ret_text)
 {
-    static const enum proc_role roles[] = {ROLE_CONSENSUS, ROLE_HEALTHD, ROLE_RPCD};
+    static const enum proc_role roles[] = {ROLE_CONSENSUS, ROLE_HEALTHD, ROLE_RPCD, ROLE_RELAY};
     for (size_t i = 0; i < sizeof roles / sizeof roles[0]; i++) {
         if (strcmp(name, proc_role_name(roles[i])) != 0)
             continue;
+        if (roles[i] == ROLE_RELAY && c->opts->relay_source[0] == '\0') {
+            snprintf(ret_text, TEXT_SIZE, "this conductor has no relay: start it with --rollupboost.ws-url");
+            return -ENOTSUP;
+        }
         if (roles[i] != ROLE_RPCD)
             return c->io.worker_restart(c->io.ctx, roles[i]);
         /* The answer goes through rpcd, so send it first. */
@@ -199,7 +203,7 @@ static int restart_worker(struct conductor *c, const char *name, uint64_t reques
         (void)c->io.worker_restart(c->io.ctx, roles[i]);
         return ANSWER_LATER;
     }
-    snprintf(ret_text, TEXT_SIZE, "no such worker: want consensus, healthd or rpcd");
+    snprintf(ret_text, TEXT_SIZE, "no such worker: want consensus, healthd, rpcd or relay");
     return -EINVAL;
 }
 

@@ -1,8 +1,9 @@
-/* Checks the options as a whole: required flags, unsupported features, limits, and values that contradict each other.
+/* Checks the options as a whole: required flags, limits, and values that contradict each other.
  * Also fills in the options that depend on others. */
 #include "supervisor/config/options_internal.h"
 
 #include "shared/base/err.h"
+#include "shared/base/url.h"
 #include "supervisor/config/env.h"
 #include "supervisor/config/parse_values.h"
 
@@ -60,20 +61,13 @@ static bool turns_feature_on(const struct flag *flag, const char *text)
     return *text != '\0' && strcmp(text, flag->default_text) != 0;
 }
 
-static int check_unsupported(const struct check *c)
+static void warn_about_inert_flags(const struct check *c)
 {
     for (unsigned i = 0; i < flag_count; i++) {
         const struct flag *flag = &flag_table[i];
-
-        if (c->given->by[i] == GIVEN_NO || !turns_feature_on(flag, c->given->text[i]))
-            continue;
-        if (flag->group == GROUP_REFUSED)
-            return FAIL_CONFIG(c, "flag %s (\"%.200s\") is not supported: %s", flag->name, c->given->text[i],
-                               flag->help);
-        if (flag->group == GROUP_INERT)
+        if (flag->group == GROUP_INERT && c->given->by[i] != GIVEN_NO && turns_feature_on(flag, c->given->text[i]))
             options_warn(c->opts, "", "Flag %s has no effect: %s", flag->name, flag->help);
     }
-    return 0;
 }
 
 /* Removes the brackets around an IPv6 address. Refuses a host that includes a port. */
@@ -370,18 +364,45 @@ static int check_rpc(const struct check *c)
     return 0;
 }
 
+/* The variables for proxies have two spellings. */
+static const char *find_proxy_variable(const struct check *c, const char *upper, const char *lower)
+{
+    const char *value = env_find(c->given->envp, upper);
+    if (value == NULL || *value == '\0')
+        value = env_find(c->given->envp, lower);
+    return value != NULL ? value : "";
+}
+
+static int check_relay(const struct check *c)
+{
+    struct options *o = c->opts;
+    if (*o->relay_source == '\0')
+        return 0;
+    if (!url_is_websocket(o->relay_source))
+        return FAIL_CONFIG(c, "--rollupboost.ws-url must start with ws:// or wss:// and have a valid host and port, "
+                              "for example ws://127.0.0.1:1112");
+    o->relay_proxy = url_find_server(o->relay_source).is_tls ? find_proxy_variable(c, "HTTPS_PROXY", "https_proxy")
+                                                             : find_proxy_variable(c, "HTTP_PROXY", "http_proxy");
+    o->relay_no_proxy = find_proxy_variable(c, "NO_PROXY", "no_proxy");
+    if (strlen(o->relay_proxy) >= CONFIG_URL_SIZE || strlen(o->relay_no_proxy) >= CONFIG_HOST_LIST_SIZE)
+        return FAIL_CONFIG(c, "HTTP_PROXY and HTTPS_PROXY must be shorter than %d bytes, and NO_PROXY than %d",
+                           CONFIG_URL_SIZE, CONFIG_HOST_LIST_SIZE);
+    return *o->relay_host != '\0' ? check_host(c, "websocket.server-addr", "invalid relay config", o->relay_host) : 0;
+}
+
 int options_check(struct options *opts, const struct given *given, char *err, size_t err_size)
 {
     struct check c = {opts, given, err, err_size};
     bool node = !opts->raft_witness;
-    if (check_required(&c) != 0 || check_unsupported(&c) != 0 || check_files(&c) != 0 ||
+    warn_about_inert_flags(&c);
+    if (check_required(&c) != 0 || check_files(&c) != 0 ||
         check_host(&c, "consensus.addr", "missing consensus address", opts->consensus_host) != 0 ||
         check_advertised(&c) != 0 || check_tls(&c) != 0 || check_identity(&c) != 0 ||
         check_url(&c, "node.rpc", "missing node RPC", opts->node_rpc, node) != 0 ||
         check_url(&c, "execution.rpc", "missing geth RPC", opts->execution_rpc, node) != 0 ||
         check_url(&c, "supervisor.rpc", "invalid supervisor RPC", opts->supervisor_rpc, false) != 0 ||
         check_boost(&c) != 0 || check_health(&c) != 0 || check_raft(&c) != 0 || check_rpc(&c) != 0 ||
-        check_command(&c) != 0)
+        check_relay(&c) != 0 || check_command(&c) != 0)
         return OC_ESYNTAX;
     return 0;
 }

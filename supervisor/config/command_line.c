@@ -206,7 +206,7 @@ static enum options_outcome usage_error(struct options_report *report, const cha
 enum options_outcome options_parse(int argc, char *const argv[], char *const envp[], bool stdout_is_tty,
                                    struct options *opts, struct options_report *ret_report)
 {
-    struct line line = {0};
+    struct line line = {.given.envp = envp};
     char err[sizeof ret_report->error - 64] = "";
     memset(opts, 0, sizeof *opts);
     memset(ret_report, 0, sizeof *ret_report);

@@ -120,6 +120,13 @@ const struct flag flag_table[] = {
      "Unix socket for local operators; by default in /run/op-conductor, none if empty.", FIELD(admin_socket)},
     {"rpc.jwt-secret", FLAG_STRING, GROUP_RPC, NEED_NO, "FILE", "",
      "Serve only callers with a token made from the secret in this file; see conductorctl token.", FIELD(jwt_secret_path)},
+    /* ---- flashblocks ---- */
+    {"rollupboost.ws-url", FLAG_STRING, GROUP_FLASHBLOCKS, NEED_NO, "URL", "",
+     "Relay the flashblocks from this ws:// or wss:// URL while this node is the leader.", FIELD(relay_source)},
+    {"websocket.server-addr", FLAG_STRING, GROUP_FLASHBLOCKS, NEED_NO, "HOST", "",
+     "Address on which the relay listens; if not set, all IPv4 and IPv6 addresses.", FIELD(relay_host)},
+    {"websocket.server-port", FLAG_INT, GROUP_FLASHBLOCKS, NEED_NO, "PORT", "8546",
+     "Port on which the relay listens; 0 picks a free one.", FIELD(relay_port)},
     /* ---- metrics ---- */
     {"metrics.enabled", FLAG_BOOL, GROUP_METRICS, NEED_NO, NULL, "false",
      "Serve Prometheus metrics.", FIELD(metrics_enabled)},
@@ -164,15 +171,10 @@ const struct flag flag_table[] = {
      "Only Go programs have these profiles.", NOWHERE},
     {"pprof.type", FLAG_PPROF_TYPE, GROUP_INERT, NEED_NO, "TYPE", "",
      "Only Go programs have these profiles.", NOWHERE},
-    {"websocket.server-port", FLAG_INT, GROUP_INERT, NEED_NO, "PORT", "8546",
-     "This version has no flashblocks relay.", NOWHERE},
     {"execution.ws-url", FLAG_STRING, GROUP_INERT, NEED_NO, "URL", "",
      "This version learns about reorgs from op-node.", NOWHERE},
     {"reorg-recovery.enabled", FLAG_BOOL, GROUP_INERT, NEED_NO, NULL, "false",
      "This version always recovers from reorgs.", NOWHERE},
-    /* ---- refused; the help text says what to do instead ---- */
-    {"rollupboost.ws-url", FLAG_STRING, GROUP_REFUSED, NEED_NO, "URL", "",
-     "This version has no flashblocks relay; let the clients connect to rollup-boost.", NOWHERE},
 };
 /* clang-format on */
 
@@ -197,11 +199,11 @@ const char *flag_group_title(enum flag_group group)
         [GROUP_MANAGED] = "RUNNING OP-NODE AS A CHILD",
         [GROUP_HEALTH] = "HEALTH CHECKS",
         [GROUP_RPC] = "RPC",
+        [GROUP_FLASHBLOCKS] = "FLASHBLOCKS",
         [GROUP_METRICS] = "METRICS",
         [GROUP_LOG] = "LOG",
         [GROUP_OPERATION] = "OPERATION",
         [GROUP_INERT] = "ACCEPTED WITHOUT EFFECT",
-        [GROUP_REFUSED] = "NOT SUPPORTED BY THIS VERSION",
     };
     return titles[group];
 }

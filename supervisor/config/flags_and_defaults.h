@@ -26,11 +26,11 @@ enum flag_group {
     GROUP_MANAGED,
     GROUP_HEALTH,
     GROUP_RPC,
+    GROUP_FLASHBLOCKS,
     GROUP_METRICS,
     GROUP_LOG,
     GROUP_OPERATION,
     GROUP_INERT,
-    GROUP_REFUSED,
     GROUP_COUNT
 };
 
@@ -39,7 +39,7 @@ enum flag_need { NEED_NO, NEED_YES, NEED_UNLESS_WITNESS };
 struct flag {
     const char *name;
     enum flag_type type;
-    enum flag_group group; /* setting a GROUP_INERT flag gives a warning, a GROUP_REFUSED flag an error */
+    enum flag_group group; /* setting a GROUP_INERT flag gives a warning */
     enum flag_need need;
     const char *value_name;   /* in --help; NULL for booleans */
     const char *default_text; /* "": none */

@@ -15,7 +15,7 @@ const char *options_version(void)
 
 static void print_flag(FILE *out, const struct flag *flag)
 {
-    bool has_default = *flag->default_text != '\0' && flag->group != GROUP_INERT && flag->group != GROUP_REFUSED;
+    bool has_default = *flag->default_text != '\0' && flag->group != GROUP_INERT;
     char env[ENV_NAME_SIZE];
     int used = 0;
     env_name_from_flag(flag->name, env);

@@ -81,6 +81,12 @@ struct options {
     char metrics_host[OPTIONS_HOST_SIZE];
     uint32_t metrics_port;
 
+    /* ---- flashblocks ---- */
+    char relay_source[CONFIG_URL_SIZE];       /* "": no relay */
+    char relay_host[OPTIONS_HOST_SIZE];       /* "": all addresses */
+    uint32_t relay_port;                      /* 0: the system picks */
+    const char *relay_proxy, *relay_no_proxy; /* for the source; borrowed from the environment */
+
     /* ---- operation ---- */
     bool paused;
     enum log_level log_level;

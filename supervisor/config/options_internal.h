@@ -11,6 +11,7 @@ struct given {
     enum given_by by[FLAG_COUNT_MAX];
     const char *text[FLAG_COUNT_MAX]; /* borrowed from argv or envp */
     char *const *command;             /* what follows `--`; NULL when there is no `--` */
+    char *const *envp;
 };
 
 /* The text that a flag was set to. NULL: it was not set. */

@@ -97,3 +97,12 @@ void worker_settings_for_rpcd(const struct options *opts, uint32_t incarnation, 
     ret->has_jwt_secret = opts->jwt_secret_path[0] != '\0';
     memcpy(ret->jwt_secret, opts->jwt_secret, sizeof ret->jwt_secret);
 }
+
+void worker_settings_for_relay(const struct options *opts, uint32_t incarnation, struct config_relay *ret)
+{
+    memset(ret, 0, sizeof *ret);
+    pack_common(opts, ROLE_RELAY, incarnation, sizeof *ret, &ret->common);
+    pack_string(ret->source_url, sizeof ret->source_url, opts->relay_source);
+    pack_string(ret->proxy, sizeof ret->proxy, opts->relay_proxy);
+    pack_string(ret->no_proxy, sizeof ret->no_proxy, opts->relay_no_proxy);
+}

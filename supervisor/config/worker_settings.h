@@ -8,5 +8,6 @@
 void worker_settings_for_consensus(const struct options *opts, uint32_t incarnation, struct config_consensus *ret);
 void worker_settings_for_healthd(const struct options *opts, uint32_t incarnation, struct config_healthd *ret);
 void worker_settings_for_rpcd(const struct options *opts, uint32_t incarnation, struct config_rpcd *ret);
+void worker_settings_for_relay(const struct options *opts, uint32_t incarnation, struct config_relay *ret);
 
 #endif

@@ -103,13 +103,18 @@ static int watch_process(struct child *c, const struct spawned *s)
     return rc;
 }
 
+static bool is_final(const struct child *c, int exec_err, int code, int sig)
+{
+    return !c->is_optional && backoff_is_final(&c->backoff, c->kind == LIFE_KIND_WORKER, exec_err, code, sig);
+}
+
 static void fail_start(struct child *c, uint64_t now_ns, int rc, const char *error)
 {
     bool no_program = rc == -ENOENT || rc == -EACCES;
     c->hooks->spawned(c->hooks->ctx, c, false);
     child_output_close(&c->log);
     snprintf(c->reason, sizeof c->reason, "%s", error);
-    if (no_program && backoff_is_final(&c->backoff, c->kind == LIFE_KIND_WORKER, -rc, 0, 0)) {
+    if (no_program && is_final(c, -rc, 0, 0)) {
         c->exit_code = WORKER_EXIT_CONFIG;
         c->exit_signal = 0;
         child_event(c, now_ns, LIFE_EV_GIVE_UP);
@@ -258,7 +263,6 @@ static void explain_failure(struct child *c)
 
 static void decide_after_exit(struct child *c, uint64_t now_ns)
 {
-    bool is_worker = c->kind == LIFE_KIND_WORKER;
     bool was_ready = c->ready_ns != 0;
     bool asked = child_end_was_asked(c);
     int code = c->final_code != 0 ? c->final_code : c->exit_code;
@@ -274,7 +278,7 @@ static void decide_after_exit(struct child *c, uint64_t now_ns)
     c->restart_asked = false;
     if (!c->wanted) {
         child_event(c, now_ns, LIFE_EV_REST);
-    } else if (!asked && backoff_is_final(&c->backoff, is_worker, c->failure.err, code, sig)) {
+    } else if (!asked && is_final(c, c->failure.err, code, sig)) {
         explain_failure(c);
         c->exit_code = code;
         c->exit_signal = sig;

@@ -37,6 +37,7 @@ struct child {
     struct child_line_style log_style;
     uint64_t limits_ms[LIFE_STATE_COUNT]; /* how long each state may last; 0: no limit */
     uint64_t backoff_cap_ms;
+    bool is_optional; /* the conductor works without it: no failure is final, and nobody waits for its start */
     const struct child_hooks *hooks;
     struct loop *loop;
     struct output *out;

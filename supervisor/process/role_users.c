@@ -17,6 +17,7 @@
 #define CONSENSUS_USER "op-conductor"
 #define HEALTHD_USER "op-conductor-healthd"
 #define RPCD_USER "op-conductor-rpcd"
+#define RELAY_USER "op-conductor-relay"
 #define OP_NODE_USER "op-conductor-node"
 
 /* The supervisor must also be able to stop its children. */
@@ -74,6 +75,8 @@ void role_users_find(const struct options *opts, struct role_users *ret)
     bool has_all = find(CONSENSUS_USER, &ret->consensus);
     has_all &= find(HEALTHD_USER, &ret->healthd);
     has_all &= find(RPCD_USER, &ret->rpcd);
+    if (opts->relay_source[0] != '\0')
+        has_all &= find(RELAY_USER, &ret->relay);
     /* If op-conductor runs as root, op-node's files may belong to root. */
     if (geteuid() != 0)
         has_all &= find(OP_NODE_USER, &ret->op_node);
@@ -83,7 +86,7 @@ void role_users_find(const struct options *opts, struct role_users *ret)
         LOG_WARN("op-node runs as the owner of the Raft log. docs/operations.md says how to give it its own user");
     if (!has_all)
         LOG_WARN("Some processes share the user of op-conductor, because theirs do not exist",
-                 LOG_S("users", CONSENSUS_USER ", " HEALTHD_USER ", " RPCD_USER ", " OP_NODE_USER));
+                 LOG_S("users", CONSENSUS_USER ", " HEALTHD_USER ", " RPCD_USER ", " RELAY_USER ", " OP_NODE_USER));
     if (ret->rpcd.is_own && geteuid() == 0 && !may_reach_programs(&ret->rpcd.user)) {
         memset(ret, 0, sizeof *ret);
         LOG_WARN(
@@ -104,6 +107,7 @@ const struct user *role_users_of_worker(const struct role_users *users, enum pro
 {
     const struct role_user *u = role == ROLE_CONSENSUS ? &users->consensus
                                 : role == ROLE_HEALTHD ? &users->healthd
+                                : role == ROLE_RELAY   ? &users->relay
                                                        : &users->rpcd;
     return u->is_own ? &u->user : NULL;
 }

@@ -15,7 +15,7 @@ struct role_user {
 };
 
 struct role_users {
-    struct role_user consensus, healthd, rpcd, op_node;
+    struct role_user consensus, healthd, rpcd, relay, op_node;
 };
 
 /* Logs which processes do not get their own user, and why. */

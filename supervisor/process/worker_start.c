@@ -16,7 +16,7 @@
 #include <string.h>
 #include <unistd.h>
 
-static bool has_all_workers(const char *dir)
+static bool has_needed_workers(const char *dir)
 {
     static const enum proc_role roles[] = {ROLE_CONSENSUS, ROLE_HEALTHD, ROLE_RPCD};
     char path[PATH_MAX + 64];
@@ -45,7 +45,7 @@ static int find_dir(struct workers *w, char *error, size_t error_size)
         *slash = '\0';
     for (size_t i = 0; i < sizeof places / sizeof places[0]; i++) {
         int len = snprintf(w->dir, sizeof w->dir, "%s%s", self, places[i]);
-        if (len > 0 && (size_t)len < sizeof w->dir && has_all_workers(w->dir))
+        if (len > 0 && (size_t)len < sizeof w->dir && has_needed_workers(w->dir))
             return 0;
     }
     snprintf(error, error_size,
@@ -123,6 +123,7 @@ static int make_config(const struct workers *w, enum proc_role role, uint32_t in
         struct config_consensus consensus;
         struct config_healthd healthd;
         struct config_rpcd rpcd;
+        struct config_relay relay;
     } config;
     size_t bytes;
 
@@ -139,6 +140,10 @@ static int make_config(const struct workers *w, enum proc_role role, uint32_t in
     case ROLE_HEALTHD:
         worker_settings_for_healthd(w->opts, incarnation, &config.healthd);
         bytes = sizeof config.healthd;
+        break;
+    case ROLE_RELAY:
+        worker_settings_for_relay(w->opts, incarnation, &config.relay);
+        bytes = sizeof config.relay;
         break;
     default:
         worker_settings_for_rpcd(w->opts, incarnation, &config.rpcd);
@@ -183,8 +188,9 @@ int workers_prepare(struct workers *w, enum proc_role role, uint32_t incarnation
     spec->no_new_privs = true;
     spec->directory_fd = role == ROLE_CONSENSUS ? 0 : w->empty_dir_fd; /* the path of its storage may be relative */
     spec->user = role_users_of_worker(w->users, role);
-    /* If the supervisor dies, workers see the end of their channel and exit. Kill consensus and rpcd in any case: if
-     * they hang, they keep the storage or the ports from the next start. healthd must live to stop the sequencer. */
+    /* If the supervisor dies, workers see the end of their channel and exit. Kill them in any case: if
+     * they hang, they keep the storage or the ports from the next start. Only healthd must live to stop the sequencer.
+     */
     if (role != ROLE_HEALTHD)
         spec->death_signal = SIGKILL;
     *ret_config_fd = config_fd;

@@ -21,7 +21,8 @@ MAY_LINK = {
     "op-conductor-consensus": {"libraft", "libuv", "libssl", "libcrypto", "libseccomp"},
     "op-conductor-healthd": {"libcurl", "libcjson", "libseccomp"},
     "op-conductor-rpcd": {"libuv", "libcurl", "libcjson", "libllhttp", "libcrypto", "libseccomp"},
-    "conductorctl": {"libcurl", "libcjson", "libcrypto"},
+    "op-conductor-relay": {"libuv", "libcurl", "libwslay", "libllhttp", "libcrypto", "libseccomp"},
+    "conductorctl": {"libcurl", "libcjson", "libcrypto", "libuv", "libwslay"},
 }
 # Blocks, resolves, or starts threads: none of it belongs into the process that must always answer.
 SUPERVISOR_MUST_NOT_CALL = {
@@ -55,6 +56,7 @@ MAY_KNOW = {
     "rpcd/metrics": {"rpcd/access", "rpcd/status", "rpcd/rpc"},
     "rpcd/status_page": {"rpcd/status"},
     "rpcd/methods": {"rpcd/status", "rpcd/rpc", "rpcd/metrics"},
+    "rpcd/relay": {"rpcd/status"},
     "rpcd/ctl": {"rpcd/access", "rpcd/rpc"},
     "rpcd/ctl/pki": {"rpcd/ctl"},
 }

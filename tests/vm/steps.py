@@ -13,7 +13,7 @@ import captured_workers as captured
 
 CTL = "conductorctl"  # by its admin socket
 SIM = "/usr/local/bin/op-node-sim"
-USERS = "op-conductor,op-conductor-supervisor,op-conductor-healthd,op-conductor-rpcd,op-conductor-node"
+USERS = "op-conductor,op-conductor-supervisor,op-conductor-healthd,op-conductor-rpcd,op-conductor-relay,op-conductor-node"
 STATE = ("/var/lib/op-conductor", "/var/lib/op-conductor-node")
 BLOCK_MS = 500
 # What systemd, apt and logins change on their own on any machine.

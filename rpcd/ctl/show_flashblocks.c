@@ -1,0 +1,145 @@
+/* conductorctl flashblocks: shows the state of the relay, or what its clients receive. */
+#include "rpcd/ctl/conductorctl.h"
+#include "rpcd/ctl/json_field.h"
+#include "shared/base/clock.h"
+#include "shared/base/url.h"
+#include "shared/payload/size_limits.h"
+#include "shared/websocket/client.h"
+
+#include <inttypes.h>
+#include <signal.h>
+#include <string.h>
+#include <unistd.h>
+
+#define URL_SIZE 320
+
+struct followed {
+    struct websocket_client client;
+    char name[URL_SIZE];
+    bool is_json;
+    bool is_away; /* and the user has been told */
+};
+
+static void print_summary(const struct followed *f, const cJSON *flashblock, size_t len)
+{
+    char time[CTL_TIME_SIZE];
+    ctl_format_time(clock_wall_ms(), time, sizeof time);
+    printf("%s  %s  ", time, f->name);
+    if (cJSON_IsNumber(field_get(flashblock, "index")))
+        printf("block %" PRIu64 "  index %-2" PRIu64 "  ",
+               field_number(field_get(flashblock, "metadata"), "block_number"), field_number(flashblock, "index"));
+    printf("%zu bytes\n", len);
+}
+
+static void on_message(void *ctx, const uint8_t *payload, size_t len)
+{
+    const struct followed *f = ctx;
+    cJSON *flashblock = cJSON_ParseWithLength((const char *)payload, len);
+    if (!f->is_json)
+        print_summary(f, flashblock, len);
+    else if (flashblock != NULL)
+        ctl_print_json_line(flashblock);
+    else
+        fprintf(stderr, "conductorctl: %s sent %zu bytes that are not JSON\n", f->name, len);
+    cJSON_Delete(flashblock);
+    if (ctl_flush() != CTL_OK)
+        _exit(CTL_REFUSED);
+}
+
+static void on_event(void *ctx, enum websocket_client_event event, const char *reason)
+{
+    struct followed *f = ctx;
+    if (event == WEBSOCKET_CONNECTED)
+        fprintf(stderr, "conductorctl: connected to %s\n", f->name);
+    else if (!f->is_away)
+        fprintf(stderr, "conductorctl: waiting for %s: %s\n", f->name, reason);
+    f->is_away = event != WEBSOCKET_CONNECTED;
+}
+
+/* Merges the streams, as the websocket proxy does. Runs until Ctrl-C. */
+static int follow(char *const *urls, unsigned count, bool is_json)
+{
+    static struct followed all[CTL_WORDS_MAX];
+    uv_loop_t *loop = uv_default_loop();
+    if (loop == NULL) {
+        fprintf(stderr, "conductorctl: out of memory or file descriptors\n");
+        return CTL_REFUSED;
+    }
+    ctl_exit_on_interrupt();
+    (void)signal(SIGPIPE, SIG_IGN);
+    for (unsigned i = 0; i < count; i++) {
+        const struct websocket_client_options options = {
+            .target = {.url = urls[i], .proxy = "", .no_proxy = ""},
+            .message_max_bytes = FLASHBLOCK_MAX_BYTES,
+            .on_message = on_message,
+            .on_event = on_event,
+            .ctx = &all[i],
+        };
+        url_hide_secrets(urls[i], all[i].name, sizeof all[i].name);
+        all[i].is_json = is_json;
+        websocket_client_start(&all[i].client, loop, &options);
+    }
+    uv_run(loop, UV_RUN_DEFAULT);
+    return CTL_REFUSED;
+}
+
+static int follow_given_urls(const struct ctl_request *req)
+{
+    bool is_valid = req->is_follow;
+    for (unsigned i = 0; i < req->word_count; i++)
+        is_valid &= url_is_websocket(req->words[i]);
+    if (is_valid)
+        return follow(req->words, req->word_count, req->is_json);
+    fprintf(stderr, "conductorctl: usage: conductorctl flashblocks --follow ws://HOST:PORT/ws...\n");
+    return CTL_USAGE;
+}
+
+/* A relay that listens on all addresses is where its conductor's RPC is. */
+static void find_url(const struct ctl_request *req, const cJSON *relay, char ret[URL_SIZE])
+{
+    const struct url_server rpc = url_find_server(req->rpc);
+    const char *host = field_text(relay, "addr");
+    if (strcmp(host, "::") == 0 || strcmp(host, "0.0.0.0") == 0)
+        host = rpc.host[0] != '\0' ? rpc.host : "127.0.0.1";
+    snprintf(ret, URL_SIZE, strchr(host, ':') != NULL ? "ws://[%s]:%" PRIu64 "/ws" : "ws://%s:%" PRIu64 "/ws", host,
+             field_number(relay, "port"));
+}
+
+static void print_relay(const cJSON *relay, const char *url)
+{
+    printf("%-10s %s\n", "state", field_text(relay, "text"));
+    printf("%-10s %s, quiet for %.1f s\n", "source", field_text(relay, "source"),
+           (double)field_number(relay, "silence_ms") / 1e3);
+    printf("%-10s %" PRIu64 " at %s, %" PRIu64 " dropped as too slow\n", "clients", field_number(relay, "clients"), url,
+           field_number(relay, "slow_clients"));
+    printf("%-10s %" PRIu64 " forwarded, %" PRIu64 " discarded as follower\n", "messages",
+           field_number(relay, "forwarded"), field_number(relay, "discarded"));
+}
+
+int ctl_flashblocks(const struct ctl_request *req)
+{
+    char url[URL_SIZE];
+    cJSON *status = NULL;
+    if (req->word_count > 0)
+        return follow_given_urls(req);
+    int code = ctl_call(stderr, req->rpc, "conductor_status", "[]", &status);
+    if (code != CTL_OK)
+        return code;
+    const cJSON *relay = field_get(status, "flashblocks");
+    find_url(req, relay, url);
+    if (!cJSON_IsObject(relay)) {
+        fprintf(stderr, "conductorctl: %s relays no flashblocks: start it with --rollupboost.ws-url\n",
+                field_text(status, "node"));
+        code = CTL_REFUSED;
+    } else if (req->is_follow) {
+        fprintf(stderr, "conductorctl: %s sends flashblocks only while it leads. Now: %s\n", field_text(status, "node"),
+                field_text(relay, "text"));
+        code = follow((char *[]){url}, 1, req->is_json);
+    } else if (req->is_json) {
+        ctl_print(req, relay);
+    } else {
+        print_relay(relay, url);
+    }
+    cJSON_Delete(status);
+    return code;
+}

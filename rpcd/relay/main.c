@@ -1,0 +1,133 @@
+/* op-conductor-relay: passes the leader's flashblocks on. This file has its loop and its channel to the supervisor. */
+#include "rpcd/relay/relay.h"
+#include "shared/base/clock.h"
+#include "shared/base/err.h"
+#include "shared/base/log.h"
+#include "shared/loop/chan_poll.h"
+#include "shared/loop/loop_init.h"
+#include "shared/sandbox/sandbox.h"
+#include "shared/worker/worker.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+#define CLIENTS_MAX 2048
+/* When the processors are busy, commits come first. */
+#define NICENESS 10
+/* How long before the supervisor's deadline a stopping relay gives up waiting for its clients. */
+#define DRAIN_MARGIN_NS (UINT64_C(2000000) * PAGE_BEAT_MS)
+
+struct process {
+    struct worker worker;
+    struct config_relay config;
+    uv_loop_t loop;
+    uv_timer_t beat;
+    uv_prepare_t before_sleep;
+    struct chan_poll supervisor;
+    struct relay relay;
+};
+
+static int take_listener(struct process *p, struct chan_msg *msg)
+{
+    struct msg_listener listener;
+    const int fd = msg->fd;
+    msg->fd = -1;
+    memcpy(&listener, msg->body, sizeof listener);
+    LOG_INFO("starting WebSocket server", LOG_U("port", listener.port));
+    return websocket_server_add_listener(p->relay.server, fd);
+}
+
+static int on_supervisor_message(void *ctx, struct chan_msg *msg)
+{
+    struct process *p = ctx;
+    struct msg_page page;
+    int rc = worker_handle(&p->worker, msg);
+    if (rc < 0)
+        return rc;
+    switch (msg->type) {
+    case MSG_START:
+        return worker_ready(&p->worker);
+    case MSG_PAGE:
+        memcpy(&page, msg->body, sizeof page);
+        return status_set_page(&p->relay.status, &page, msg->fd);
+    case MSG_PEER_DOWN:
+        p->relay.status.is_consensus_down = true;
+        return 0;
+    case MSG_LISTENER:
+        return take_listener(p, msg);
+    case MSG_DRAIN:
+        websocket_server_stop(p->relay.server);
+        return 0;
+    default:
+        return 0;
+    }
+}
+
+static void on_supervisor_end(void *ctx, int rc)
+{
+    (void)ctx;
+    _Exit(rc == OC_ECLOSED ? WORKER_EXIT_OK : WORKER_EXIT_INTERNAL);
+}
+
+/* Only wakes the loop. */
+static void on_beat(uv_timer_t *timer)
+{
+    (void)timer;
+}
+
+static void before_sleep(uv_prepare_t *prepare)
+{
+    struct process *p = prepare->data;
+    relay_update(&p->relay);
+    const uint64_t now_ns = clock_mono_ns();
+    page_publish(p->worker.page, &p->relay.page, now_ns);
+    uv_timer_start(&p->beat, on_beat, PAGE_BEAT_MS, 0);
+    if (p->worker.draining &&
+        (p->relay.page.client_count == 0 || now_ns + DRAIN_MARGIN_NS >= p->worker.drain_deadline_ns))
+        _Exit(WORKER_EXIT_OK);
+}
+
+/* Takes all file descriptors that it may, and returns how many clients fit. They get half: handshakes and the source
+ * need some, too. */
+static uint32_t make_room_for_clients(void)
+{
+    struct rlimit files = {0};
+    (void)getrlimit(RLIMIT_NOFILE, &files);
+    if (setrlimit(RLIMIT_NOFILE, &(struct rlimit){files.rlim_max, files.rlim_max}) == 0)
+        files.rlim_cur = files.rlim_max;
+    if (files.rlim_cur / 2 >= CLIENTS_MAX)
+        return CLIENTS_MAX;
+    LOG_WARN("The limit of open files allows fewer flashblocks clients than usual: raise it (ulimit -n)",
+             LOG_U("clients", files.rlim_cur / 2));
+    return (uint32_t)(files.rlim_cur / 2);
+}
+
+int main(void)
+{
+    static struct process p;
+    int code = worker_open(&p.worker, ROLE_RELAY, &p.config, sizeof p.config, sizeof p.relay.page);
+    if (code != 0)
+        return code;
+    (void)!nice(NICENESS);
+    const uint32_t clients_max = make_room_for_clients();
+    const CURLcode curl_code = curl_global_init(CURL_GLOBAL_DEFAULT); /* now, because OpenSSL reads its configuration */
+    const int reserve_fd = loop_open_reserve();
+    sandbox_enter(&(struct sandbox_needs){.serves = true, .urls = {p.config.source_url, p.config.proxy}});
+
+    p.supervisor = (struct chan_poll){
+        .peer = "supervisor", .on_message = on_supervisor_message, .on_end = on_supervisor_end, .ctx = &p};
+    if (curl_code != CURLE_OK || loop_init(&p.loop, reserve_fd) < 0 ||
+        chan_poll_open(&p.supervisor, &p.loop, p.worker.sup) < 0 ||
+        relay_start(&p.relay, &p.loop, &p.config, clients_max) < 0) {
+        LOG_CRIT("The relay cannot start: out of memory or file descriptors");
+        return WORKER_EXIT_TRY_LATER;
+    }
+    uv_timer_init(&p.loop, &p.beat);
+    uv_prepare_init(&p.loop, &p.before_sleep);
+    p.before_sleep.data = &p;
+    uv_prepare_start(&p.before_sleep, before_sleep);
+    uv_run(&p.loop, UV_RUN_DEFAULT); /* until _Exit */
+    return WORKER_EXIT_INTERNAL;
+}

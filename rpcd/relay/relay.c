@@ -1,0 +1,122 @@
+/* Where the Go op-conductor logs the same event, the text is the same: people search for it. */
+#include "rpcd/relay/relay.h"
+
+#include "shared/base/clock.h"
+#include "shared/base/log.h"
+#include "shared/base/url.h"
+#include "shared/payload/size_limits.h"
+
+#include <errno.h>
+#include <stdio.h>
+
+#define LOG_PERIOD_MS 60000
+#define LOG_LINES_PER_PERIOD 30
+
+static bool may_log(struct log_budget *budget)
+{
+    const uint64_t now_ms = clock_mono_ms();
+    if (now_ms >= budget->renewal_ms)
+        *budget = (struct log_budget){.renewal_ms = now_ms + LOG_PERIOD_MS, .lines_left = LOG_LINES_PER_PERIOD};
+    if (budget->lines_left == 0)
+        return false;
+    if (--budget->lines_left == 0)
+        LOG_INFO("The next line comes too often, and is then left out for up to a minute");
+    return true;
+}
+
+/* ---- the source ---- */
+
+static void on_flashblock(void *ctx, const uint8_t *payload, size_t len)
+{
+    struct relay *r = ctx;
+    const uint64_t term = status_leading_term(&r->status, r->gate.term), now_ms = clock_mono_ms();
+    r->page.last_message_ms = now_ms;
+    gate_set_term(&r->gate, term, now_ms);
+    if (!gate_is_open(&r->gate, now_ms))
+        r->page.discarded_total++;
+    else if (websocket_server_broadcast(r->server, payload, len, term) == 0)
+        r->page.forwarded_total++;
+    else if (may_log(&r->source_log))
+        LOG_ERROR("Lost a flashblock: out of memory", LOG_U("bytes", len));
+}
+
+static void on_source_event(void *ctx, enum websocket_client_event event, const char *reason)
+{
+    struct relay *r = ctx;
+    const struct log_attr url = LOG_S("url", r->page.source), err = LOG_S("err", reason);
+    r->page.is_connected = event == WEBSOCKET_CONNECTED;
+    r->page.dials_ok_total += event == WEBSOCKET_CONNECTED;
+    r->page.dials_failed_total += event == WEBSOCKET_DIAL_FAILED;
+    snprintf(r->page.source_error, sizeof r->page.source_error, "%s", reason);
+    if (!may_log(&r->source_log))
+        return;
+    if (event == WEBSOCKET_CONNECTED) {
+        LOG_INFO("connected to rollup boost WebSocket", url);
+    } else if (event == WEBSOCKET_DIAL_FAILED) {
+        LOG_WARN("failed to connect to rollup boost WebSocket, will retry", url, err);
+    } else {
+        LOG_WARN("error reading from rollup boost WebSocket", url, err);
+        LOG_INFO("reconnecting to rollup boost WebSocket", url);
+    }
+}
+
+/* ---- the clients ---- */
+
+/* A flashblock may wait for a slow client until another node leads. It must not go out then. */
+static bool still_leads(void *ctx, uint64_t term)
+{
+    const struct relay *r = ctx;
+    return status_leading_term(&r->status, r->gate.term) == term;
+}
+
+static void on_client_event(void *ctx, enum websocket_server_event event, const char *address, const char *reason)
+{
+    struct relay *r = ctx;
+    const struct log_attr from = LOG_S("from", address), why = LOG_S("reason", reason);
+    const struct log_attr clients = LOG_U("clients", websocket_server_client_count(r->server));
+    r->page.slow_clients_total += event == WEBSOCKET_TOO_SLOW;
+    if (!may_log(&r->client_logs[event]))
+        return;
+    if (event == WEBSOCKET_JOINED)
+        LOG_INFO("Client registered with hub", from, clients);
+    else if (event == WEBSOCKET_LEFT)
+        LOG_INFO("Client unregistered from hub", from, why, clients);
+    else if (event == WEBSOCKET_TOO_SLOW)
+        LOG_WARN("Client send channel full, dropping and closing client", from, why, clients);
+    else
+        LOG_WARN("Refused a flashblocks client", from, why, clients);
+}
+
+/* ---- both ---- */
+
+int relay_start(struct relay *r, uv_loop_t *loop, const struct config_relay *config, uint32_t clients_max)
+{
+    const struct websocket_server_options server = {
+        .clients_max = clients_max, .may_send = still_leads, .on_event = on_client_event, .ctx = r};
+    const struct websocket_client_options source = {
+        .target = {.url = config->source_url, .proxy = config->proxy, .no_proxy = config->no_proxy},
+        .message_max_bytes = FLASHBLOCK_MAX_BYTES,
+        .on_message = on_flashblock,
+        .on_event = on_source_event,
+        .ctx = r,
+    };
+    r->server = websocket_server_new(loop, &server);
+    if (r->server == NULL)
+        return -ENOMEM;
+    url_hide_secrets(config->source_url, r->page.source, sizeof r->page.source);
+    snprintf(r->page.source_error, sizeof r->page.source_error, "still connecting");
+    r->page.last_message_ms = clock_mono_ms();
+    websocket_client_start(&r->source, loop, &source);
+    return 0;
+}
+
+void relay_update(struct relay *r)
+{
+    /* The term comes first. What arrives after the socket was empty then belongs to that term. */
+    const uint64_t term = status_leading_term(&r->status, r->gate.term), now_ms = clock_mono_ms();
+    gate_set_term(&r->gate, term, now_ms);
+    if (websocket_client_is_drained(&r->source))
+        gate_note_drained(&r->gate, now_ms);
+    r->page.forwards_since_ms = term != 0 ? r->gate.opens_ms : 0;
+    r->page.client_count = websocket_server_client_count(r->server);
+}
