@@ -176,6 +176,7 @@ class Node:
         self.index = index
         self.rpc_port, self.consensus_port, self.node_port, self.el_port = ports
         self.advertised_port = 0  # of a proxy in front of the consensus port; 0: none
+        self.flashblocks_port = self.relay_port = 0  # where op-node-sim publishes, and where the conductor relays; 0: nowhere
         self.dir = cluster.dir / self.name
         self.raft_dir = self.dir / "raft"
         self.log_path = self.dir / "op-conductor.log"
@@ -188,6 +189,10 @@ class Node:
     def consensus_addr(self):
         return f"{self.host}:{self.advertised_port or self.consensus_port}"
 
+    @property
+    def relay_url(self):
+        return f"ws://{self.host}:{self.relay_port}/ws"
+
     def command(self, bootstrap=False, extra=(), sim_extra=()):
         c = self.cluster
         bin_dir = self.preloaded.bin_dir if self.preloaded else c.bin_dir
@@ -195,6 +200,11 @@ class Node:
         for other in c.nodes:
             if other is not self:
                 peers += ["--peer", f"http://{other.host}:{other.node_port}"]
+        if self.relay_port:
+            extra = [f"--websocket.server-addr={self.host}", f"--websocket.server-port={self.relay_port}", *extra]
+        if self.flashblocks_port:
+            extra = [f"--rollupboost.ws-url=ws://{self.host}:{self.flashblocks_port}", *extra]
+            sim_extra = [f"--flashblocks.port={self.flashblocks_port}", *sim_extra]
         return [
             *self.enter, str(bin_dir / "op-conductor"),
             f"--consensus.addr={self.host}", f"--consensus.port={self.consensus_port}",
@@ -264,7 +274,7 @@ class Node:
         return self.node_call("admin_sequencerActive", timeout=2.0)
 
     def child_pid(self, name):
-        """Pid of "consensus", "healthd", "rpcd" or "op-node"; 0 when there is none."""
+        """Pid of "consensus", "healthd", "rpcd", "relay" or "op-node"; 0 when there is none."""
         for child in self.status()["children"]:
             if child["name"] == name:
                 return child["pid"]
@@ -320,7 +330,7 @@ class Cluster:
     secret = None  # of the RPC: see use_tokens
 
     def __init__(self, directory, nodes=3, bin_dir=None, block_time_ms=1000, payload_bytes=100_000, sim_extra=(), flags=(),
-                 tokens=False):
+                 tokens=False, flashblocks=False):
         self.dir = pathlib.Path(directory)
         self.bin_dir = pathlib.Path(bin_dir or ROOT / "build/release/bin")
         self.block_time_ms = block_time_ms
@@ -332,6 +342,8 @@ class Cluster:
         self.genesis_time = int(time.time())
         ports = free_ports(4 * nodes)
         self.nodes = [Node(self, i, ports[4 * i:4 * i + 4]) for i in range(nodes)]
+        for n in self.nodes if flashblocks else ():
+            n.flashblocks_port, n.relay_port = free_ports(2)
 
     def use_tokens(self):
         """Conductors that start from now on ask for tokens."""

@@ -8,7 +8,7 @@ While it runs, you can use these in a second terminal:
   packaging/devnet status               prints the table once
   packaging/devnet kill leader          kills all processes of the leader; they start again after 3 s
   packaging/devnet kill sequencer-2     the same for another node
-  packaging/devnet kill rpcd@leader     kills one worker of a node: consensus, healthd or rpcd
+  packaging/devnet kill rpcd@leader     kills one worker of a node: consensus, healthd, rpcd or relay
   packaging/devnet kill op-node@leader  kills the op-node of a node
   packaging/devnet pause [NODE]         pauses one node, or all
   packaging/devnet resume [NODE]        resumes one node, or all
@@ -75,7 +75,7 @@ class Devnet:
         self.stopping = False
         self.drawn = 0
         self.restart_at = {}
-        self.cluster = cl.Cluster(args.dir, args.nodes, args.bin_dir, args.block_time, args.payload)
+        self.cluster = cl.Cluster(args.dir, args.nodes, args.bin_dir, args.block_time, args.payload, flashblocks=args.flashblocks)
 
     def say(self, text):
         if self.tty and self.drawn:
@@ -107,6 +107,9 @@ class Devnet:
             return 1
         self.say(f"{len(c.nodes)} nodes, a block of {c.payload_bytes} bytes every {c.block_time_ms} ms; Ctrl-C stops the cluster")
         self.say(f"RPC and status page of {c.nodes[0].name}: http://127.0.0.1:{c.nodes[0].rpc_port}/, logs: {c.dir}/*/op-conductor.log")
+        if self.args.flashblocks:
+            self.say(f"to see what a consumer gets: {os.path.relpath(c.bin_dir / 'conductorctl')} flashblocks --follow "
+                     + " ".join(n.relay_url for n in c.nodes))
         rates = table.Rates()
         end = time.monotonic() + self.args.seconds if self.args.seconds else None
         while not self.stopping and not (end and time.monotonic() > end):
@@ -226,8 +229,9 @@ class Remote:
                 cl.send_signal(pid, signal.SIGKILL)
             print(f"killed {node.name} with all its processes; it starts again after {RESTART_DELAY_S:.0f} s")
             return
-        if role not in ("consensus", "healthd", "rpcd", "op-node"):
-            fail(f"there is no process '{role}': use consensus, healthd, rpcd or op-node")
+        roles = [child["name"] for child in node.status()["children"]]
+        if role not in roles:
+            fail(f"there is no process '{role}': use one of {', '.join(roles)}")
         pid = node.child_pid(role)
         if not pid:
             fail(f"{node.name} has no running {role}")
@@ -272,6 +276,7 @@ def parse_args():
     parser.add_argument("--nodes", type=int, default=3, help="number of nodes (default: 3)")
     parser.add_argument("--block-time", type=int, default=1000, metavar="MS", help="time between two blocks (default: 1000)")
     parser.add_argument("--payload", type=int, default=100_000, metavar="BYTES", help="size of each block (default: 100000)")
+    parser.add_argument("--flashblocks", action="store_true", help="publish and relay a flashblock every 250 ms")
     parser.add_argument("--dir", default=str(cl.ROOT / "build/devnet"), help="where data and logs go (default: build/devnet)")
     parser.add_argument("--for", type=float, dest="seconds", metavar="SECONDS", help="stop after this time")
     parser.add_argument("--bin-dir", default=str(cl.ROOT / "build/release/bin"), help=argparse.SUPPRESS)

@@ -5,7 +5,7 @@ import shlex
 import shutil
 import subprocess
 
-WORKERS = ("op-conductor-consensus", "op-conductor-healthd", "op-conductor-rpcd")
+WORKERS = ("op-conductor-consensus", "op-conductor-healthd", "op-conductor-rpcd", "op-conductor-relay")
 
 
 def build(source, directory):

@@ -26,6 +26,8 @@ static const struct flag FLAGS[] = {
     {"rpc.addr", "OP_NODE_RPC_ADDR", KIND_STR, AT(rpc_addr), "IPv4 address of both servers (127.0.0.1)"},
     {"rpc.port", "OP_NODE_RPC_PORT", KIND_U16, AT(rpc_port), "op-node's JSON-RPC; 0 picks a free port"},
     {"el.port", NULL, KIND_U16, AT(el_port), "the execution client's JSON-RPC; 0 picks a free port"},
+    {"flashblocks.port", NULL, KIND_U16, AT(flashblocks_port),
+     "publish a flashblock every 250 ms on this WebSocket port"},
     {"port-file", NULL, KIND_STR, AT(port_file),
      "file that gets {\"rpc\":…,\"el\":…,\"pid\":…} once both ports listen"},
     {"sequencer.enabled", "OP_NODE_SEQUENCER_ENABLED", KIND_ACCEPTED, 0, "accepted; the simulator always can sequence"},

@@ -23,6 +23,7 @@ struct config {
     uint32_t n_switches;
     const char *rpc_addr;
     uint16_t rpc_port, el_port; /* 0: any free one */
+    uint16_t flashblocks_port;  /* 0: no flashblocks */
     bool sequencer_stopped;
     bool conductor_enabled;
     uint32_t conductor_timeout_ms;

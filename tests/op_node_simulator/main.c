@@ -6,6 +6,7 @@
 #include "shared/base/log.h"
 #include "tests/listen.h"
 #include "tests/op_node_simulator/derivation.h"
+#include "tests/op_node_simulator/flashblocks.h"
 #include "tests/op_node_simulator/gossip.h"
 #include "tests/op_node_simulator/sequencer.h"
 
@@ -139,6 +140,7 @@ static void on_adopted(void *ctx, const struct block_ref *block, const char *via
     journal_write_text(&s->journal, "adopted", block, "via", via);
     LOG_INFO("Inserted new L2 unsafe block", LOG_HASH("hash", block->hash), LOG_U("number", block->number),
              LOG_S("via", via));
+    flashblocks_begin_block(s->flashblocks);
     sequencer_wake(s->sequencer);
 }
 
@@ -332,6 +334,9 @@ static int run(struct sim *s)
         rc = listen_on(s, "op-node", s->cfg.rpc_port, on_node_request, &s->node_server, &s->rpc_port);
     if (rc == 0)
         rc = listen_on(s, "the execution client", s->cfg.el_port, on_el_request, &s->el_server, &s->el_port);
+    if (rc == 0 && (rc = flashblocks_open(s)) != 0)
+        fprintf(stderr, "op-node-sim: cannot publish flashblocks on port %u: %s\n", s->cfg.flashblocks_port,
+                err_text(rc));
     if (rc == 0 && (rc = write_port_file(s)) != 0)
         fprintf(stderr, "op-node-sim: cannot write %s: %s\n", s->cfg.port_file, err_text(rc));
     if (rc != 0)

@@ -8,6 +8,7 @@
 #include "shared/payload/json.h"
 #include "shared/payload/record.h"
 #include "tests/op_node_simulator/derivation.h"
+#include "tests/op_node_simulator/flashblocks.h"
 #include "tests/op_node_simulator/gossip.h"
 
 #include <inttypes.h>
@@ -324,6 +325,7 @@ void sequencer_wake(struct sequencer *q)
 static void begin(struct sequencer *q)
 {
     q->active = true;
+    flashblocks_begin_block(q->s->flashblocks);
     journal_write(&q->s->journal, "sequencer_started", chain_head(q->s->chain), NULL);
     LOG_INFO("Sequencer has been started", LOG_U("number", chain_head(q->s->chain)->number));
 }

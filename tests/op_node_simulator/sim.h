@@ -16,6 +16,7 @@
 struct sequencer;
 struct gossip;
 struct derivation;
+struct flashblocks;
 
 struct sim {
     struct config cfg;
@@ -26,6 +27,7 @@ struct sim {
     struct derivation *derivation;
     struct sequencer *sequencer;
     struct gossip *gossip;
+    struct flashblocks *flashblocks; /* NULL: none */
     struct http_client *conductor_client;
     struct http_client *peer_client;
     struct http_server *node_server, *el_server;

@@ -1,0 +1,122 @@
+#!/usr/bin/env python3
+"""The relay and its clients: clients.py BIN_DIR [CASE…]"""
+import pathlib
+import re
+import select
+import socket
+import time
+
+from lone_node import KIB, MIB, run, ws
+
+
+def handshakes(t):
+    t.start()
+    for status, line, headers in [
+        (101, "GET /ws", {}), (101, "GET /", {}), (101, "GET /any/path?x=1", {}),
+        (101, "GET /ws", {"Connection": "keep-alive, upgrade", "Upgrade": "WebSocket"}),
+        (101, "GET /ws", {"Origin": "https://relay"}),
+        (101, "GET /ws", {"Sec-WebSocket-Extensions": "permessage-deflate"}),
+        (426, "GET /ws", {"Connection": None}), (426, "GET /ws", {"Upgrade": None}), (426, "GET /ws", {"Upgrade": "h2c"}),
+        (405, "POST /ws", {}),
+        (400, "GET /ws", {"Sec-WebSocket-Version": "8"}), (400, "GET /ws", {"Sec-WebSocket-Version": None}),
+        (400, "GET /ws", {"Sec-WebSocket-Key": None}), (400, "GET /ws", {"Sec-WebSocket-Key": "c2hvcnQ="}),
+        (403, "GET /ws", {"Origin": "https://other"}), (403, "GET /ws", {"Origin": "null"}),
+    ]:
+        head = ws.request(t.node.relay_port, line, headers).head
+        assert head.startswith(f"HTTP/1.1 {status} ") and "Extensions" not in head, (line, headers, head)
+        assert status == 101 or "Connection: close" in head
+
+
+def coming_and_going(t):
+    source = t.start_with_source()
+    source.send(b"before anybody came")
+    t.wait(forwarded=1)
+    clients = [t.connect() for _ in range(10)]
+    t.wait(clients=10)
+    abrupt, polite, talkative, unmasked, *others = clients
+    abrupt.close()
+    polite.send(b"", ws.CLOSE)
+    polite.expect_close(1000)
+    talkative.send(b"x" * 32768)
+    talkative.ping()
+    talkative.send(b"x" * 32769)
+    talkative.expect_close(1009)
+    unmasked.sock.sendall(ws.frame(b"x"))
+    unmasked.expect_close(1002)
+    t.wait(clients=6, slow_clients=0)
+    source.send(b"for all")
+    for client in others:
+        client.expect(b"for all")
+    assert t.node.stop() == 0
+    for client in others:
+        client.expect_close(1001)
+
+
+def slow_client(t):
+    """It stays below the limit of bytes, so its time runs out."""
+    source = t.start_with_source()
+    slow, fast = t.connect(), t.connect()
+    for i in range(200):
+        source.send(b"%16384d" % i)
+        fast.expect(b"%16384d" % i)
+    t.wait(clients=1, slow_clients=1)
+    t.wait_log("Client send channel full, dropping and closing client")
+    assert t.metric("flashblocks_slow_clients_total") == 1
+    fast.ping()
+    slow.close()
+
+
+def memory(t):
+    """A hundred clients never read. They share one copy, and go when it is too large."""
+    source = t.start_with_source()
+    status = pathlib.Path(f"/proc/{t.node.child_pid('relay')}/status")
+
+    def peak_bytes():
+        return int(re.search(r"VmHWM:\s*(\d+)", status.read_text())[1]) * KIB
+
+    before = peak_bytes()
+    fast, *slow = (t.connect() for _ in range(101))
+    for _ in range(100):
+        source.send(b"x" * MIB)
+        fast.expect(b"x" * MIB)
+    t.wait(clients=1, slow_clients=len(slow))
+    assert peak_bytes() - before < 45 * MIB, f"it grew from {before} to {peak_bytes()} bytes"
+
+
+def too_many(t):
+    """Newcomers displace neither the clients nor the source, and do not fill the log."""
+    t.node.enter = ["prlimit", "--nofile=200"]
+    source = t.start_with_source()
+    clients = [t.connect() for _ in range(100)]
+    mute = [socket.create_connection(("127.0.0.1", t.node.relay_port)) for _ in range(300)]
+    assert " 503 " in ws.request(t.node.relay_port).head
+    source.close()
+    source = t.listener.accept()
+    source.send(b"still there")
+    for client in clients:
+        client.expect(b"still there")
+    assert t.node.log_text().count("Client registered with hub") == 30
+    del mute
+
+
+def silence(t):
+    """For two minutes, nobody sends a message. Who answers pings stays, and who does not is replaced."""
+    deaf_source = t.start_with_source()
+    silent, deaf = t.connect(), t.connect()
+    start, source = time.monotonic(), None
+    while time.monotonic() < start + 122:
+        answering = {c.sock: c for c in (silent, source) if c}
+        for sock in select.select([t.listener.sock, *answering], [], [], 1)[0]:
+            if sock in answering:
+                assert answering[sock].receive_frame()[0] == ws.PING
+            else:
+                assert source is None and 20 < time.monotonic() - start < 35
+                source = t.listener.accept()
+    assert silent.pings in (7, 8) and source.pings in (5, 6), (silent.pings, source.pings)
+    t.wait(clients=1)
+    source.send(b"at last")
+    silent.expect(b"at last")
+    del deaf, deaf_source
+
+
+run(handshakes, coming_and_going, slow_client, memory, too_many, silence)
