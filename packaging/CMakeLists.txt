@@ -33,7 +33,8 @@ if(OC_DEBIAN_PACKAGE)
   install(FILES ${CMAKE_SOURCE_DIR}/LICENSE DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/op-conductor RENAME copyright)
   install(FILES ${CMAKE_SOURCE_DIR}/README.md ${CMAKE_SOURCE_DIR}/docs/architecture.md
           ${CMAKE_SOURCE_DIR}/docs/configuration.md ${CMAKE_SOURCE_DIR}/docs/operations.md ${CMAKE_SOURCE_DIR}/docs/status-page.png
-          ${CMAKE_SOURCE_DIR}/docs/compatibility.md ${CMAKE_SOURCE_DIR}/docs/metrics.md DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/op-conductor)
+          ${CMAKE_SOURCE_DIR}/docs/compatibility.md ${CMAKE_SOURCE_DIR}/docs/metrics.md ${CMAKE_SOURCE_DIR}/docs/flashblocks.md
+          DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/op-conductor)
   configure_file(debian/changelog.in changelog)
   oc_install_compressed(${CMAKE_CURRENT_BINARY_DIR}/changelog changelog.gz ${CMAKE_INSTALL_DATADIR}/doc/op-conductor)
   set(CPACK_GENERATOR DEB)

@@ -116,7 +116,7 @@ groups:
           description: "That conductor or the network between the two is down."
 
       - alert: OpConductorWorkerDown
-        expr: op_conductor_worker_up == 0
+        expr: op_conductor_worker_up{worker!="relay"} == 0
         for: 30s
         labels: {severity: critical}
         annotations:
@@ -175,6 +175,22 @@ groups:
         annotations:
           summary: "The certificate of {{ $labels.instance }} expires on {{ $value | humanizeTimestamp }}"
           description: "After that, other conductors refuse its new connections. Replace the files of --consensus.tls.cert and --consensus.tls.key. It needs no restart."
+
+      - alert: OpConductorNoFlashblocks
+        expr: op_conductor_sequencing == 1 and (op_conductor_flashblocks_silence_seconds > 5 or op_conductor_flashblocks_source_down == 1)
+        for: 30s
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} leads, but relays no flashblocks"
+          description: "Blocks go on, but users get no preconfirmations. `conductorctl doctor` on that node says why."
+
+      - alert: OpConductorFlashblocksSourceDown
+        expr: op_conductor_flashblocks_source_down == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} is not connected to its source of flashblocks"
+          description: "It could not relay any as leader. `conductorctl flashblocks` on that node says why."
 
       - alert: OpConductorPaused
         expr: op_conductor_paused == 1

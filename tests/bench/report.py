@@ -22,6 +22,7 @@ ABSOLUTE = [
     ("rpcd killed to serving again", "rpcd killed to serving again", 50, "<"),
     ("healthd killed to serving again", "healthd killed to serving again", 50, "<"),
     ("consensus killed to serving again", "consensus killed to serving again", 50, "<"),
+    *((f"flashblock of {kib} KiB to 100 clients, p99", f"flashblock of {kib} KiB to 100 clients p99", 1, "<") for kib in (33, 200)),
     ("memory of a node, idle", "idle: leader all PSS", 25, "<"),
     ("memory of a node, 1 s x 100 KB", "1 s x 100 KB: leader all PSS", 60, "<"),
     ("memory of a node, 200 ms x 2 MB", "200 ms x 2 MB: leader all PSS", 164, "<"),

@@ -40,6 +40,7 @@ oc_add_fuzz_target(op_node_commands SOURCES op_node_http.c ../unit/healthd/fake_
                    LIBS oc_shared PkgConfig::CJSON PkgConfig::CMOCKA)
 oc_add_fuzz_target(payload LIBS oc_consensus_core)
 oc_add_fuzz_target(storage SOURCES member.c no_checksums.c LIBS oc_consensus_core)
+oc_add_fuzz_target(websocket LIBS oc_websocket)
 oc_add_fuzz_target(window SOURCES no_checksums.c LIBS oc_consensus_core)
 
 set(unit ${CMAKE_SOURCE_DIR}/tests/unit/consensus)

@@ -79,8 +79,17 @@ def make_authorizations():
     yield from (base64.urlsafe_b64encode(claims).rstrip(b"=") for claims in (b'{"iat":1700000000}', b'{"exp":1e9,"iat":"x"}'))
 
 
+def make_websockets():
+    """Frames of a source and of a client, and both halves of a handshake."""
+    yield b"\0\3" + b"\x01\x02ab\x89\x01p\x80\x7e\x13\x88" + 5000 * b"c" + b"\x88\x02\x03\xe8"
+    yield b"\1\0" + b"\x81\x82maskab\x89\x80mask"
+    yield b"\0\0" + b"HTTP/1.1 101 OK\r\nSec-WebSocket-Accept: s3pPLMBiTxaQ9kYGzzhZRbK+xOo=\r\n\r\n"
+    yield b"\0\0" + b"keep-alive, Upgrade\nwebsocket\n13\ndGhlIHNhbXBsZSBub25jZQ==\nhttp://a\na"
+
+
 MAKERS = {"authorization": make_authorizations, "http": make_requests, "jsonrpc": make_calls,
-          "op_node_answers": make_answers, "op_node_commands": make_commands, "payload": make_payloads}
+          "op_node_answers": make_answers, "op_node_commands": make_commands, "payload": make_payloads,
+          "websocket": make_websockets}
 
 
 def write(directory):

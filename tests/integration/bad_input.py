@@ -62,7 +62,7 @@ def flags(bin_dir):
     expect_error(bin_dir, "a bad duration", ["raft.heartbeat-timeout", "fast"], raft__heartbeat_timeout="fast")
     expect_error(bin_dir, "a bad log level", ["unknown level", "loud"], log__level="loud")
     expect_error(bin_dir, "a stray argument", ["stray"], positional=["stray"])
-    expect_error(bin_dir, "a feature not built yet", ["rollupboost.ws-url"], rollupboost__ws_url="ws://127.0.0.1:1")
+    expect_error(bin_dir, "a URL without its scheme", ["rollupboost.ws-url"], rollupboost__ws_url="127.0.0.1:1")
     expect_error(bin_dir, "an op-node told to sequence", ["sequencer.stopped"],
                  positional=["--", "op-node", "--sequencer.stopped=false"])
 

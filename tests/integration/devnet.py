@@ -4,6 +4,7 @@ import json
 import os
 import pathlib
 import pty
+import re
 import select
 import signal
 import subprocess
@@ -24,7 +25,7 @@ class Terminal:
         self.dir = directory
         self.common = ["--dir", directory, "--bin-dir", str(bin_dir)]
         self.master, slave = pty.openpty()
-        self.process = subprocess.Popen([sys.executable, DEVNET, *self.common, "--block-time", "500"],
+        self.process = subprocess.Popen([sys.executable, DEVNET, *self.common, "--block-time", "500", "--flashblocks"],
                                         stdin=subprocess.DEVNULL, stdout=slave, stderr=slave, start_new_session=True)
         os.close(slave)
         self.text = ""
@@ -60,7 +61,9 @@ def live(bin_dir):
     with tempfile.TemporaryDirectory() as directory:
         t = Terminal(bin_dir, directory)
         try:
-            t.read_until("last handover", 60)
+            follow = re.search(r"a consumer gets: (.*)", t.read_until("last handover", 60))[1].split()
+            seen = subprocess.run(["timeout", "2", *follow], capture_output=True, text=True, check=False)
+            assert " index 0 " in seen.stdout, seen
             t.read_until("\x1b[32msequencer-1", 20)  # green: it sequences
             assert "sequencer-3" in t.command("status")
             assert "killed rpcd" in t.command("kill", "rpcd@leader")
@@ -73,7 +76,7 @@ def live(bin_dir):
             assert "runs in" in t.command("run", code=1)
             assert "devnet kill sequencer-2" in t.command("stop", "sequencer-2", code=2)  # it would stop all
             pids = t.pids()
-            assert len(pids) == 15, f"three nodes of five processes were expected, not {len(pids)}"
+            assert len(pids) == 18, f"three nodes of six processes were expected, not {len(pids)}"
             t.process.send_signal(signal.SIGINT)
             t.read_until("the chain is sound", 40)
             assert t.process.wait(10) == 0

@@ -83,7 +83,12 @@ tests:
       - {series: 'op_conductor_commit_duration_seconds_bucket{job="conductors",instance="a",le="0.1"}', values: '0+100x200'}
       - {series: 'op_conductor_commit_duration_seconds_bucket{job="conductors",instance="a",le="0.25"}', values: '0+100x200'}
       - {series: 'op_conductor_commit_duration_seconds_bucket{job="conductors",instance="a",le="+Inf"}', values: '0+100x200'}
+      - {series: 'op_conductor_flashblocks_silence_seconds{job="conductors",instance="a"}', values: '0.2x200'}
+      - {series: 'op_conductor_flashblocks_silence_seconds{job="conductors",instance="b"}', values: '0+5x200'}
+      - {series: 'op_conductor_flashblocks_source_down{job="conductors",instance="a"}', values: '0x200'}
     alert_rule_test:
+      - {eval_time: 15m, alertname: OpConductorNoFlashblocks}
+      - {eval_time: 15m, alertname: OpConductorFlashblocksSourceDown}
       - {eval_time: 16m, alertname: OpConductorGone}
       - {eval_time: 16m, alertname: OpConductorNoLeader}
       - {eval_time: 16m, alertname: OpConductorTwoLeaders}
@@ -463,3 +468,29 @@ tests:
             exp_annotations:
               summary: "a lost log lines"
               description: "The reader of its standard output is too slow, and the conductor does not wait for it."
+  - name: the leader's builder falls silent, and a follower's relay is down
+    interval: 5s
+    input_series:
+      - {series: 'op_conductor_sequencing{job="conductors",instance="a"}', values: '1x100'}
+      - {series: 'op_conductor_flashblocks_silence_seconds{job="conductors",instance="a"}', values: '0+5x100'}
+      - {series: 'op_conductor_sequencing{job="conductors",instance="b"}', values: '0x100'}
+      - {series: 'op_conductor_flashblocks_source_down{job="conductors",instance="b"}', values: '1x100'}
+      - {series: 'op_conductor_worker_up{job="conductors",instance="b",worker="relay"}', values: '0x100'}
+    alert_rule_test:
+      - {eval_time: 30s, alertname: OpConductorNoFlashblocks}
+      - eval_time: 1m
+        alertname: OpConductorNoFlashblocks
+        exp_alerts:
+          - exp_labels: {severity: warning, job: conductors, instance: a}
+            exp_annotations:
+              summary: "a leads, but relays no flashblocks"
+              description: "Blocks go on, but users get no preconfirmations. `conductorctl doctor` on that node says why."
+      - {eval_time: 4m, alertname: OpConductorWorkerDown}
+      - {eval_time: 4m, alertname: OpConductorFlashblocksSourceDown}
+      - eval_time: 6m
+        alertname: OpConductorFlashblocksSourceDown
+        exp_alerts:
+          - exp_labels: {severity: warning, job: conductors, instance: b}
+            exp_annotations:
+              summary: "b is not connected to its source of flashblocks"
+              description: "It could not relay any as leader. `conductorctl flashblocks` on that node says why."

@@ -26,7 +26,7 @@ ALERTS = ROOT / "packaging/prometheus/op-conductor-alerts.yml"
 DASHBOARD = ROOT / "packaging/grafana/op-conductor.json"
 # What is not a metric or a label in our queries.
 FUNCTIONS = {"sum", "max", "count", "rate", "increase", "changes", "histogram_quantile", "scalar", "time"}
-WORDS = FUNCTIONS | {"and", "by", "offset"}
+WORDS = FUNCTIONS | {"and", "or", "by", "offset"}
 TARGET_LABELS = {"job", "instance"}  # Prometheus adds them
 # Only there when something went wrong, or was done: no series in a cluster without trouble.
 MAY_BE_EMPTY = ("op_conductor_rpc_server_responses_total{", "op_conductor_healthchecks_count{")
@@ -178,7 +178,7 @@ def main(argv):
     check_texts(rules)
     os.environ.setdefault("ASAN_OPTIONS", "exitcode=99:detect_leaks=1")
     directory = pathlib.Path(tempfile.mkdtemp(prefix="op-conductor-monitoring-"))
-    with MeteredCluster(directory, bin_dir=pathlib.Path(argv[1]), block_time_ms=500) as c:
+    with MeteredCluster(directory, bin_dir=pathlib.Path(argv[1]), block_time_ms=500, flashblocks=True) as c:
         c.start()
         c.form()
         c.wait_blocks(2, 30)

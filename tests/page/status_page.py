@@ -110,6 +110,7 @@ def follow_a_transfer(c, page, watched):
                          f"{new.name} as the leader on the page")
         print(f"transfer to {new.name}: on the page {1000 * took:.0f} ms after the answer")
         c.wait_blocks(2, 20)
+    page.wait("/flashblocks(forwarding|standing by)/.test(document.getElementById('facts').textContent)", 5, "the relay")
     assert page.run("document.querySelectorAll('#events li').length") > 5
     check_quiet(page, "live")
 
@@ -190,7 +191,7 @@ def in_browser(bin_dir):
     if program is None:
         print("skipped: no Chromium here; packaging/install-deps --tests installs chromium-headless-shell where Debian has it")
         sys.exit(SKIPPED)
-    with running_cluster(bin_dir, block_time_ms=500) as c, browser.chromium(program) as page:
+    with running_cluster(bin_dir, block_time_ms=500, flashblocks=True) as c, browser.chromium(program) as page:
         watched = c.nodes[1]
         page.look_like(1200, 900)
         follow_a_transfer(c, page, watched)

@@ -19,7 +19,7 @@ sys.path.insert(0, str(ROOT / "tests/devnet"))
 import cluster as cl
 
 # What each worker needs to do its work. Everything else must fail.
-NEEDED = {"consensus": {"log", "connect", "listen"}, "healthd": set(), "rpcd": {"listen"}}
+NEEDED = {"consensus": {"log", "connect", "listen"}, "healthd": set(), "rpcd": {"listen"}, "relay": {"listen"}}
 # Landlock limits the ports to connect to since this version (Linux 6.7).
 LANDLOCK_WITH_PORTS = 4
 SKIPPED = 77
@@ -90,6 +90,7 @@ def run(directory, command, storage_owner, has_users):
                "--raft.server.id=node", f"--raft.storage.dir={storage}", f"--node.rpc=http://127.0.0.1:{node}",
                f"--execution.rpc=http://127.0.0.1:{node}", "--rpc.addr=127.0.0.1", f"--rpc.port={rpc}",
                "--healthcheck.interval=1", "--healthcheck.unsafe-interval=10", "--healthcheck.min-peer-count=1",
+               f"--rollupboost.ws-url=ws://127.0.0.1:{node}", "--websocket.server-addr=127.0.0.1", "--websocket.server-port=0",
                "--raft.bootstrap", "--log.format=logfmt", "--", "sleep", "1000"]
     log = directory / "log"
     with open(log, "wb") as out:
@@ -137,8 +138,8 @@ def main():
         print("skipped: this kernel has no Landlock")
         sys.exit(SKIPPED)
     if landlock_version() < LANDLOCK_WITH_PORTS:
-        NEEDED["healthd"].add("connect")
-        NEEDED["rpcd"].add("connect")
+        for needed in NEEDED.values():
+            needed.add("connect")
     users = package_users()
     failures = []
     with tempfile.TemporaryDirectory(prefix="op-conductor-test-") as name:

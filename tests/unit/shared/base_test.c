@@ -123,7 +123,7 @@ static void clocks_agree_on_units(void **state)
 
 static void catalogue_rows_are_complete(void **state)
 {
-    unsigned workers = ROLE_CONSENSUS | ROLE_HEALTHD | ROLE_RPCD;
+    unsigned workers = ROLE_CONSENSUS | ROLE_HEALTHD | ROLE_RPCD | ROLE_RELAY;
     (void)state;
     assert_null(msg_spec_get(MSG_INVALID));
     assert_null(msg_spec_get(MSG_COUNT));

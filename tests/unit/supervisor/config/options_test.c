@@ -139,6 +139,8 @@ static const struct value_case value_cases[] = {
     {"pprof.port", "6061", "x", NULL},
     {"pprof.path", "/tmp", NULL, NULL},
     {"pprof.type", "heap", "stack", NULL},
+    {"rollupboost.ws-url", "wss://user:password@[::1]:1112/ws", NULL, NULL},
+    {"websocket.server-addr", "127.0.0.1", NULL, NULL},
     {"websocket.server-port", "8547", "-1", NULL},
     {"execution.ws-url", "ws://el:1", NULL, NULL},
     {"reorg-recovery.enabled", "true", "maybe", NULL},

@@ -53,15 +53,17 @@ static void rpcd_reaches_consensus_before_it_tells_of_a_leader(void **state)
 {
     (void)state;
     for (int consensus_is_first = 0; consensus_is_first < 2; consensus_is_first++) {
-        struct worker consensus = {0}, healthd = {0}, rpcd = {0};
-        struct broker b = {.consensus = &consensus.link, .healthd = &healthd.link, .rpcd = &rpcd.link};
+        struct worker consensus = {0}, healthd = {0}, rpcd = {0}, relay = {0};
+        struct broker b = {
+            .consensus = &consensus.link, .healthd = &healthd.link, .rpcd = &rpcd.link, .relay = &relay.link};
         struct seen seen = {0};
         struct worker *first = consensus_is_first ? &consensus : &rpcd,
                       *second = consensus_is_first ? &rpcd : &consensus;
         consensus.link.child = &consensus.child;
         rpcd.link.child = &rpcd.child;
         healthd.link.child = &healthd.child;
-        healthd.link.page_fd = consensus.link.page_fd = rpcd.link.page_fd = -1;
+        relay.link.child = &relay.child;
+        relay.link.page_fd = healthd.link.page_fd = consensus.link.page_fd = rpcd.link.page_fd = -1;
         b.page_fd = b.events_fd = b.rpc_fd = b.metrics_fd = b.admin_fd = -1;
         start(first, consensus_is_first ? ROLE_CONSENSUS : ROLE_RPCD, STDERR_FILENO);
         broker_on_started(&b, &first->link);
