@@ -214,7 +214,7 @@ static void test_every_flag_has_a_case(void **state)
 {
     (void)state;
     for (unsigned i = 0; i < flag_count; i++) {
-        bool found = flag_table[i].group == GROUP_REFUSED;
+        bool found = false;
 
         for (size_t k = 0; k < sizeof value_cases / sizeof value_cases[0] && !found; k++)
             found = strcmp(value_cases[k].flag, flag_table[i].name) == 0;
