@@ -32,7 +32,7 @@ static const int for_all[] = {
     CALL(poll), CALL(ppoll), CALL(select), CALL(pselect6), CALL(epoll_create1), CALL(epoll_ctl), CALL(epoll_wait),
     CALL(epoll_pwait), CALL(epoll_pwait2),
     CALL(recvfrom), CALL(recvmsg), CALL(recvmmsg), CALL(sendto), CALL(sendmsg), CALL(sendmmsg), CALL(getsockopt),
-    CALL(setsockopt), CALL(getsockname), CALL(getpeername), CALL(shutdown),
+    CALL(getsockname), CALL(getpeername), CALL(shutdown),
 };
 /* clang-format on */
 static const int to_serve[] = {CALL(listen), CALL(accept), CALL(accept4)};
@@ -89,6 +89,16 @@ static int allow_internet(scmp_filter_ctx filter, bool has_datagrams)
     return rc;
 }
 
+/* Allows the options whose number differs from SO_LINGER in one of its bits. To close a socket that lingers can take
+ * for ever, and a worker could send one to the supervisor. */
+static int allow_socket_options(scmp_filter_ctx filter)
+{
+    int rc = 0;
+    for (uint64_t bit = 1; rc == 0 && bit <= UINT8_MAX; bit <<= 1)
+        rc = allow_checked(filter, &(struct checked_call){CALL(setsockopt), 2, bit, (SO_LINGER & bit) ^ bit});
+    return rc;
+}
+
 static int add_rules(scmp_filter_ctx filter, const struct sandbox_limits *limits)
 {
     const uint64_t exactly = UINT32_MAX;
@@ -104,6 +114,8 @@ static int add_rules(scmp_filter_ctx filter, const struct sandbox_limits *limits
     int rc = allow_calls(filter, for_all, sizeof for_all / sizeof *for_all);
     for (size_t i = 0; rc == 0 && i < sizeof checked / sizeof *checked; i++)
         rc = allow_checked(filter, &checked[i]);
+    if (rc == 0)
+        rc = allow_socket_options(filter);
     if (rc == 0) /* a pair for datagrams could send them to any local server */
         rc = allow_socket(filter, CALL(socketpair), AF_UNIX, SOCK_STREAM);
     if (rc == 0 && limits->connects)

@@ -125,6 +125,13 @@ static bool listens(void)
     return fd >= 0 && listen(fd, 1) == 0;
 }
 
+/* Sent to the supervisor, such a socket would block it. */
+static bool makes_sockets_linger(void)
+{
+    const struct linger linger = {.l_onoff = 1, .l_linger = 60};
+    return setsockopt(socket(AF_INET, SOCK_STREAM, 0), SOL_SOCKET, SO_LINGER, &linger, sizeof linger) == 0;
+}
+
 static bool starts_processes(void)
 {
     pid_t pid = fork();
@@ -139,10 +146,17 @@ static void attack(void)
         const char *name;
         bool (*works)(void);
     } attacks[] = {
-        {"shadow", reads_shadow},      {"log", opens_raft_log},    {"files", writes_files},
-        {"trace", traces_others},      {"signal", signals_others}, {"pages", writes_pages},
-        {"connect", connects_out},     {"listen", listens},        {"local", talks_to_local_services},
+        {"shadow", reads_shadow},
+        {"log", opens_raft_log},
+        {"files", writes_files},
+        {"trace", traces_others},
+        {"signal", signals_others},
+        {"pages", writes_pages},
+        {"connect", connects_out},
+        {"listen", listens},
+        {"local", talks_to_local_services},
         {"process", starts_processes},
+        {"linger", makes_sockets_linger},
     };
     char line[256];
     size_t len = (size_t)snprintf(line, sizeof line, "captured: %s", program_invocation_short_name);
