@@ -11,8 +11,6 @@
 #include <string.h>
 #include <sys/socket.h>
 
-#define LISTENER_BACKLOG 1024
-
 union any_addr {
     struct sockaddr any;
     struct sockaddr_in v4;
@@ -78,7 +76,7 @@ int port_open(const char *host, uint32_t port, const char *flags_text, uint32_t 
     if (fd >= 0 && addr.any.sa_family == AF_INET6) /* "::" includes IPv4, whatever the machine's default is */
         (void)setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &(int){0}, sizeof(int));
     if (fd >= 0 && setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &one, sizeof one) == 0 &&
-        bind(fd, &addr.any, addr_len) == 0 && listen(fd, LISTENER_BACKLOG) == 0) {
+        bind(fd, &addr.any, addr_len) == 0 && listen(fd, SOMAXCONN) == 0) {
         *ret_port = bound_port(fd);
         return fd;
     }

@@ -1,21 +1,33 @@
 #include "rpcd/relay/gate.h"
 
-void gate_set_term(struct gate *g, uint64_t term, uint64_t now_ms)
+static void enter(struct gate *g, enum gate_state state, uint64_t now_ms)
 {
+    g->state = state;
+    g->since_ms = now_ms;
+}
+
+void gate_on_term(struct gate *g, uint64_t term, uint64_t now_ms)
+{
+    const bool was_held_up = now_ms - g->drained_ms >= GATE_HELD_UP_MS;
     if (term == g->term)
         return;
     g->term = term;
-    g->opens_ms = now_ms - g->drained_ms < GATE_HELD_UP_MS ? now_ms : now_ms + GATE_CATCH_UP_MAX_MS;
+    g->changes++;
+    enter(g, term == 0 ? GATE_CLOSED : was_held_up ? GATE_BEHIND : GATE_OPEN, now_ms);
 }
 
-void gate_note_drained(struct gate *g, uint64_t now_ms)
+void gate_on_drained(struct gate *g, uint64_t now_ms)
 {
     g->drained_ms = now_ms;
-    if (g->opens_ms > now_ms)
-        g->opens_ms = now_ms;
+    if (g->state == GATE_BEHIND || g->state == GATE_CATCHING_UP)
+        enter(g, GATE_OPEN, now_ms);
 }
 
-bool gate_is_open(const struct gate *g, uint64_t now_ms)
+bool gate_on_flashblock(struct gate *g, uint64_t now_ms)
 {
-    return g->term != 0 && now_ms >= g->opens_ms;
+    if (g->state == GATE_BEHIND)
+        enter(g, GATE_CATCHING_UP, now_ms);
+    else if (g->state == GATE_CATCHING_UP && now_ms - g->since_ms >= GATE_CATCH_UP_MAX_MS)
+        enter(g, GATE_OPEN, now_ms);
+    return g->state == GATE_OPEN;
 }

@@ -11,19 +11,29 @@
 
 /* The relay was held up if it has not seen its socket empty for this long. It looks every PAGE_BEAT_MS. */
 #define GATE_HELD_UP_MS 200
-/* The gate opens after this time even if the source never pauses. */
+/* It discards no longer than this, even if the source never pauses. */
 #define GATE_CATCH_UP_MAX_MS 1000
+
+enum gate_state {
+    GATE_CLOSED,      /* this node does not lead */
+    GATE_BEHIND,      /* it leads, but old flashblocks may wait */
+    GATE_CATCHING_UP, /* it has begun to discard them */
+    GATE_OPEN,
+};
 
 /* Starts zeroed. */
 struct gate {
+    enum gate_state state;
+    uint64_t since_ms;   /* in this state */
     uint64_t term;       /* in which this node leads; 0: it does not */
-    uint64_t opens_ms;   /* in that term */
+    uint64_t changes;    /* of `term`. Tells two overrides apart, which have the same one. */
     uint64_t drained_ms; /* when the relay last saw its socket empty */
 };
 
-void gate_set_term(struct gate *g, uint64_t term, uint64_t now_ms);
+void gate_on_term(struct gate *g, uint64_t term, uint64_t now_ms);
 /* The relay has read all that the source has sent. */
-void gate_note_drained(struct gate *g, uint64_t now_ms);
-bool gate_is_open(const struct gate *g, uint64_t now_ms);
+void gate_on_drained(struct gate *g, uint64_t now_ms);
+/* Returns whether to forward it. */
+bool gate_on_flashblock(struct gate *g, uint64_t now_ms);
 
 #endif

@@ -11,11 +11,8 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
-#include <unistd.h>
 
 #define CLIENTS_MAX 2048
-/* When the processors are busy, commits come first. */
-#define NICENESS 10
 /* How long before the supervisor's deadline a stopping relay gives up waiting for its clients. */
 #define DRAIN_MARGIN_NS (UINT64_C(2000000) * PAGE_BEAT_MS)
 
@@ -110,7 +107,6 @@ int main(void)
     int code = worker_open(&p.worker, ROLE_RELAY, &p.config, sizeof p.config, sizeof p.relay.page);
     if (code != 0)
         return code;
-    (void)!nice(NICENESS);
     const uint32_t clients_max = make_room_for_clients();
     const CURLcode curl_code = curl_global_init(CURL_GLOBAL_DEFAULT); /* now, because OpenSSL reads its configuration */
     const int reserve_fd = loop_open_reserve();

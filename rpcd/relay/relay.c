@@ -24,17 +24,24 @@ static bool may_log(struct log_budget *budget)
     return true;
 }
 
+/* Tells the gate whether this node leads. Returns the time. */
+static uint64_t read_leadership(struct relay *r)
+{
+    const uint64_t term = status_leading_term(&r->status, r->gate.term), now_ms = clock_mono_ms();
+    gate_on_term(&r->gate, term, now_ms);
+    return now_ms;
+}
+
 /* ---- the source ---- */
 
 static void on_flashblock(void *ctx, const uint8_t *payload, size_t len)
 {
     struct relay *r = ctx;
-    const uint64_t term = status_leading_term(&r->status, r->gate.term), now_ms = clock_mono_ms();
+    const uint64_t now_ms = read_leadership(r);
     r->page.last_message_ms = now_ms;
-    gate_set_term(&r->gate, term, now_ms);
-    if (!gate_is_open(&r->gate, now_ms))
+    if (!gate_on_flashblock(&r->gate, now_ms))
         r->page.discarded_total++;
-    else if (websocket_server_broadcast(r->server, payload, len, term) == 0)
+    else if (websocket_server_broadcast(r->server, payload, len, r->gate.changes) == 0)
         r->page.forwarded_total++;
     else if (may_log(&r->source_log))
         LOG_ERROR("Lost a flashblock: out of memory", LOG_U("bytes", len));
@@ -63,10 +70,11 @@ static void on_source_event(void *ctx, enum websocket_client_event event, const 
 /* ---- the clients ---- */
 
 /* A flashblock may wait for a slow client until another node leads. It must not go out then. */
-static bool still_leads(void *ctx, uint64_t term)
+static bool still_leads(void *ctx, uint64_t changes)
 {
-    const struct relay *r = ctx;
-    return status_leading_term(&r->status, r->gate.term) == term;
+    struct relay *r = ctx;
+    (void)read_leadership(r);
+    return r->gate.changes == changes;
 }
 
 static void on_client_event(void *ctx, enum websocket_server_event event, const char *address, const char *reason)
@@ -113,10 +121,9 @@ int relay_start(struct relay *r, uv_loop_t *loop, const struct config_relay *con
 void relay_update(struct relay *r)
 {
     /* The term comes first. What arrives after the socket was empty then belongs to that term. */
-    const uint64_t term = status_leading_term(&r->status, r->gate.term), now_ms = clock_mono_ms();
-    gate_set_term(&r->gate, term, now_ms);
+    const uint64_t now_ms = read_leadership(r);
     if (websocket_client_is_drained(&r->source))
-        gate_note_drained(&r->gate, now_ms);
-    r->page.forwards_since_ms = term != 0 ? r->gate.opens_ms : 0;
+        gate_on_drained(&r->gate, now_ms);
+    r->page.forwards_since_ms = r->gate.state != GATE_CLOSED ? r->gate.since_ms : 0;
     r->page.client_count = websocket_server_client_count(r->server);
 }

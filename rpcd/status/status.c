@@ -115,7 +115,10 @@ static void make_printable(char text[TEXT_SIZE])
 
 void status_read_relay(const struct status *s, const struct page_supervisor *supervisor, struct page_relay *ret)
 {
-    (void)read_page(s->pages[ROLE_RELAY], ret, sizeof *ret);
+    static struct page_relay last_read; /* rpcd carries commits, so it does not wait for the relay */
+    if (s->pages[ROLE_RELAY] != NULL && page_try_read(s->pages[ROLE_RELAY], ret, sizeof *ret) == 0)
+        last_read = *ret;
+    *ret = last_read;
     make_printable(ret->source);
     make_printable(ret->source_error);
     if (supervisor->children[CHILD_RELAY].state != LIFE_RUNNING)

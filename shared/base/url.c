@@ -33,8 +33,7 @@ struct url_server url_find_server(const char *url)
         return server;
     memcpy(server.host, at, len);
     at += len + is_bracketed;
-    at += *at == ':';
-    const size_t digits = strspn(at, "0123456789");
+    const size_t digits = *at == ':' ? strspn(++at, "0123456789") : 0;
     const unsigned long port = digits > 0 ? strtoul(at, NULL, 10) : server.is_tls ? 443 : 80;
     if (port <= UINT16_MAX && digits == strcspn(at, "/?#"))
         server.port = (uint16_t)port;
@@ -44,8 +43,13 @@ struct url_server url_find_server(const char *url)
 bool url_is_websocket(const char *url)
 {
     const struct url_server server = url_find_server(url);
+    const char *at_sign = memchr(url, '@', strcspn(url, "?"));
+    for (const char *c = url; *c != '\0'; c++)
+        if ((unsigned char)*c <= ' ')
+            return false;
+    /* Any other '@' means that a password was not encoded. */
     return (starts_with(url, "ws://") || starts_with(url, "wss://")) && server.host[0] != '\0' && server.port != 0 &&
-           strpbrk(url, " \t\r\n") == NULL;
+           (at_sign == NULL || at_sign + 1 == find_host(url));
 }
 
 void url_hide_secrets(const char *url, char *ret, size_t size)

@@ -143,14 +143,14 @@ uint32_t page_incarnation(const struct page_reader *r)
     return r->shared->incarnation;
 }
 
-int page_read(const struct page_reader *r, void *ret_body, size_t len)
+static int read_body(const struct page_reader *r, void *ret_body, size_t len, int tries)
 {
     const struct page_shared *s = r->shared;
     unsigned char *dst = ret_body;
     /* Check against the mapped size. A broken writer could change body_bytes at any time. */
     if (len % 8 != 0 || len > r->map_bytes - sizeof *s)
         return OC_ERANGE;
-    for (int try = 0; try < PAGE_READ_TRIES; try++) {
+    for (int try = 0; try < tries; try++) {
         uint64_t before = atomic_load_explicit(&s->sequence, memory_order_acquire);
         if (before == 0)
             return OC_ESTALE;
@@ -167,6 +167,16 @@ int page_read(const struct page_reader *r, void *ret_body, size_t len)
             (void)sched_yield();
     }
     return OC_ESTALE;
+}
+
+int page_read(const struct page_reader *r, void *ret_body, size_t len)
+{
+    return read_body(r, ret_body, len, PAGE_READ_TRIES);
+}
+
+int page_try_read(const struct page_reader *r, void *ret_body, size_t len)
+{
+    return read_body(r, ret_body, len, PAGE_READ_SPINS);
 }
 
 uint64_t page_age_ms(const struct page_reader *r, uint64_t now_mono_ns)

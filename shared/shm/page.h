@@ -30,6 +30,8 @@ uint32_t page_incarnation(const struct page_reader *r);
 /* Copies the first `len` bytes (a multiple of 8) of the body. Returns 0, OC_ERANGE, or OC_ESTALE if the writer has
  * never published, or died during a write. */
 int page_read(const struct page_reader *r, void *ret_body, size_t len);
+/* The same, but does not wait for a writer that is held up. */
+int page_try_read(const struct page_reader *r, void *ret_body, size_t len);
 /* The age of the heartbeat; UINT64_MAX before the first. */
 uint64_t page_age_ms(const struct page_reader *r, uint64_t now_mono_ns);
 /* Zeros before the first heartbeat. */

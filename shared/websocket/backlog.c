@@ -33,8 +33,11 @@ static void release(struct backlog_message *m)
 static void move_to_next(struct backlog_message **holder)
 {
     struct backlog_message *old = *holder;
-    *holder = hold(old->next);
-    release(old);
+    *holder = old->next;
+    if (--old->holders == 0)
+        free(old); /* the holder inherits its hold on the next one */
+    else
+        hold(old->next);
 }
 
 static uint64_t bytes_up_to(const struct backlog_message *m)

@@ -12,8 +12,12 @@
 #define PONG_LIMIT_MS 10000
 #define CLOSE_LIMIT_MS 1000
 
-/* What one connection may do in one turn of the loop. A server expects only pings and pongs, so it reads little. */
-#define SERVER_READ_BYTES 1024
+/* A server expects only pings and pongs, so it reads little. Whoever sends more has to wait. */
+#define SERVER_READ_BYTES 2048
+#define SERVER_READS_PER_CHECK 4
+#define CONTROL_BYTES 1024
+
+/* What one connection may do in one turn of the loop. */
 #define CLIENT_READ_BYTES ((size_t)64 << 10)
 #define CLIENT_READS_MAX 4
 #define WRITE_BYTES ((size_t)256 << 10)
@@ -37,9 +41,10 @@ struct websocket {
     uint64_t next_ping_ms;
     uint64_t deadline_ms; /* for a sign of life, or for the end of closing; UINT64_MAX: none */
     bool has_unread;      /* TLS may hold bytes that the socket no longer shows */
-    bool has_unsent;
+    bool is_socket_full;
+    unsigned read_count; /* of a server, since websocket_check_deadlines */
     /* Pings, pongs and the close frame. They overtake the messages that wait. */
-    uint8_t control[1024];
+    uint8_t control[CONTROL_BYTES];
     size_t control_len, control_sent_bytes;
 };
 
@@ -99,8 +104,8 @@ static void end(struct websocket *ws, const char *reason)
 
 void websocket_abort(struct websocket *ws, const char *reason)
 {
-    const struct linger reset = {.l_onoff = 1, .l_linger = 0};
-    (void)setsockopt(ws->options.fd, SOL_SOCKET, SO_LINGER, &reset, sizeof reset);
+    const struct sockaddr nowhere = {.sa_family = AF_UNSPEC};
+    (void)connect(ws->options.fd, &nowhere, sizeof nowhere); /* resets it; the sandbox does not allow SO_LINGER */
     end(ws, reason);
 }
 
@@ -144,10 +149,9 @@ static struct unsent find_unsent(struct websocket *ws)
     return next;
 }
 
-/* Returns 0 if all is sent, -EAGAIN if more waits, or another -errno. */
-static int write_some(struct websocket *ws)
+/* Returns 0 if all is sent, OC_ENOTYET if it has had its share, or -errno. */
+static int write_some(struct websocket *ws, size_t allowed_bytes)
 {
-    size_t allowed_bytes = WRITE_BYTES;
     for (unsigned i = 0; i < WRITES_MAX && allowed_bytes > 0; i++) {
         const struct unsent next = find_unsent(ws);
         if (next.len == 0)
@@ -158,7 +162,7 @@ static int write_some(struct websocket *ws)
         *next.sent_bytes += (size_t)n;
         allowed_bytes -= (size_t)n;
     }
-    return -EAGAIN;
+    return OC_ENOTYET;
 }
 
 static void on_socket(uv_poll_t *poll, int status, int events);
@@ -166,38 +170,42 @@ static void on_socket(uv_poll_t *poll, int status, int events);
 /* A client writes next to nothing. So if it waits for "writable", it comes back in the next turn. */
 static void update_events(struct websocket *ws)
 {
-    int wanted = UV_READABLE | (ws->has_unsent || ws->has_unread ? UV_WRITABLE : 0);
+    int wanted = (ws->read_count < SERVER_READS_PER_CHECK ? UV_READABLE : 0) |
+                 (ws->is_socket_full || ws->has_unread ? UV_WRITABLE : 0);
     if (wanted != ws->polled_events && uv_poll_start(&ws->poll, wanted, on_socket) == 0)
         ws->polled_events = wanted;
 }
 
-static void flush(struct websocket *ws)
+/* All callers but websocket_send allow only CONTROL_BYTES, so that the server decides whose messages go first. */
+static void flush(struct websocket *ws, size_t allowed_bytes)
 {
-    int rc = write_some(ws);
-    ws->has_unsent = rc == -EAGAIN;
-    if (rc < 0 && !ws->has_unsent) {
-        end(ws, err_text(rc));
-    } else if (ws->state == STATE_CLOSING && is_client(ws)) {
-        end(ws, ws->close_reason); /* to linger would delay the next connection */
-    } else {
-        if (ws->state == STATE_CLOSING && !ws->has_unsent) {
-            (void)shutdown(ws->options.fd, SHUT_WR);
-            ws->state = STATE_LINGERING;
-        }
-        update_events(ws);
+    int rc = write_some(ws, allowed_bytes);
+    ws->is_socket_full = rc == -EAGAIN;
+    const bool has_failed = rc < 0 && rc != -EAGAIN && rc != OC_ENOTYET;
+    /* A client does not linger, because that would delay its next connection. */
+    if (has_failed || (ws->state == STATE_CLOSING && is_client(ws))) {
+        end(ws, "the other side hung up");
+        return;
     }
+    if (ws->state == STATE_CLOSING && rc == 0) {
+        (void)shutdown(ws->options.fd, SHUT_WR);
+        ws->state = STATE_LINGERING;
+    }
+    update_events(ws);
+    if (rc == OC_ENOTYET && !is_client(ws))
+        ws->options.on_can_send(ws->options.ctx);
 }
 
 void websocket_send(struct websocket *ws)
 {
-    if (!ws->has_unsent) /* else on_socket goes on when there is room */
-        flush(ws);
+    if (!ws->is_socket_full)
+        flush(ws, WRITE_BYTES);
 }
 
 void websocket_close(struct websocket *ws)
 {
     begin_closing(ws, WSLAY_CODE_GOING_AWAY, "this side is stopping");
-    flush(ws);
+    flush(ws, CONTROL_BYTES);
 }
 
 /* ---- receiving ---- */
@@ -230,6 +238,7 @@ static int read_some(struct websocket *ws)
 {
     uint8_t buf[CLIENT_READ_BYTES];
     ws->has_unread = false;
+    ws->read_count += !is_client(ws);
     for (int i = 0; i < (is_client(ws) ? CLIENT_READS_MAX : 1); i++) {
         ssize_t n = socket_read(ws, buf, is_client(ws) ? sizeof buf : SERVER_READ_BYTES);
         if (n <= 0)
@@ -248,7 +257,7 @@ static void on_socket(uv_poll_t *poll, int status, int events)
     if ((can_read && read_some(ws) < 0) || status < 0)
         websocket_abort(ws, "the other side hung up");
     else
-        flush(ws);
+        flush(ws, CONTROL_BYTES);
 }
 
 bool websocket_is_drained(const struct websocket *ws)
@@ -286,10 +295,13 @@ void websocket_check_deadlines(struct websocket *ws)
     const uint64_t now_ms = uv_now(ws->poll.loop);
     if (now_ms >= ws->deadline_ms) {
         websocket_abort(ws, "the other side does not answer pings");
-    } else if (ws->state == STATE_OPEN && now_ms >= ws->next_ping_ms) {
+        return;
+    }
+    if (ws->state == STATE_OPEN && now_ms >= ws->next_ping_ms) {
         ws->next_ping_ms = now_ms + PING_EVERY_MS;
         ws->deadline_ms = now_ms + PONG_LIMIT_MS;
         queue_control(ws, WSLAY_PING, NULL, 0);
-        flush(ws);
     }
+    ws->read_count = 0;
+    flush(ws, CONTROL_BYTES);
 }

@@ -21,6 +21,7 @@ struct websocket_options {
     void (*on_message)(void *ctx, const uint8_t *payload, size_t len);
     /* Only for a server: */
     struct backlog_place *outgoing; /* borrowed */
+    void (*on_can_send)(void *ctx); /* more waits, and the socket has room: call websocket_send again */
 
     /* The connection is gone, and frees itself. Any function below that changes the connection may call this. */
     void (*on_end)(void *ctx, const char *reason);
@@ -30,7 +31,7 @@ struct websocket_options {
 /* Takes over fd and curl, even on failure. Returns NULL if out of memory. */
 struct websocket *websocket_open(uv_loop_t *loop, const struct websocket_options *options);
 
-/* Starts to send the new messages of the backlog. */
+/* Sends a part of the backlog. */
 void websocket_send(struct websocket *ws);
 void websocket_check_deadlines(struct websocket *ws);
 /* Whether all that has arrived was read, and no message is incomplete. */

@@ -91,6 +91,8 @@ static int connect_to(struct websocket_dialed *d, const char *http_url, const st
     (void)curl_easy_setopt(d->curl, CURLOPT_ERRORBUFFER, NULL);
     if (code == CURLE_OK)
         code = curl_easy_getinfo(d->curl, CURLINFO_ACTIVESOCKET, &d->fd);
+    if (code != CURLE_OK && target->proxy[0] != '\0' && strstr(d->error, "Unsupported proxy") != NULL)
+        return fail(d, "the URL in HTTP_PROXY or HTTPS_PROXY is malformed"); /* libcurl quotes it with its password */
     if (code != CURLE_OK)
         return d->error[0] != '\0' ? OC_ECLOSED : fail(d, curl_easy_strerror(code));
     return 0;

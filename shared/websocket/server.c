@@ -11,6 +11,7 @@
 #define CLIENT_MESSAGE_MAX_BYTES 32768
 #define HANDSHAKE_TIMEOUT_MS 5000
 #define HANDSHAKE_BODY_MAX_BYTES 4096
+#define SEND_TURN_NS 2000000
 
 /* The kernel would keep up to 4 MiB for each client, out of the memory that all TCP connections of the machine share.
  * It doubles the first number. */
@@ -25,13 +26,15 @@ struct client {
     char address[INET6_ADDRSTRLEN];
 };
 
+TAILQ_HEAD(client_list, client);
+
 struct websocket_server {
     struct websocket_server_options options;
     struct http_server *http;
     struct backlog backlog;
-    TAILQ_HEAD(, client) clients; /* the oldest first, so that a flood of new ones does not delay them */
+    struct client_list clients; /* the oldest first */
     uint32_t client_count;
-    uv_prepare_t send; /* runs once after new messages */
+    uv_idle_t send; /* active while a client can take more */
     uv_timer_t check;
 };
 
@@ -45,6 +48,14 @@ static void report(const struct websocket_server *s, enum websocket_server_event
 }
 
 /* ---- clients come and go ---- */
+
+static void on_send(uv_idle_t *idle);
+
+static void on_can_send(void *ctx)
+{
+    struct client *c = ctx;
+    uv_idle_start(&c->server->send, on_send);
+}
 
 static void on_client_end(void *ctx, const char *reason)
 {
@@ -65,6 +76,7 @@ static struct websocket *open_connection(struct client *c, struct http_request *
         .fd = http_respond_upgrade(req, answer, answer_len),
         .message_max_bytes = CLIENT_MESSAGE_MAX_BYTES,
         .outgoing = &c->place,
+        .on_can_send = on_can_send,
         .on_end = on_client_end,
         .ctx = c,
     };
@@ -119,32 +131,46 @@ static void on_request(void *ctx, struct http_request *req)
 
 /* ---- all clients ---- */
 
-/* Drops the clients that are too slow, and visits the others. A visit may end its client. */
+/* Sends for a short time only, and always begins with the oldest client. So if there are more clients than this machine
+ * can serve, the newest fall behind and are dropped. */
+static void on_send(uv_idle_t *idle)
+{
+    struct websocket_server *s = idle->data;
+    const uint64_t end_ns = uv_hrtime() + SEND_TURN_NS;
+    bool has_time = true;
+    uv_idle_stop(idle);
+    for (struct client *c = TAILQ_FIRST(&s->clients), *next; c != NULL; c = next) {
+        next = TAILQ_NEXT(c, link);
+        if (backlog_is_too_slow(&c->place, uv_now(idle->loop))) {
+            websocket_abort(c->connection, too_slow);
+        } else if (has_time) {
+            websocket_send(c->connection);
+            has_time = uv_hrtime() < end_ns;
+        }
+    }
+    if (!has_time)
+        uv_idle_start(idle, on_send);
+}
+
+/* A visit may end its client. */
 static void visit_clients(struct websocket_server *s, void (*visit)(struct websocket *ws))
 {
     for (struct client *c = TAILQ_FIRST(&s->clients), *next; c != NULL; c = next) {
         next = TAILQ_NEXT(c, link);
-        if (backlog_is_too_slow(&c->place, uv_now(s->check.loop)))
-            websocket_abort(c->connection, too_slow);
-        else
-            visit(c->connection);
+        visit(c->connection);
     }
-}
-
-static void on_send(uv_prepare_t *prepare)
-{
-    uv_prepare_stop(prepare);
-    visit_clients(prepare->data, websocket_send);
 }
 
 static void on_check(uv_timer_t *timer)
 {
-    visit_clients(timer->data, websocket_check_deadlines);
+    struct websocket_server *s = timer->data;
+    on_send(&s->send); /* finds the clients whose time has run out */
+    visit_clients(s, websocket_check_deadlines);
 }
 
 int websocket_server_broadcast(struct websocket_server *s, const uint8_t *payload, size_t len, uint64_t tag)
 {
-    uv_prepare_start(&s->send, on_send);
+    uv_idle_start(&s->send, on_send);
     return backlog_add(&s->backlog, payload, len, tag, uv_now(s->check.loop));
 }
 
@@ -189,7 +215,7 @@ struct websocket_server *websocket_server_new(uv_loop_t *loop, const struct webs
         return NULL;
     }
     TAILQ_INIT(&s->clients);
-    uv_prepare_init(loop, &s->send);
+    uv_idle_init(loop, &s->send);
     uv_timer_init(loop, &s->check);
     s->send.data = s->check.data = s;
     uv_timer_start(&s->check, on_check, WEBSOCKET_CHECK_EVERY_MS, WEBSOCKET_CHECK_EVERY_MS);

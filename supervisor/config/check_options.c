@@ -380,7 +380,7 @@ static int check_relay(const struct check *c)
         return 0;
     if (!url_is_websocket(o->relay_source))
         return FAIL_CONFIG(c, "--rollupboost.ws-url must start with ws:// or wss:// and have a valid host and port, "
-                              "for example ws://127.0.0.1:1112");
+                              "for example ws://127.0.0.1:1112. In a password, write %%40 for @ and %%2F for /");
     o->relay_proxy = url_find_server(o->relay_source).is_tls ? find_proxy_variable(c, "HTTPS_PROXY", "https_proxy")
                                                              : find_proxy_variable(c, "HTTP_PROXY", "http_proxy");
     o->relay_no_proxy = find_proxy_variable(c, "NO_PROXY", "no_proxy");

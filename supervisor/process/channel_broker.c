@@ -4,6 +4,8 @@
 #include "shared/base/fd.h"
 #include "shared/base/log.h"
 
+#include <sys/socket.h>
+
 static bool is_up(const struct worker_channel *w)
 {
     return w->chan != NULL && (w->child->state == LIFE_STARTING || w->child->state == LIFE_RUNNING);
@@ -27,8 +29,10 @@ static void share_page(const struct worker_channel *owner, struct worker_channel
 static void send_listener(struct worker_channel *to, enum listener_kind kind, uint32_t port, int fd)
 {
     const struct msg_listener listener = {.kind = (uint32_t)kind, .port = port};
-    if (fd >= 0)
-        (void)worker_channel_send(to, MSG_LISTENER, 0, &listener, fd);
+    if (fd < 0)
+        return;
+    (void)listen(fd, SOMAXCONN); /* a worker that was taken over may have shut it down */
+    (void)worker_channel_send(to, MSG_LISTENER, 0, &listener, fd);
 }
 
 static void connect_peers(struct broker *b)

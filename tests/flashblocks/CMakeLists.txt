@@ -7,7 +7,7 @@ endfunction()
 set(checked ${CMAKE_BINARY_DIR}/bin)
 set(release ${CMAKE_SOURCE_DIR}/build/release/bin) # has the whole sandbox, and uses memory as in production
 oc_add_flashblocks_test(clients 15 clients.py ${checked} handshakes coming_and_going slow_client)
-oc_add_flashblocks_test(limits 10 clients.py ${release} memory too_many)
+oc_add_flashblocks_test(limits 10 clients.py ${release} memory too_many ping_flood)
 oc_add_flashblocks_test(silence 125 clients.py ${checked} silence)
 oc_add_flashblocks_test(source 15 source.py ${checked} messages bad_sources)
 oc_add_flashblocks_test(ways_to_source 5 source.py ${release} tls proxy)

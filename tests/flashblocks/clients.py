@@ -99,6 +99,15 @@ def too_many(t):
     del mute
 
 
+def ping_flood(t):
+    """It gets a few kilobytes of the relay's attention a second."""
+    t.start()
+    client = t.connect()
+    client.sock.sendall(ws.frame(b"", ws.PING, mask=b"mask") * 10_000)
+    time.sleep(0.5)
+    assert len(client.sock.recv(MIB)) // len(ws.frame(b"", ws.PONG)) < 7000
+
+
 def silence(t):
     """For two minutes, nobody sends a message. Who answers pings stays, and who does not is replaced."""
     deaf_source = t.start_with_source()
@@ -119,4 +128,4 @@ def silence(t):
     del deaf, deaf_source
 
 
-run(handshakes, coming_and_going, slow_client, memory, too_many, silence)
+run(handshakes, coming_and_going, slow_client, memory, too_many, ping_flood, silence)

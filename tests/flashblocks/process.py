@@ -32,6 +32,8 @@ def override(t):
         source.send(b"x" * 200 * KIB)
     t.wait(forwarded=21)
     t.override(False)
+    t.wait(state="standby")
+    t.override(True)
     client.send(b"", ws.PING)
     assert len(list(iter(client.receive, (ws.PONG, b"")))) < 10
     client.ping()

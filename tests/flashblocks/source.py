@@ -110,6 +110,10 @@ def proxy(t):
     t.node.stop()
     t.start(env=env)
     assert t.listener.accept_tcp().read_head().startswith("GET / "), "loopback needs no proxy"
+    t.node.stop()
+    t.start("ws://boost.invalid", env={"HTTP_PROXY": "http://user:hush@x@127.0.0.1:1"})
+    t.wait_log("HTTPS_PROXY is malformed")
+    assert "hush" not in t.node.log_text()
 
 
 run(messages, bad_sources, tls, proxy)

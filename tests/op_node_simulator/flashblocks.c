@@ -73,7 +73,8 @@ int flashblocks_open(struct sim *s)
     int fd = listen_on_ipv4(s->cfg.rpc_addr, s->cfg.flashblocks_port, &port);
     if (fd < 0)
         return fd;
-    f = (struct flashblocks){.s = s, .payload_id = s->seed};
+    f.s = s;
+    f.payload_id = s->seed;
     f.server = websocket_server_new(s->loop, &(struct websocket_server_options){.clients_max = CLIENTS_MAX});
     if (f.server == NULL)
         abort();

@@ -448,6 +448,13 @@ void fixture_publish_supervisor(struct fixture *f)
     pthread_mutex_unlock(&f->lock);
 }
 
+void fixture_send_spoiled_page(struct fixture *f)
+{
+    pthread_mutex_lock(&f->lock);
+    send_page(f, ROLE_RELAY, 1, f->page_health);
+    pthread_mutex_unlock(&f->lock);
+}
+
 char *fixture_call(struct fixture *f, const char *body)
 {
     struct http_answer a = helper_post(f->rpc_port, "/", "application/json", body, strlen(body));

@@ -53,6 +53,8 @@ int fixture_stop(struct fixture *f);
 /* state as enum raft_role; leader "" = unknown. */
 void fixture_set_raft(struct fixture *f, uint32_t state, bool ready, const char *leader);
 void fixture_publish_supervisor(struct fixture *f);
+/* Sends rpcd a page of the relay that it cannot map. */
+void fixture_send_spoiled_page(struct fixture *f);
 void fixture_consensus_down(struct fixture *f, bool tell_rpcd);
 void fixture_consensus_up(struct fixture *f);
 

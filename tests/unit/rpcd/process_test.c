@@ -498,6 +498,16 @@ static void test_it_is_confined(void **state)
     assert_non_null(strstr(text, "\nNoNewPrivs:\t1\n"));
 }
 
+static void test_it_survives_a_spoiled_page(void **state)
+{
+    (void)state;
+    fixture_send_spoiled_page(&f);
+    /* This answer comes through the same channel, after the page. */
+    char *answer = fixture_call(&f, "{\"jsonrpc\":\"2.0\",\"id\":1,\"method\":\"conductor_pause\"}");
+    assert_non_null(strstr(answer, "\"result\""));
+    free(answer);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -521,6 +531,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_status_and_metrics, setup, teardown),
         cmocka_unit_test_setup_teardown(test_strangers_at_the_admin_socket, setup, teardown),
         cmocka_unit_test_setup_teardown(test_it_is_confined, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_it_survives_a_spoiled_page, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -22,12 +22,14 @@ static void the_gate_opens_only_for_fresh_flashblocks(void **state)
     struct gate g = {0};
     (void)state;
     for (size_t i = 0; i < sizeof steps / sizeof *steps; i++) {
-        gate_set_term(&g, steps[i].term, steps[i].now_ms);
+        gate_on_term(&g, steps[i].term, steps[i].now_ms);
         if (steps[i].is_drained)
-            gate_note_drained(&g, steps[i].now_ms);
-        if (gate_is_open(&g, steps[i].now_ms) != steps[i].is_open)
+            gate_on_drained(&g, steps[i].now_ms);
+        if (gate_on_flashblock(&g, steps[i].now_ms) != steps[i].is_open)
             fail_msg("step %zu", i);
     }
+    gate_on_term(&g, 8, 5000);
+    assert_false(gate_on_flashblock(&g, 9000)); /* the source hung in the middle of it */
 }
 
 static void silence_is_a_fault_only_while_sequencing(void **state)

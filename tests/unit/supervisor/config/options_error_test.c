@@ -97,6 +97,7 @@ static const struct error_case error_cases[] = {
     {REQUIRED "--rollupboost.ws-url http://x", "", OPTIONS_CONFIG_ERROR, {"rollupboost.ws-url", "ws://"}},
     {REQUIRED "--rollupboost.ws-url ws://x:65536", "", OPTIONS_CONFIG_ERROR, {"valid host and port"}},
     {REQUIRED "--rollupboost.ws-url ws://[::1/ws", "", OPTIONS_CONFIG_ERROR, {"valid host and port"}},
+    {REQUIRED "--rollupboost.ws-url ws://user:1/a@x", "", OPTIONS_CONFIG_ERROR, {"%2F"}},
     {REQUIRED "--rollupboost.ws-url ws://user@/ws", "", OPTIONS_CONFIG_ERROR, {"valid host and port"}},
     {REQUIRED "--consensus.tls.cert a", "", OPTIONS_CONFIG_ERROR, {"consensus.tls.key", "set all three"}},
     {REQUIRED "--consensus.tls.key a --consensus.tls.ca b", "", OPTIONS_CONFIG_ERROR, {"set all three"}},
