@@ -2,6 +2,9 @@
 
 #include "shared/base/err.h"
 
+/* The newer functions for SHA-1 allocate. If that fails once, they may fail for good. */
+#define OPENSSL_SUPPRESS_DEPRECATED
+
 #include <errno.h>
 #include <openssl/evp.h>
 #include <openssl/sha.h>
@@ -16,9 +19,12 @@
 static void make_proof(const char *key, char ret[PROOF_SIZE])
 {
     char text[64];
-    unsigned char digest[SHA_DIGEST_LENGTH] = {0};
+    unsigned char digest[SHA_DIGEST_LENGTH];
+    SHA_CTX sha;
     snprintf(text, sizeof text, "%.24s258EAFA5-E914-47DA-95CA-C5AB0DC85B11", key);
-    (void)SHA1((const unsigned char *)text, strlen(text), digest);
+    (void)SHA1_Init(&sha);
+    (void)SHA1_Update(&sha, text, strlen(text));
+    (void)SHA1_Final(digest, &sha);
     (void)EVP_EncodeBlock((unsigned char *)ret, digest, sizeof digest);
 }
 
