@@ -87,6 +87,7 @@ void publish_page(struct node *n)
         .head_valid = head != NULL,
     };
     uint64_t now_ns = clock_mono_ns();
+    page.has_lease = driver_has_lease(n->driver, now_ns / 1000000);
     if (head != NULL)
         page.head = *head;
     if (node_cluster_counts(n))

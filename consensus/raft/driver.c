@@ -48,6 +48,8 @@ void driver_close(struct driver *d)
 
 bool driver_enter(struct driver *d, uint64_t now_ms)
 {
+    if (driver_is_leader(d) && now_ms > d->now_ms + d->options.election_timeout_ms)
+        d->woke_ms = now_ms;
     if (now_ms > d->now_ms)
         d->now_ms = now_ms;
     return d->started && !d->failed;

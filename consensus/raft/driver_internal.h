@@ -19,6 +19,7 @@ _Static_assert(RAFT_VERSION_MAJOR == 0 && RAFT_VERSION_MINOR == 22, "the driver 
 struct driver_peer {
     uint64_t id;
     uint64_t contact_ms, progress_ms; /* 0: never */
+    uint64_t answered_ms;             /* its newest append result */
     uint64_t follows_term;            /* of its newest append result on this connection; 0: none yet */
     /* The highest entry sent in sent_term, and when. */
     uint64_t sent_term, sent_index, sent_ms;
@@ -73,6 +74,7 @@ struct driver {
     uint64_t elections;
     int last_state;
     uint64_t next_tick_ms;    /* as leader */
+    uint64_t woke_ms;         /* when it last went on as leader after it had stood still */
     uint64_t leader_heard_ms; /* last append or snapshot from the leader */
     uint64_t leader_heard_term;
     uint64_t leaderless_ms; /* since when no leader is known; 0: one is known */

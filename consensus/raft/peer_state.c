@@ -63,3 +63,27 @@ bool driver_is_followed_by(const struct driver *d, uint64_t peer_id)
     const struct driver_peer *p = driver_find_peer(d, peer_id);
     return p != NULL && !d->failed && driver_is_leader(d) && p->follows_term == raft_current_term(&d->raft);
 }
+
+static bool supports_lease(const struct driver *d, uint64_t peer_id, uint64_t now_ms)
+{
+    const struct driver_peer *p = driver_find_peer(d, peer_id);
+    const uint64_t timeout_ms = d->options.election_timeout_ms;
+    if (p == NULL)
+        return false;
+    const uint64_t heard_ms = p->progress_ms > p->answered_ms ? p->progress_ms : p->answered_ms;
+    /* What a leader reads right after it stood still may have waited all that time. */
+    return heard_ms + timeout_ms > now_ms && heard_ms > d->woke_ms + timeout_ms / 10;
+}
+
+bool driver_has_lease(const struct driver *d, uint64_t now_ms)
+{
+    unsigned voters = 0, supporters = 0;
+    for (unsigned i = 0; i < d->latest.count; i++) {
+        const struct member *m = &d->latest.members[i];
+        if (m->role != MEMBER_VOTER)
+            continue;
+        voters++;
+        supporters += m->id == d->options.self_id || supports_lease(d, m->id, now_ms);
+    }
+    return driver_is_leader(d) && 2 * supporters > voters;
+}

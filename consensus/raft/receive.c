@@ -246,6 +246,7 @@ int driver_receive(struct driver *d, uint64_t now_ms, uint64_t from_id, struct w
         driver_note_log_end(d, p, m);
     if (m->kind == WIRE_APPEND_RESULT) {
         p->follows_term = m->term;
+        p->answered_ms = d->now_ms;
         refill(d, p, m);
     }
     if (is_ignored(d, from_id, m)) {

@@ -139,20 +139,25 @@ bool status_read_usage(const struct status *s, enum proc_role owner, uint32_t in
     return true;
 }
 
-uint64_t status_leading_term(const struct status *s, uint64_t previous)
+static bool is_overridden(const struct status *s, bool if_unknown)
 {
     struct page_supervisor supervisor;
+    bool is_known = read_page(s->pages[ROLE_SUPERVISOR], &supervisor, offsetof(struct page_supervisor, leader));
+    return is_known ? supervisor.overridden != 0 : if_unknown;
+}
+
+uint64_t status_leading_term(const struct status *s, uint64_t previous)
+{
     struct page_consensus consensus;
-    if (!read_page(s->pages[ROLE_SUPERVISOR], &supervisor, offsetof(struct page_supervisor, leader)))
-        supervisor.overridden = previous == STATUS_OVERRIDDEN;
-    if (supervisor.overridden != 0)
+    if (is_overridden(s, previous == STATUS_OVERRIDDEN))
         return STATUS_OVERRIDDEN;
     if (!status_read_leadership(s, &consensus))
         return fresh_consensus(s) != NULL ? previous : 0;
-    return consensus.leader_ready != 0 ? consensus.term : 0;
+    return consensus.leader_ready != 0 && consensus.has_lease != 0 ? consensus.term : 0;
 }
 
 bool status_answers_leader(const struct status *s)
 {
-    return status_leading_term(s, 0) != 0;
+    struct page_consensus consensus;
+    return is_overridden(s, false) || (status_read_leadership(s, &consensus) && consensus.leader_ready != 0);
 }

@@ -77,7 +77,7 @@ bool status_has_child(const struct page_supervisor *supervisor, unsigned child);
 /* Returns false if there is no page of that incarnation (0: any). */
 bool status_read_usage(const struct status *s, enum proc_role owner, uint32_t incarnation, struct process_usage *ret);
 
-/* The term in which this node leads, STATUS_OVERRIDDEN, or 0 if it does not lead. A page cannot be read while its owner
+/* The term in which this node leads with a lease, STATUS_OVERRIDDEN, or 0. A page cannot be read while its owner
  * is held up in the middle of a write. The answer is then `previous`, until the page is stale. */
 #define STATUS_OVERRIDDEN UINT64_MAX
 uint64_t status_leading_term(const struct status *s, uint64_t previous);

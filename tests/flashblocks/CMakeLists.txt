@@ -11,6 +11,6 @@ oc_add_flashblocks_test(limits 10 clients.py ${release} memory too_many ping_flo
 oc_add_flashblocks_test(silence 125 clients.py ${checked} silence)
 oc_add_flashblocks_test(source 15 source.py ${checked} messages bad_sources)
 oc_add_flashblocks_test(ways_to_source 5 source.py ${release} tls proxy)
-oc_add_flashblocks_test(leadership 10 process.py ${checked} override without_consensus)
+oc_add_flashblocks_test(leadership 10 process.py ${checked} override without_consensus without_majority)
 oc_add_flashblocks_test(process 20 process.py ${checked} switched_off dies_alone what_operators_see)
 oc_add_flashblocks_test(failovers 20 failovers --bin-dir ${release} --tolerance-ms 200 3)

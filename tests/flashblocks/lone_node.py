@@ -71,7 +71,7 @@ def run(*cases):
             c.dir.chmod(0o755)  # the relay may have a user of its own
             try:
                 case(LoneNode(c))
-                assert c.stop() == [0]
+                assert not any(c.stop())
                 support.check_logs(c)
             except Exception:
                 support.show_logs(c)

@@ -8,7 +8,7 @@ import socket
 import subprocess
 import time
 
-from lone_node import KIB, cl, run, ws
+from lone_node import KIB, cl, run, support, ws
 
 
 def override(t):
@@ -49,6 +49,23 @@ def without_consensus(t):
     t.wait(discarded=1, forwarded=0)
     cl.send_signal(pid, signal.SIGKILL)
     t.wait(state="forwarding")
+
+
+def without_majority(t):
+    """A leader that wakes up cannot know whether it still leads. It forwards nothing until a majority answers."""
+    with support.running_cluster(t.cluster.bin_dir, flashblocks=True) as c:
+        leader = c.wait_sequencer()
+        pids = [n.child_pid("consensus") for n in sorted(c.nodes, key=lambda n: n is not leader)]
+        for pid in pids:
+            cl.send_signal(pid, signal.SIGSTOP)
+        time.sleep(0.8)
+        cl.send_signal(pids[0], signal.SIGCONT)
+        for _ in range(30):
+            assert leader.status()["flashblocks"]["state"] == "standby"
+            time.sleep(0.01)
+        for pid in pids:
+            cl.send_signal(pid, signal.SIGCONT)
+        cl.wait_for(lambda: c.wait_sequencer().status()["flashblocks"]["state"] == "forwarding", 20, "flashblocks")
 
 
 def switched_off(t):
@@ -117,4 +134,4 @@ def what_operators_see(t):
     assert "not connected to ws://" in finding() and t.metric("flashblocks_source_down") == 1
 
 
-run(override, without_consensus, switched_off, dies_alone, what_operators_see)
+run(override, without_consensus, without_majority, switched_off, dies_alone, what_operators_see)
