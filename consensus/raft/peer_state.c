@@ -85,5 +85,6 @@ bool driver_has_lease(const struct driver *d, uint64_t now_ms)
         voters++;
         supporters += m->id == d->options.self_id || supports_lease(d, m->id, now_ms);
     }
-    return driver_is_leader(d) && 2 * supporters > voters;
+    /* The target of a transfer does not wait for a timeout. */
+    return driver_is_leader(d) && raft_transferee(&d->raft) == 0 && 2 * supporters > voters;
 }

@@ -6,7 +6,7 @@ foreach(name payload_window judge_payload l1_reorg block_history member_heads ac
   oc_add_unit_test(consensus_${name} SOURCES head/${name}_test.c head/make_record.c LIBS oc_consensus_core)
 endforeach()
 
-foreach(name driver lost_log_end turn trust foreign_member vote)
+foreach(name driver lost_log_end turn trust foreign_member vote lease)
   oc_add_unit_test(consensus_${name} SOURCES raft/${name}_test.c raft/driver_rig.c LIBS oc_consensus_core)
 endforeach()
 oc_add_unit_test(consensus_snapshot SOURCES raft/snapshot_test.c raft/driver_rig.c disk/storage_support.c
