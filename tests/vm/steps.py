@@ -34,7 +34,7 @@ class Cluster:
 
     def node_command(self, vm):
         peers = " ".join(f"--peer http://{other.address}:9545" for other in self.vms if other is not vm)
-        return (f"{SIM} --name={vm.name} --data-dir=op-node --rpc.addr=0.0.0.0 --rpc.port=9545 --el.port=8545 "
+        return (f"{SIM} --name={vm.name} --data-dir=op-node --rpc.addr=0.0.0.0 --rpc.port=9545 --el.port=8545 --flashblocks.port=1112 "
                 f"--genesis-time={self.genesis_time} --block-time-ms={BLOCK_MS} --payload-bytes=20000 {peers}")
 
     def head(self):
@@ -179,6 +179,20 @@ def look_at_certificates(c):
     c.wait_ready(*c.vms)
 
 
+def relay_flashblocks(c):
+    """As docs/flashblocks.md says."""
+    print("== flashblocks", flush=True)
+    for vm in c.vms:
+        vm.shell("echo OP_CONDUCTOR_ROLLUPBOOST_WS_URL=ws://127.0.0.1:1112 >> /etc/op-conductor/op-conductor.env")
+        vm.shell("systemctl restart op-conductor && pgrep -u op-conductor-relay")
+        c.wait_ready(*c.vms)
+    lead = cl.wait_for(c.leader, 20, "a leader")
+    for urls in ("", " ".join(f"ws://{vm.address}:8546/ws" for vm in c.vms)):
+        seen = lead.shell(f"timeout 3 {CTL} flashblocks --follow {urls} || true")
+        assert " index 0 " in seen, seen
+    say(lead.shell(f"{CTL} flashblocks").splitlines()[0])
+
+
 def move_leadership(c):
     print("== transfer, reboot, power cut", flush=True)
     lead = c.leader()
@@ -277,6 +291,7 @@ def play(vms, scratch):
         install_all(c, deb)
         look_at_unit(c)
         look_at_certificates(c)
+        relay_flashblocks(c)
         move_leadership(c)
         watchdog(c)
         upgrade(c)
