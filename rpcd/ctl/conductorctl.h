@@ -123,6 +123,7 @@ void ctl_print(const struct ctl_request *req, const cJSON *result);
 int ctl_flush(void);
 /* Prints one line of compact JSON. `value` may be NULL after an allocation failure. */
 void ctl_print_json_line(const cJSON *value);
+void ctl_print_json_text(const char *json);
 void ctl_print_event(const cJSON *event);
 /* Local time, with milliseconds. */
 #define CTL_TIME_SIZE 96

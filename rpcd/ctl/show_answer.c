@@ -80,10 +80,9 @@ int ctl_flush(void)
     return CTL_REFUSED;
 }
 
-static void print_json(const cJSON *value, bool is_compact)
+void ctl_print_json_text(const char *json)
 {
-    char *json = value == NULL ? NULL : is_compact ? cJSON_PrintUnformatted(value) : cJSON_Print(value);
-    for (const char *at = json != NULL ? json : "out of memory"; *at != '\0'; at++) {
+    for (const char *at = json; *at != '\0'; at++) {
         const unsigned char *c = (const unsigned char *)at;
         /* cJSON does not escape DEL and U+0080 to U+009F, which may control a terminal. They occur only in strings. */
         bool is_wide = c[0] == 0xc2 && c[1] >= 0x80 && c[1] <= 0x9f;
@@ -95,6 +94,12 @@ static void print_json(const cJSON *value, bool is_compact)
         }
     }
     printf("\n");
+}
+
+static void print_json(const cJSON *value, bool is_compact)
+{
+    char *json = value == NULL ? NULL : is_compact ? cJSON_PrintUnformatted(value) : cJSON_Print(value);
+    ctl_print_json_text(json != NULL ? json : "out of memory");
     free(json);
 }
 

@@ -8,6 +8,7 @@
 
 #include <inttypes.h>
 #include <signal.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -34,14 +35,19 @@ static void print_summary(const struct followed *f, const cJSON *flashblock, siz
 static void on_message(void *ctx, const uint8_t *payload, size_t len)
 {
     const struct followed *f = ctx;
-    cJSON *flashblock = cJSON_ParseWithLength((const char *)payload, len);
+    char *line = strndup((const char *)payload, len);
+    for (char *at = line; at != NULL && *at != '\0'; at++)
+        if ((unsigned char)*at < ' ')
+            *at = ' ';
+    cJSON *flashblock = cJSON_ParseWithOpts(line, NULL, true);
     if (!f->is_json)
         print_summary(f, flashblock, len);
     else if (flashblock != NULL)
-        ctl_print_json_line(flashblock);
+        ctl_print_json_text(line); /* cJSON would round large numbers */
     else
         fprintf(stderr, "conductorctl: %s sent %zu bytes that are not JSON\n", f->name, len);
     cJSON_Delete(flashblock);
+    free(line);
     if (ctl_flush() != CTL_OK)
         _exit(CTL_REFUSED);
 }

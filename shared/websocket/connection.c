@@ -3,6 +3,7 @@
 #include "shared/base/err.h"
 
 #include <errno.h>
+#include <netinet/tcp.h>
 #include <stdlib.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
@@ -48,6 +49,8 @@ struct websocket {
     size_t control_len, control_sent_bytes;
 };
 
+const char websocket_too_slow[] = "the other side does not keep up";
+
 static bool is_client(const struct websocket *ws)
 {
     return ws->options.curl != NULL;
@@ -86,6 +89,11 @@ static void socket_close(const struct websocket_options *options)
 }
 
 /* ---- the end ---- */
+
+static const char *explain_error(int rc)
+{
+    return rc == -ETIMEDOUT ? websocket_too_slow : "the connection was lost";
+}
 
 static void on_closed(uv_handle_t *handle)
 {
@@ -184,7 +192,7 @@ static void flush(struct websocket *ws, size_t allowed_bytes)
     const bool has_failed = rc < 0 && rc != -EAGAIN && rc != OC_ENOTYET;
     /* A client does not linger, because that would delay its next connection. */
     if (has_failed || (ws->state == STATE_CLOSING && is_client(ws))) {
-        end(ws, "the other side hung up");
+        end(ws, explain_error(rc));
         return;
     }
     if (ws->state == STATE_CLOSING && rc == 0) {
@@ -242,7 +250,7 @@ static int read_some(struct websocket *ws)
     for (int i = 0; i < (is_client(ws) ? CLIENT_READS_MAX : 1); i++) {
         ssize_t n = socket_read(ws, buf, is_client(ws) ? sizeof buf : SERVER_READ_BYTES);
         if (n <= 0)
-            return n == -EAGAIN ? 0 : OC_ECLOSED;
+            return n == -EAGAIN ? 0 : n < 0 ? (int)n : OC_ECLOSED;
         if (ws->state == STATE_OPEN)
             take_bytes(ws, buf, (size_t)n);
     }
@@ -254,8 +262,9 @@ static void on_socket(uv_poll_t *poll, int status, int events)
 {
     struct websocket *ws = poll->data;
     const bool can_read = status < 0 || (events & UV_READABLE) != 0 || ws->has_unread;
-    if ((can_read && read_some(ws) < 0) || status < 0)
-        websocket_abort(ws, "the other side hung up");
+    int rc = can_read ? read_some(ws) : 0;
+    if (rc < 0 || status < 0)
+        websocket_abort(ws, explain_error(rc));
     else
         flush(ws, CONTROL_BYTES);
 }
@@ -280,6 +289,8 @@ struct websocket *websocket_open(uv_loop_t *loop, const struct websocket_options
         socket_close(options);
         return NULL;
     }
+    /* Otherwise the kernel would deliver old messages when a broken network comes back. */
+    (void)setsockopt(options->fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &(int){BACKLOG_MAX_AGE_MS}, sizeof(int));
     ws->options = *options;
     ws->poll.data = ws;
     ws->frames = frames;

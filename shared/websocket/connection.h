@@ -13,6 +13,9 @@
 
 struct websocket;
 
+/* One of the reasons why a connection ends. */
+extern const char websocket_too_slow[];
+
 struct websocket_options {
     int fd;
     size_t message_max_bytes;

@@ -82,6 +82,10 @@ static int connect_to(struct websocket_dialed *d, const char *http_url, const st
     (void)curl_easy_setopt(d->curl, CURLOPT_NOSIGNAL, 1L);
     (void)curl_easy_setopt(d->curl, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
     (void)curl_easy_setopt(d->curl, CURLOPT_CONNECTTIMEOUT_MS, (long)DIAL_TIMEOUT_MS);
+    /* A client sends next to nothing, so it would not notice a broken network. */
+    (void)curl_easy_setopt(d->curl, CURLOPT_TCP_KEEPALIVE, 1L);
+    (void)curl_easy_setopt(d->curl, CURLOPT_TCP_KEEPIDLE, 1L);
+    (void)curl_easy_setopt(d->curl, CURLOPT_TCP_KEEPINTVL, 1L);
     if (ca_file != NULL && ca_file[0] != '\0')
         (void)curl_easy_setopt(d->curl, CURLOPT_CAINFO, ca_file);
     if (ca_dir != NULL && ca_dir[0] != '\0')

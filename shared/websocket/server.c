@@ -13,9 +13,8 @@
 #define HANDSHAKE_BODY_MAX_BYTES 4096
 #define SEND_TURN_NS 2000000
 
-/* The kernel would keep up to 4 MiB for each client, out of the memory that all TCP connections of the machine share.
- * It doubles the first number. */
-#define KERNEL_BUFFER_BYTES (192 << 10)
+/* The kernel would keep up to 4 MiB for each client that does not read, out of the memory that all TCP connections of
+ * the machine share. */
 #define KERNEL_UNSENT_BYTES (64 << 10)
 
 struct client {
@@ -37,8 +36,6 @@ struct websocket_server {
     uv_idle_t send; /* active while a client can take more */
     uv_timer_t check;
 };
-
-static const char too_slow[] = "it does not read fast enough";
 
 static void report(const struct websocket_server *s, enum websocket_server_event event, const char *address,
                    const char *reason)
@@ -64,7 +61,7 @@ static void on_client_end(void *ctx, const char *reason)
     TAILQ_REMOVE(&s->clients, c, link);
     s->client_count--;
     backlog_leave(&c->place);
-    report(s, reason == too_slow ? WEBSOCKET_TOO_SLOW : WEBSOCKET_LEFT, c->address, reason);
+    report(s, reason == websocket_too_slow ? WEBSOCKET_TOO_SLOW : WEBSOCKET_LEFT, c->address, reason);
     free(c);
 }
 
@@ -82,7 +79,6 @@ static struct websocket *open_connection(struct client *c, struct http_request *
     };
     if (options.fd < 0)
         return NULL;
-    (void)setsockopt(options.fd, SOL_SOCKET, SO_SNDBUF, &(int){KERNEL_BUFFER_BYTES}, sizeof(int));
     (void)setsockopt(options.fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &(int){KERNEL_UNSENT_BYTES}, sizeof(int));
     return websocket_open(c->server->check.loop, &options);
 }
@@ -142,7 +138,7 @@ static void on_send(uv_idle_t *idle)
     for (struct client *c = TAILQ_FIRST(&s->clients), *next; c != NULL; c = next) {
         next = TAILQ_NEXT(c, link);
         if (backlog_is_too_slow(&c->place, uv_now(idle->loop))) {
-            websocket_abort(c->connection, too_slow);
+            websocket_abort(c->connection, websocket_too_slow);
         } else if (has_time) {
             websocket_send(c->connection);
             has_time = uv_hrtime() < end_ns;

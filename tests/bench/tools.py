@@ -94,7 +94,7 @@ def pss_mb(pid):
 
 
 def processes(node):
-    """Our four processes of a node: name to pid."""
+    """Our processes of a node: name to pid."""
     found = {c["name"]: c["pid"] for c in node.status()["children"] if c["name"] != "op-node" and c["pid"]}
     found["supervisor"] = node.process.pid
     return found
