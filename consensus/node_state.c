@@ -159,6 +159,7 @@ void node_publish_changes(struct node *n)
     n->other_cluster = other_cluster;
     if (n->is_dirty)
         publish_changes(n);
-    if (clock_mono_ns() >= n->publisher.page_ns + PAGE_OLD_MS * UINT64_C(1000000))
+    uint64_t old_ms = earliest(PAGE_OLD_MS, n->config.election_timeout_ms / 6); /* the lease on it must not run out */
+    if (clock_mono_ns() >= n->publisher.page_ns + old_ms * UINT64_C(1000000))
         publish_page(n);
 }

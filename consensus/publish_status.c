@@ -62,6 +62,7 @@ void publish_page(struct node *n)
         .state = view.state,
         .leader_ready = view.leader_ready,
         .term = view.term,
+        .lease_end_ms = driver_lease_end_ms(n->driver),
         .transferring = view.transferring,
         .commit_index = view.commit_index,
         .applied_index = view.applied_index,
@@ -87,7 +88,6 @@ void publish_page(struct node *n)
         .head_valid = head != NULL,
     };
     uint64_t now_ns = clock_mono_ns();
-    page.has_lease = driver_has_lease(n->driver, now_ns / 1000000);
     if (head != NULL)
         page.head = *head;
     if (node_cluster_counts(n))

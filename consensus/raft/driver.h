@@ -206,9 +206,9 @@ uint64_t driver_last_contact_ms(const struct driver *d, uint64_t peer_id);
 /* Whether the peer has answered this leader in this term on its present connection. Before that, it would ignore a
  * transfer. */
 bool driver_is_followed_by(const struct driver *d, uint64_t peer_id);
-/* Whether it leads, and a majority has answered within the election timeout. The core may take twice as long to notice
- * that it has lost them, and another server may lead by then. Commits do not depend on this: the log decides. */
-bool driver_has_lease(const struct driver *d, uint64_t now_ms);
+/* A leader's lease ends one election timeout after a majority last answered; 0: it has none. The core may take twice
+ * as long to step down, and another server may lead by then. Commits do not depend on this: the log decides. */
+uint64_t driver_lease_end_ms(const struct driver *d);
 /* Whether lost_index waits for this voter, which has not reported yet where its log ends. If all voters have reported:
  * whether its log is longer than ours. */
 bool driver_awaits_log_end_of(const struct driver *d, uint64_t peer_id);

@@ -167,7 +167,8 @@ void driver_peer_gone(struct driver *d, uint64_t now_ms, uint64_t peer_id)
 {
     if (!driver_enter(d, now_ms))
         return;
-    driver_forget_connection(d, peer_id)->progress_ms = 0;
+    struct driver_peer *p = driver_forget_connection(d, peer_id);
+    p->progress_ms = p->answered_ms = 0;
     if (waits_for_its_turn(d) && driver_leader_id(d) == peer_id && (d->early.leader_id == 0 || d->early.is_silence))
         begin_early(d, peer_id, EARLY_STEP_MS, false);
 }

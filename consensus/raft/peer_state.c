@@ -1,6 +1,8 @@
 /* What the driver knows about each peer: when it was last heard from, and what was sent on its present connection. */
 #include "consensus/raft/driver_internal.h"
 
+#include <stdlib.h>
+
 const struct driver_peer *driver_find_peer(const struct driver *d, uint64_t id)
 {
     for (unsigned i = 0; i < d->peer_count; i++)
@@ -64,27 +66,35 @@ bool driver_is_followed_by(const struct driver *d, uint64_t peer_id)
     return p != NULL && !d->failed && driver_is_leader(d) && p->follows_term == raft_current_term(&d->raft);
 }
 
-static bool supports_lease(const struct driver *d, uint64_t peer_id, uint64_t now_ms)
+/* Until when this member will vote for nobody else, as far as the leader can tell. */
+static uint64_t support_end_ms(const struct driver *d, const struct member *m)
 {
-    const struct driver_peer *p = driver_find_peer(d, peer_id);
+    const struct driver_peer *p = driver_find_peer(d, m->id);
     const uint64_t timeout_ms = d->options.election_timeout_ms;
+    if (m->id == d->options.self_id)
+        return UINT64_MAX;
     if (p == NULL)
-        return false;
+        return 0;
     const uint64_t heard_ms = p->progress_ms > p->answered_ms ? p->progress_ms : p->answered_ms;
     /* What a leader reads right after it stood still may have waited all that time. */
-    return heard_ms + timeout_ms > now_ms && heard_ms > d->woke_ms + timeout_ms / 10;
+    return heard_ms > d->woke_ms + timeout_ms / 10 ? heard_ms + timeout_ms : 0;
 }
 
-bool driver_has_lease(const struct driver *d, uint64_t now_ms)
+static int compare_latest_first(const void *a, const void *b)
 {
-    unsigned voters = 0, supporters = 0;
-    for (unsigned i = 0; i < d->latest.count; i++) {
-        const struct member *m = &d->latest.members[i];
-        if (m->role != MEMBER_VOTER)
-            continue;
-        voters++;
-        supporters += m->id == d->options.self_id || supports_lease(d, m->id, now_ms);
-    }
-    /* The target of a transfer does not wait for a timeout. */
-    return driver_is_leader(d) && raft_transferee(&d->raft) == 0 && 2 * supporters > voters;
+    const uint64_t *x = a, *y = b;
+    return (*x < *y) - (*x > *y);
+}
+
+uint64_t driver_lease_end_ms(const struct driver *d)
+{
+    uint64_t ends_ms[CLUSTER_SERVERS_MAX] = {0};
+    size_t voters = 0;
+    if (!driver_is_leader(d) || raft_transferee(&d->raft) != 0) /* its target does not wait for a timeout */
+        return 0;
+    for (unsigned i = 0; i < d->latest.count; i++)
+        if (d->latest.members[i].role == MEMBER_VOTER)
+            ends_ms[voters++] = support_end_ms(d, &d->latest.members[i]);
+    qsort(ends_ms, voters, sizeof *ends_ms, compare_latest_first);
+    return ends_ms[voters / 2];
 }

@@ -153,7 +153,7 @@ uint64_t status_leading_term(const struct status *s, uint64_t previous)
         return STATUS_OVERRIDDEN;
     if (!status_read_leadership(s, &consensus))
         return fresh_consensus(s) != NULL ? previous : 0;
-    return consensus.leader_ready != 0 && consensus.has_lease != 0 ? consensus.term : 0;
+    return consensus.leader_ready != 0 && clock_mono_ms() < consensus.lease_end_ms ? consensus.term : 0;
 }
 
 bool status_answers_leader(const struct status *s)

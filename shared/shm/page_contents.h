@@ -36,7 +36,7 @@ struct page_consensus {
     char leader_addr[SERVER_ADDR_SIZE];
     uint64_t head_valid;
     struct block_id head;
-    uint64_t has_lease; /* it leads, and a majority has just answered */
+    uint64_t lease_end_ms; /* CLOCK_MONOTONIC; from then on, another node may lead */
     uint64_t transferring;
     /* ---- read less often ---- */
     uint64_t commit_index;

@@ -16,6 +16,7 @@
 /* The kernel would keep up to 4 MiB for each client that does not read, out of the memory that all TCP connections of
  * the machine share. */
 #define KERNEL_UNSENT_BYTES (64 << 10)
+#define KERNEL_UNREAD_BYTES (16 << 10)
 
 struct client {
     TAILQ_ENTRY(client) link;
@@ -220,5 +221,6 @@ struct websocket_server *websocket_server_new(uv_loop_t *loop, const struct webs
 
 int websocket_server_add_listener(struct websocket_server *s, int listen_fd)
 {
+    (void)setsockopt(listen_fd, SOL_SOCKET, SO_RCVBUF, &(int){KERNEL_UNREAD_BYTES}, sizeof(int));
     return http_server_add_listener(s->http, listen_fd, NULL);
 }

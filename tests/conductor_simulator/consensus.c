@@ -312,6 +312,7 @@ void consensus_start(struct host *h)
     memset(h->peers.contact_ms, 0, sizeof h->peers.contact_ms);
     memset(h->peers.contact_id, 0, sizeof h->peers.contact_id);
     memcpy(n->config.common.server_id, h->options.server_id, sizeof n->config.common.server_id);
+    n->config.election_timeout_ms = NODE_ET_MS;
     n->raft_id = h->raft_id;
     n->storage = &h->storage;
     n->peers = &h->peers;

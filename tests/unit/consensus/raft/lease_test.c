@@ -5,16 +5,17 @@
 static bool has_lease_after_an_answer(struct world *w)
 {
     acknowledge(w, 2, driver_view(w->driver).last_index);
-    return driver_has_lease(w->driver, w->now);
+    return driver_lease_end_ms(w->driver) > w->now;
 }
 
-static void it_lasts_one_election_timeout(void **state)
+static void it_lasts_one_timeout_or_until_the_connection_ends(void **state)
 {
     struct world *w = start_leader();
     (void)state;
     assert_true(has_lease_after_an_answer(w));
-    assert_true(driver_has_lease(w->driver, w->now + ET - 1));
-    assert_false(driver_has_lease(w->driver, w->now + ET));
+    assert_int_equal(driver_lease_end_ms(w->driver), w->now + ET);
+    driver_peer_gone(w->driver, w->now, 2);
+    assert_int_equal(driver_lease_end_ms(w->driver), 0);
     end(w);
 }
 
@@ -35,14 +36,14 @@ static void a_transfer_ends_it(void **state)
     (void)state;
     assert_true(has_lease_after_an_answer(w));
     assert_int_equal(driver_transfer(w->driver, w->now, 2, false), 0);
-    assert_false(driver_has_lease(w->driver, w->now));
+    assert_int_equal(driver_lease_end_ms(w->driver), 0);
     end(w);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(it_lasts_one_election_timeout),
+        cmocka_unit_test(it_lasts_one_timeout_or_until_the_connection_ends),
         cmocka_unit_test(an_answer_that_waited_during_a_standstill_does_not_count),
         cmocka_unit_test(a_transfer_ends_it),
     };
