@@ -46,7 +46,7 @@ class Connection:
     def read_head(self):
         self.head = ""
         while not self.head.endswith("\r\n\r\n"):
-            self.head += self.read(1).decode()
+            self.head += self.read(1).decode("latin-1")
         return self.head
 
     def answer_handshake(self, then=b""):

@@ -11,7 +11,7 @@ set(release ${CMAKE_SOURCE_DIR}/build/release/bin) # has the whole sandbox, and 
 oc_add_flashblocks_test(clients 15 clients.py ${checked} handshakes coming_and_going slow_client)
 oc_add_flashblocks_test(limits 10 clients.py ${release} memory too_many ping_flood)
 oc_add_flashblocks_test(silence 125 clients.py ${checked} silence)
-oc_add_flashblocks_test(source 15 source.py ${checked} messages bad_sources)
+oc_add_flashblocks_test(source 25 source.py ${checked} messages bad_sources)
 oc_add_flashblocks_test(ways_to_source 5 source.py ${release} tls proxy)
 oc_add_flashblocks_test(leadership 10 process.py ${checked} override without_consensus without_majority)
 oc_add_flashblocks_test(process 20 process.py ${checked} switched_off dies_alone what_operators_see)

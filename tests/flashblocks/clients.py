@@ -10,7 +10,8 @@ from lone_node import KIB, MIB, run, ws
 
 
 def handshakes(t):
-    t.start()
+    t.start(flags=["--websocket.server-addr="])  # all addresses
+    t.connect(host="127.0.0.2").ping()
     for status, line, headers in [
         (101, "GET /ws", {}), (101, "GET /", {}), (101, "GET /any/path?x=1", {}),
         (101, "GET /ws", {"Connection": "keep-alive, upgrade", "Upgrade": "WebSocket"}),
@@ -42,9 +43,13 @@ def coming_and_going(t):
     talkative.send(b"x" * 32769)
     talkative.expect_close(1009)
     unmasked.sock.sendall(ws.frame(b"x"))
-    unmasked.expect_close(1002)
+    unmasked.expect((1002).to_bytes(2, "big"), ws.CLOSE)  # and does not hang up
     t.wait(clients=6, slow_clients=0)
-    source.send(b"for all")
+    with select.epoll() as poll:  # it lists sockets in the order in which they got data
+        for client in others:
+            poll.register(client.sock, select.EPOLLIN)
+        source.send(b"for all")
+        assert poll.poll(ws.TIMEOUT_S)[0][0] == others[0].sock.fileno(), "the oldest client was not served first"
     for client in others:
         client.expect(b"for all")
     assert t.node.stop() == 0
@@ -112,6 +117,7 @@ def silence(t):
     """For two minutes, nobody sends a message. Who answers pings stays, and who does not is replaced."""
     deaf_source = t.start_with_source()
     silent, deaf = t.connect(), t.connect()
+    mute = socket.create_connection(("127.0.0.1", t.node.relay_port))
     start, source = time.monotonic(), None
     while time.monotonic() < start + 122:
         answering = {c.sock: c for c in (silent, source) if c}
@@ -120,6 +126,7 @@ def silence(t):
                 assert answering[sock].receive_frame()[0] == ws.PING
             else:
                 assert source is None and 20 < time.monotonic() - start < 35
+                assert mute.recv(1, socket.MSG_DONTWAIT) == b"", "a connection without a handshake is still open"
                 source = t.listener.accept()
     assert silent.pings in (7, 8) and source.pings in (5, 6), (silent.pings, source.pings)
     t.wait(clients=1)

@@ -38,6 +38,15 @@ def override(t):
     assert len(list(iter(client.receive, (ws.PONG, b"")))) < 10
     client.ping()
 
+    # And what began to arrive long before the change.
+    t.override(False)
+    t.wait(state="standby")
+    source.send(b"begun as follower", is_last=False)
+    time.sleep(0.25)
+    t.override(True)
+    source.send(b"", ws.CONTINUATION)
+    t.wait(discarded=3)
+
 
 def without_consensus(t):
     """A leader whose consensus hangs or is dead forwards nothing."""

@@ -42,9 +42,9 @@ def messages(t):
 
 def bad_sources(t):
     """It is absent at the start. Later it accepts and closes at once, or is no WebSocket server."""
-    t.start()
+    t.start("ws://127.0.0.1:{port}/é")
     t.wait_log("OpConductor started")
-    t.wait(state="no_source")
+    t.wait(state="no_source", source=f"ws://127.0.0.1:{t.source_port}/??")
     cl.wait_for(lambda: t.metric("rollup_boost_connection_attempts_count", success="false"), 10, "a failed attempt")
     client = t.connect()
     t.listen()
@@ -56,10 +56,10 @@ def bad_sources(t):
         source.close()
 
     deliver()
-    for delay_s in (0.1, 0.2, 0.4, 0.8, 1.6):
+    for delay_s in (0.1, 0.2, 0.4, 0.8, 1.6, 3.2, 5):
         start = time.monotonic()
         t.listener.accept().close()
-        assert delay_s - 0.2 < time.monotonic() - start < delay_s + 2, f"it did not wait {delay_s} s"
+        assert delay_s - 0.5 < time.monotonic() - start < delay_s + 1.3, f"it did not wait {delay_s} s"
     deliver()
     start = time.monotonic()
     for answer, logged in ((b"HTTP/1.1 404 Not Found\r\n\r\n", "HTTP status 404"), (b"SSH-2.0\r\n\r\n", "does not speak HTTP"),
@@ -100,7 +100,7 @@ def tls(t):
 
 def proxy(t):
     t.listen()
-    env = {"HTTP_PROXY": f"http://127.0.0.1:{t.source_port}", "NO_PROXY": "other.invalid"}
+    env = {"HTTP_PROXY": f"http://127.0.0.1:{t.source_port}", "NO_PROXY": "other.invalid,0.0.0.0"}
     t.start("ws://boost.invalid:1112", env=env)
     client, source = t.connect(), t.listener.accept_tcp()
     assert source.read_head().startswith("CONNECT boost.invalid:1112 ")
@@ -108,9 +108,12 @@ def proxy(t):
     source.answer_handshake().send(b"through the tunnel")
     client.expect(b"through the tunnel")
     t.node.stop()
-    t.start(env=env)
-    assert t.listener.accept_tcp().read_head().startswith("GET / "), "loopback needs no proxy"
-    t.node.stop()
+    for host in ("127.0.0.1", "0.0.0.0"):  # both are this machine
+        t.listener.sock.close()
+        t.listen()
+        t.start(f"ws://{host}:{{port}}", env=env)
+        assert t.listener.accept_tcp().read_head().startswith("GET / "), f"{host} needs no proxy"
+        t.node.stop()
     t.start("ws://boost.invalid", env={"HTTP_PROXY": "http://user:hush@x@127.0.0.1:1"})
     t.wait_log("HTTPS_PROXY is malformed")
     assert "hush" not in t.node.log_text()
