@@ -4,8 +4,11 @@
 #include "shared/base/log.h"
 #include "shared/base/url.h"
 #include "shared/sandbox/sandbox_internal.h"
+#include "shared/worker/worker.h"
 
 #include <arpa/inet.h>
+#include <errno.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
 
@@ -47,6 +50,10 @@ void sandbox_enter(const struct sandbox_needs *needs)
     if (rc < 0)
         LOG_WARN("This process can open all files of its user, because Landlock does not work here", LOG_E(rc));
     rc = sandbox_limit_system_calls(&limits);
+    if (rc == -ENOMEM) {
+        LOG_CRIT("Cannot set up the sandbox", LOG_E(rc));
+        _Exit(WORKER_EXIT_TRY_LATER);
+    }
     if (rc < 0)
         LOG_WARN("This process can make all system calls, because seccomp does not work here", LOG_E(rc));
 }
