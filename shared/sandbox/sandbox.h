@@ -16,8 +16,7 @@ struct sandbox_needs {
 };
 
 /* From now on, this process can do only what it needs. It cannot start programs or processes. Must be called before
- * there are threads. If the kernel does not support a part, logs that and goes on without it. Exits if memory is short.
- */
+ * there are threads. If the kernel lacks a part, logs that and goes on without it. Exits if out of memory. */
 void sandbox_enter(const struct sandbox_needs *needs);
 
 #endif

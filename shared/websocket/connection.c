@@ -12,11 +12,11 @@
 #define PING_EVERY_MS 15000
 #define PONG_LIMIT_MS 10000
 #define CLOSE_LIMIT_MS 1000
+#define CONTROL_BYTES 1024
 
 /* A server expects only pings and pongs, so it reads little. Whoever sends more has to wait. */
 #define SERVER_READ_BYTES 2048
 #define SERVER_READS_PER_CHECK 4
-#define CONTROL_BYTES 1024
 
 /* What one connection may do in one turn of the loop. */
 #define CLIENT_READ_BYTES ((size_t)64 << 10)

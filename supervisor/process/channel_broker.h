@@ -29,7 +29,7 @@ struct broker {
 /* Connects a worker to the others. Call it right after START was sent to the worker. */
 void broker_on_started(struct broker *b, struct worker_channel *w);
 
-/* Tells the worker's peers that the worker is stopping or gone. Repeated calls have no effect. */
+/* Tells the worker's peers that the worker is stopping or gone. Repeated calls do no harm. */
 void broker_on_gone(struct broker *b, struct worker_channel *w);
 
 #endif

@@ -188,9 +188,8 @@ int workers_prepare(struct workers *w, enum proc_role role, uint32_t incarnation
     spec->no_new_privs = true;
     spec->directory_fd = role == ROLE_CONSENSUS ? 0 : w->empty_dir_fd; /* the path of its storage may be relative */
     spec->user = role_users_of_worker(w->users, role);
-    /* If the supervisor dies, workers see the end of their channel and exit. Kill them in any case: if
-     * they hang, they keep the storage or the ports from the next start. Only healthd must live to stop the sequencer.
-     */
+    /* If the supervisor dies, workers see the end of their channel and exit. Kill them in any case: if they hang, they
+     * keep the storage or the ports from the next start. Only healthd must live to stop the sequencer. */
     if (role != ROLE_HEALTHD)
         spec->death_signal = SIGKILL;
     *ret_config_fd = config_fd;
