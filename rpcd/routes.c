@@ -3,6 +3,7 @@
 #include "rpcd/admit_request.h"
 #include "rpcd/methods/commit_calls.h"
 #include "rpcd/metrics/call_metrics.h"
+#include "rpcd/probes.h"
 #include "rpcd/rpcd.h"
 #include "rpcd/status_page/status_page.h"
 #include "shared/base/log.h"
@@ -70,6 +71,10 @@ static void serve(void *ctx)
         http_respond_abort(req);
     else if (strcmp(path, "/healthz") == 0 || strcmp(path, "/healthz/") == 0) /* for load balancers, without a token */
         serve_version(app, req);
+    else if (strcmp(path, "/leader") == 0)
+        probes_serve_leader(&app->status, req);
+    else if (strcmp(path, "/ready") == 0)
+        probes_serve_ready(&app->status, req);
     else if ((access = admit_request(app, req)) == 0)
         return;
     else if (app->config.status_page != 0 && page_is_wanted(req))

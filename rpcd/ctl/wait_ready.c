@@ -2,6 +2,7 @@
 #include "rpcd/ctl/conductorctl.h"
 #include "rpcd/ctl/member.h"
 #include "shared/base/clock.h"
+#include "shared/proto/ready_reason.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -19,7 +20,8 @@ static bool is_reached(const struct ctl_request *req, const cJSON *s, char *ret_
 {
     const char *leader = field_text(field_get(s, "leader"), "id"), *reason = field_text(s, "ready_reason");
     const char *node = field_text(s, "node"), *no_leader = member_explain_no_leader(s);
-    bool is_witness = strcmp(reason, "witness") == 0;
+    if (!req->is_leading && ready_find_obstacle(reason, no_leader == NULL) == NULL)
+        return true;
     if (no_leader != NULL)
         snprintf(ret_why, size, "%s %s", node, no_leader);
     else if (req->is_leading && strcmp(leader, node) != 0)
@@ -28,7 +30,7 @@ static bool is_reached(const struct ctl_request *req, const cJSON *s, char *ret_
         snprintf(ret_why, size, "%s was elected but does not lead yet", node);
     else if (req->is_leading && !field_is(s, "sequencer_active"))
         snprintf(ret_why, size, "%s leads, but its op-node does not sequence (%s)", node, reason);
-    else if (!req->is_leading && strcmp(reason, "ready") != 0 && !is_witness)
+    else if (!req->is_leading)
         snprintf(ret_why, size, "%s is not ready: %s%s%s", node, reason,
                  field_text(s, "health_text")[0] != '\0' ? ": " : "", field_text(s, "health_text"));
     else

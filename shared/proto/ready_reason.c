@@ -1,5 +1,7 @@
 #include "shared/proto/ready_reason.h"
 
+#include <string.h>
+
 const struct ready_reason_words *ready_reason_words(uint32_t reason)
 {
     static const struct ready_reason_words table[READY_REASON_COUNT] = {
@@ -29,4 +31,12 @@ const struct ready_reason_words *ready_reason_words(uint32_t reason)
         [READY_NO_RPC] = {"no_rpc", "rpcd down", "rpcd is down or keeps exiting"},
     };
     return &table[reason < READY_REASON_COUNT ? reason : READY_UNKNOWN];
+}
+
+const char *ready_find_obstacle(const char *name, bool knows_leader)
+{
+    if (strcmp(name, ready_reason_words(READY_OK)->name) != 0 &&
+        strcmp(name, ready_reason_words(READY_WITNESS)->name) != 0)
+        return name;
+    return knows_leader ? NULL : ready_reason_words(READY_NO_LEADER)->name;
 }

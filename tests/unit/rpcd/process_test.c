@@ -116,6 +116,33 @@ static void test_http_surface(void **state)
     }
 }
 
+static void expect_get(const char *path, int status, const char *body)
+{
+    char request[64];
+    int fd = helper_connect(f.rpc_port);
+    snprintf(request, sizeof request, "GET %s HTTP/1.1\r\nHost: a\r\n\r\n", path);
+    helper_send_text(fd, request);
+    struct http_answer a = helper_read(fd, 0);
+    assert_string_equal(a.body, body);
+    assert_int_equal(a.status, status);
+    helper_free(&a);
+    close(fd);
+}
+
+static void test_probes(void **state)
+{
+    (void)state;
+    expect_get("/leader", 503, "not the leader: its lease has ended\n");
+    f.body_cons.lease_end_ms = UINT64_MAX;
+    fixture_set_raft(&f, RAFT_ROLE_LEADER, true, "seq-0");
+    expect_get("/leader", 200, "leader\n");
+    f.body_sup.ready_reason = READY_WITNESS;
+    fixture_publish_supervisor(&f);
+    expect_get("/ready", 200, "ready\n");
+    fixture_set_raft(&f, RAFT_ROLE_FOLLOWER, false, "");
+    expect_get("/ready", 503, "not ready: no_leader\n");
+}
+
 static void test_admin_and_members_arrive(void **state)
 {
     (void)state;
@@ -513,6 +540,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_golden_table, setup, teardown),
         cmocka_unit_test_setup_teardown(test_http_surface, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_probes, setup, teardown),
         cmocka_unit_test_setup_teardown(test_admin_and_members_arrive, setup, teardown),
         cmocka_unit_test_setup_teardown(test_proxy_is_for_the_leader, setup, teardown),
         cmocka_unit_test_setup_teardown(test_stale_page_is_no_leader, setup, teardown),

@@ -1,0 +1,35 @@
+#include "rpcd/probes.h"
+
+#include "shared/proto/ready_reason.h"
+
+#include <stdio.h>
+
+static void answer(struct http_request *req, bool is_yes, const char *line)
+{
+    http_request_add_header(req, "Cache-Control: no-store\r\n");
+    http_respond_text(req, is_yes ? 200 : 503, line);
+}
+
+void probes_serve_leader(const struct status *s, struct http_request *req)
+{
+    /* The previous probe may be long ago, so its answer says nothing about now. */
+    uint64_t term = status_leading_term(s, 0);
+    if (term != 0)
+        answer(req, true, term == STATUS_OVERRIDDEN ? "leader by override\n" : "leader\n");
+    else
+        answer(req, false, status_answers_leader(s) ? "not the leader: its lease has ended\n" : "not the leader\n");
+}
+
+void probes_serve_ready(const struct status *s, struct http_request *req)
+{
+    struct page_supervisor supervisor;
+    struct page_consensus consensus;
+    char line[64] = "ready\n";
+    uint32_t reason = status_read_supervisor(s, &supervisor) ? supervisor.ready_reason : READY_UNKNOWN;
+    bool knows_leader =
+        status_read_consensus(s, &consensus) && consensus.server_count > 0 && consensus.leader_id[0] != '\0';
+    const char *obstacle = ready_find_obstacle(ready_reason_words(reason)->name, knows_leader);
+    if (obstacle != NULL)
+        snprintf(line, sizeof line, "not ready: %s\n", obstacle);
+    answer(req, obstacle == NULL, line);
+}

@@ -1,0 +1,44 @@
+"""What a cluster offers to the programs around it."""
+import http.client
+import signal
+import sys
+
+from support import cl, run_cases, running_cluster
+
+
+def get(node, path, method="GET"):
+    """Without a token."""
+    conn = http.client.HTTPConnection(node.host, node.rpc_port, timeout=5)
+    try:
+        conn.request(method, path)
+        answer = conn.getresponse()
+        return answer.status, answer.read().decode()
+    finally:
+        conn.close()
+
+
+def wait_answer(node, path, *wanted, method="GET"):
+    cl.wait_for(lambda: get(node, path, method) == wanted, 10, f"{wanted} from {path} of {node.name}")
+
+
+def probes(bin_dir):
+    with running_cluster(bin_dir, block_time_ms=250, payload_bytes=1000, tokens=True) as c:
+        lead = c.wait_sequencer()
+        other = next(n for n in c.nodes if n is not lead)
+        wait_answer(lead, "/leader", 200, "leader\n")
+        wait_answer(lead, "/leader", 200, "", method="HEAD")
+        assert get(other, "/leader") == (503, "not the leader\n")
+        other.call("conductor_pause")
+        wait_answer(other, "/ready", 503, "not ready: paused\n")
+        other.ctl("wait-ready", "--timeout", "0", code=4)
+        other.call("conductor_resume")
+        other.ctl("wait-ready")
+        assert get(other, "/ready") == (200, "ready\n")
+        lead.kill_tree(signal.SIGSTOP)
+        cl.wait_for(lambda: any(get(n, "/leader")[0] == 200 for n in c.nodes if n is not lead), 10, "another leader")
+        lead.kill_tree(signal.SIGCONT)
+        assert {get(lead, "/leader")[0] for _ in range(50)} == {503}
+
+
+if __name__ == "__main__":
+    sys.exit(run_cases({"probes": probes}, sys.argv))
