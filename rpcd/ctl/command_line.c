@@ -168,10 +168,11 @@ static int build_params(const struct command *c, struct ctl_request *ret)
     const struct method *m = method_get(c->method);
     cJSON *params = cJSON_CreateArray();
     int rc = CTL_OK;
-    for (unsigned i = 0; m->params[i] != '\0' && m->params[i] != '?' && rc == CTL_OK; i++) {
+    const char *types = m->params + (m->params[0] == '?' && ret->word_count > 0); /* optional, but given */
+    for (unsigned i = 0; types[i] != '\0' && types[i] != '?' && rc == CTL_OK; i++) {
         const char *word = i < ret->word_count ? ret->words[i] : "0"; /* only VERSION is optional */
-        if (!add_param(params, m->params[i], word))
-            rc = fail(ret, "%s: '%s' is not %s", c->name, word, m->params[i] == 'u' ? "a number" : "true or false");
+        if (!add_param(params, types[i], word))
+            rc = fail(ret, "%s: '%s' is not %s", c->name, word, types[i] == 'u' ? "a number" : "true or false");
     }
     if (ret->is_forced)
         (void)cJSON_AddItemToArray(params, cJSON_CreateTrue());

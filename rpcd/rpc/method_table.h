@@ -28,7 +28,7 @@ enum method_kind {
     X(EVENTS, "conductor_events", "?uu", KIND_OWN, READ, answer_events)                                                \
     X(HEALTH_STATUS, "health_status", "", KIND_OWN, READ, answer_version)                                              \
     X(RPC_MODULES, "rpc_modules", "", KIND_OWN, READ, answer_modules)                                                  \
-    X(OVERRIDE_LEADER, "conductor_overrideLeader", "b", KIND_OWN, OPERATE, ask_supervisor)                             \
+    X(OVERRIDE_LEADER, "conductor_overrideLeader", "?b", KIND_OWN, OPERATE, ask_supervisor)                            \
     X(PAUSE, "conductor_pause", "", KIND_OWN, OPERATE, ask_supervisor)                                                 \
     X(RESUME, "conductor_resume", "", KIND_OWN, OPERATE, ask_supervisor)                                               \
     X(STOP, "conductor_stop", "", KIND_OWN, OPERATE, ask_supervisor)                                                   \

@@ -338,6 +338,21 @@ static int check_secret(const struct check *c)
     return 0;
 }
 
+static int check_body_limit_mb(const struct check *c)
+{
+    const char *text = given_text(c->given, "rpc.http-body-limit-mb");
+    uint64_t mib;
+    if (text == NULL)
+        return 0;
+    if (given_text(c->given, "rpc.max-body-size") != NULL)
+        return FAIL_CONFIG(c, "the body limit is given twice: drop --rpc.http-body-limit-mb or --rpc.max-body-size");
+    if (go_parse_u64(text, &mib) != 0 || mib == 0 || mib > BODY_MAX_BYTES >> 20)
+        return FAIL_CONFIG(c, "invalid rpc config: --rpc.http-body-limit-mb is %s; want 1 to %d", text,
+                           BODY_MAX_BYTES >> 20);
+    c->opts->rpc_max_body_bytes = mib << 20;
+    return 0;
+}
+
 static int check_rpc(const struct check *c)
 {
     struct options *o = c->opts;
@@ -346,7 +361,7 @@ static int check_rpc(const struct check *c)
     if (check_host(c, "rpc.addr", "invalid rpc config", o->rpc_host) != 0)
         return OC_ESYNTAX;
     o->admin_socket_given = given_text(c->given, "rpc.admin-socket") != NULL;
-    if (check_secret(c) != 0)
+    if (check_secret(c) != 0 || check_body_limit_mb(c) != 0)
         return OC_ESYNTAX;
     if (o->admin_socket[0] != '\0' && o->admin_socket[0] != '/')
         return FAIL_CONFIG(c, "invalid rpc config: --rpc.admin-socket is \"%s\"; give a path that begins with '/'",

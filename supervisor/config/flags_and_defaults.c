@@ -114,6 +114,8 @@ const struct flag flag_table[] = {
      "Show a status page to browsers that open the JSON-RPC server's address.", FIELD(rpc_status_page)},
     {"rpc.max-body-size", FLAG_UINT, GROUP_RPC, NEED_NO, "BYTES", "67108864",
      "Largest request that the JSON-RPC server accepts; at most 1073741824.", FIELD(rpc_max_body_bytes)},
+    {"rpc.http-body-limit-mb", FLAG_UINT, GROUP_RPC, NEED_NO, "MIB", "",
+     "The same limit in MiB, as OKX's op-conductor names it.", NOWHERE},
     {"rpc.commit-timeout", FLAG_DURATION, GROUP_RPC, NEED_NO, "DURATION", "1s",
      "Time limit for committing a block, from the first byte of the request.", FIELD(commit_timeout_ms)},
     {"rpc.admin-socket", FLAG_STRING, GROUP_RPC, NEED_NO, "PATH", "",

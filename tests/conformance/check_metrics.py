@@ -46,7 +46,7 @@ def provoke(c):
     lead = c.wait_sequencer()
     others = [n for n in c.nodes if n is not lead]
     rpc_error(others[0], -32601, "conductor_nothing")
-    rpc_error(others[0], -32602, "conductor_overrideLeader")
+    rpc_error(others[0], -32602, "conductor_overrideLeader", "yes")
     rpc_error(others[0], -32000, "conductor_transferLeaderToServer", others[1].name, others[1].consensus_addr)
     conn = http.client.HTTPConnection("127.0.0.1", lead.rpc_port, timeout=10)
     conn.request("POST", "/commit-unsafe-payload", b"no payload", {"Content-Type": "application/octet-stream"})

@@ -6,11 +6,11 @@ import sys
 from support import cl, run_cases, running_cluster
 
 
-def get(node, path, method="GET"):
+def get(node, path, method="GET", headers=()):
     """Without a token."""
     conn = http.client.HTTPConnection(node.host, node.rpc_port, timeout=5)
     try:
-        conn.request(method, path)
+        conn.request(method, path, headers=dict(headers))
         answer = conn.getresponse()
         return answer.status, answer.read().decode()
     finally:
@@ -22,12 +22,16 @@ def wait_answer(node, path, *wanted, method="GET"):
 
 
 def probes(bin_dir):
-    with running_cluster(bin_dir, block_time_ms=250, payload_bytes=1000, tokens=True) as c:
+    with running_cluster(bin_dir, block_time_ms=250, payload_bytes=1000, tokens=True, flags=["--rpc.http-body-limit-mb=5"]) as c:
         lead = c.wait_sequencer()
+        assert get(lead, "/", "POST", {"Content-Length": "5242881"}) == (413, "content length too large (5242881>5242880)\n")
         other = next(n for n in c.nodes if n is not lead)
         wait_answer(lead, "/leader", 200, "leader\n")
         wait_answer(lead, "/leader", 200, "", method="HEAD")
         assert get(other, "/leader") == (503, "not the leader\n")
+        other.call("conductor_overrideLeader")
+        assert get(other, "/leader") == (200, "leader by override\n")
+        other.call("conductor_overrideLeader", False)
         other.call("conductor_pause")
         wait_answer(other, "/ready", 503, "not ready: paused\n")
         other.ctl("wait-ready", "--timeout", "0", code=4)

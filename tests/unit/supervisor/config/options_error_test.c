@@ -84,6 +84,8 @@ static const struct error_case error_cases[] = {
     {REQUIRED "--raft.window-bytes 1073741825", "", OPTIONS_CONFIG_ERROR, {"raft.window-bytes", "1073741824"}},
     {REQUIRED "--rpc.max-body-size 1", "", OPTIONS_CONFIG_ERROR, {"rpc.max-body-size"}},
     {REQUIRED "--rpc.max-body-size 1073741825", "", OPTIONS_CONFIG_ERROR, {"rpc.max-body-size", "1073741824"}},
+    {REQUIRED "--rpc.http-body-limit-mb 1025", "", OPTIONS_CONFIG_ERROR, {"rpc.http-body-limit-mb", "1024"}},
+    {REQUIRED "--rpc.http-body-limit-mb 5 --rpc.max-body-size 5000", "", OPTIONS_CONFIG_ERROR, {"twice"}},
     {REQUIRED "--rpc.commit-timeout 1ms", "", OPTIONS_CONFIG_ERROR, {"rpc.commit-timeout"}},
     {REQUIRED "--rpc.admin-socket admin.sock",
      "",

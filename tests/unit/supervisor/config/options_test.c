@@ -108,6 +108,7 @@ static const struct value_case value_cases[] = {
     {"rpc.enable-proxy", "false", "no", NULL},
     {"rpc.status-page", "false", "maybe", NULL},
     {"rpc.max-body-size", "0x100000", "64MiB", NULL},
+    {"rpc.http-body-limit-mb", "64", "64MB", NULL},
     {"rpc.commit-timeout", "900ms", "900", NULL},
     {"rpc.admin-socket", "/run/x/admin.sock", NULL, NULL},
     {"rpc.jwt-secret", JWT_SECRET_FILE, NULL, NULL},
