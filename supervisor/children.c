@@ -249,7 +249,7 @@ static bool is_own_child(void *ctx, pid_t pid)
         if (rt->children[i].pid == pid)
             return true;
     }
-    return false;
+    return rt->leader_hook.process.pid == pid;
 }
 
 void children_sweep_orphans(struct runtime *rt)

@@ -163,6 +163,7 @@ static uint64_t turn(struct runtime *rt, uint64_t now_ns, uint64_t slept_ns)
     stop_processes_advance(rt, now_ns);
     report_ready(rt);
     update_page(rt, now_ns);
+    leader_hook_tick(&rt->leader_hook, conductor_leadership(rt->conductor), rt->stage >= STOP_CONSENSUS, now_ns);
     /* Tick again: if messages were queued since, the loop must wait until their channel is writable. */
     for (unsigned i = 0; i < CHILD_NODE; i++) {
         worker_channel_tick(&rt->channels[i], now_ns, 0);
@@ -185,7 +186,7 @@ static int run_loop(struct runtime *rt)
     for (;;) {
         uint64_t deadline_ns = turn(rt, now_ns, slept_ns);
         uint64_t begun_ns = now_ns;
-        if (rt->stage == STOP_DONE)
+        if (rt->stage == STOP_DONE && rt->leader_hook.process.pid == 0)
             return rt->exit_code;
         int rc = loop_turn(rt->loop, now_ns, deadline_ns);
         if (rc < 0) {

@@ -6,6 +6,7 @@
 #include "supervisor/certificate_files.h"
 #include "supervisor/conductor/conductor.h"
 #include "supervisor/event_recorder.h"
+#include "supervisor/leader_hook.h"
 #include "supervisor/process/channel_broker.h"
 #include "supervisor/process/child.h"
 #include "supervisor/process/op_node.h"
@@ -39,6 +40,7 @@ struct runtime {
     struct role_users users;
     struct workers workers;
     struct op_node op_node;
+    struct leader_hook leader_hook;
     struct child_hooks hooks;
     struct child children[CHILD_COUNT];         /* indexed by CHILD_CONSENSUS, … */
     struct worker_channel channels[CHILD_NODE]; /* same index */

@@ -117,6 +117,8 @@ int setup_make(struct runtime *rt, char *const envp[], char *error, size_t error
     if (rt->loop == NULL || rt->page == NULL)
         return -errno;
     rc = orphans_adopt();
+    if (rc == 0)
+        rc = leader_hook_init(&rt->leader_hook, rt->opts, envp, rt->loop, rt->out, error, error_size);
     if (rc < 0)
         return rc;
     open_recorder(rt, clock_mono_ns());

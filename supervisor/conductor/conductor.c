@@ -308,3 +308,8 @@ void conductor_begin_shutdown(struct conductor *c, uint64_t now_ns)
     report_page(c);
     report_record(c);
 }
+
+const struct msg_leadership *conductor_leadership(const struct conductor *c)
+{
+    return &c->lead.last;
+}

@@ -67,4 +67,7 @@ uint64_t conductor_tick(struct conductor *c, uint64_t now_ns);
 /* The current status page. The loop publishes it again when children[] changes. */
 const struct page_supervisor *conductor_page(const struct conductor *c);
 
+/* What consensus last said about the leader. All zero while consensus is down. */
+const struct msg_leadership *conductor_leadership(const struct conductor *c);
+
 #endif

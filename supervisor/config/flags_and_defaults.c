@@ -148,6 +148,8 @@ const struct flag flag_table[] = {
     /* ---- operation ---- */
     {"paused", FLAG_BOOL, GROUP_OPERATION, NEED_NO, NULL, "false",
      "Start paused: vote and store blocks, but leave the sequencer alone until resumed.", FIELD(paused)},
+    {"hook.leader-change", FLAG_STRING, GROUP_OPERATION, NEED_NO, "COMMAND", "",
+     "Run this shell command when the leader changes; $CONDUCTOR_LEADER names the new one.", FIELD(leader_hook)},
     {"network", FLAG_STRING, GROUP_OPERATION, NEED_NO, "NAME", "",
      "Accepted for compatibility, but not needed.", NOWHERE},
     {"rollup.config", FLAG_STRING, GROUP_OPERATION, NEED_NO, "FILE", "",

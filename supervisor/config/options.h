@@ -10,6 +10,7 @@
 #include <stdint.h>
 
 #define OPTIONS_HOST_SIZE 256
+#define OPTIONS_COMMAND_SIZE 4096
 #define OPTIONS_USER_SIZE 64
 #define OPTIONS_SOCKET_SIZE 108 /* of a Unix socket's path */
 #define OPTIONS_WARNINGS_MAX 32
@@ -89,6 +90,7 @@ struct options {
 
     /* ---- operation ---- */
     bool paused;
+    char leader_hook[OPTIONS_COMMAND_SIZE]; /* "": none */
     enum log_level log_level;
     enum log_format log_format;
     bool log_color;

@@ -18,6 +18,7 @@
 #define HEALTHD_USER "op-conductor-healthd"
 #define RPCD_USER "op-conductor-rpcd"
 #define RELAY_USER "op-conductor-relay"
+#define HOOK_USER "op-conductor-hook"
 #define OP_NODE_USER "op-conductor-node"
 
 /* The supervisor must also be able to stop its children. */
@@ -101,6 +102,15 @@ void role_users_find(const struct options *opts, struct role_users *ret)
                  "op-conductor and give the directory to this user (chown -R)",
                  LOG_S("dir", opts->storage_dir));
     }
+}
+
+int role_users_find_hook(struct role_user *ret, char *error, size_t error_size)
+{
+    ret->is_own = false;
+    if (!may_change_users() || find(HOOK_USER, ret) || find("nobody", ret))
+        return 0;
+    snprintf(error, error_size, "--hook.leader-change needs a user of its own: create the user " HOOK_USER);
+    return -ENOENT;
 }
 
 const struct user *role_users_of_worker(const struct role_users *users, enum proc_role role)

@@ -21,6 +21,10 @@ struct role_users {
 /* Logs which processes do not get their own user, and why. */
 void role_users_find(const struct options *opts, struct role_users *ret);
 
+/* The user of --hook.leader-change. If users can be changed, it is never the supervisor's. Returns 0, or -ENOENT with a
+ * message in `error`. */
+int role_users_find_hook(struct role_user *ret, char *error, size_t error_size);
+
 /* NULL: the supervisor's user. */
 const struct user *role_users_of_worker(const struct role_users *users, enum proc_role role);
 

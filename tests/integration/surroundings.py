@@ -1,5 +1,7 @@
 """What a cluster offers to the programs around it."""
 import http.client
+import os
+import re
 import signal
 import sys
 
@@ -44,5 +46,22 @@ def probes(bin_dir):
         assert {get(lead, "/leader")[0] for _ in range(50)} == {503}
 
 
+def hook(bin_dir):
+    command = "echo uid=$(id -u) fds $(ls /proc/self/fd) $(grep CapPrm /proc/self/status) $(env | sort); sleep 20 & exit 3"
+    os.environ["SOME_SECRET"] = "hush"
+    with running_cluster(bin_dir, block_time_ms=250, payload_bytes=1000, flags=[f"--hook.leader-change={command}"]) as c:
+        old = c.wait_sequencer()
+        for n in c.nodes:
+            n.ctl("wait-ready")
+        assert old.stop() == 0
+        new = c.wait_sequencer(not_this=old)
+        for n in c.nodes:
+            facts = f"CONDUCTOR_IS_LEADER={str(n is new).lower()} CONDUCTOR_LEADER={new.name} CONDUCTOR_NODE={n.name} "
+            line = cl.wait_for(lambda: re.search(rf"\[hook\].*{facts}.*", n.log_text()), 10, f"the hook of {n.name}")[0]
+            assert "uid=0 " not in line and "hush" not in line, line
+            assert "fds 0 1 2 3 CapPrm: 0000000000000000 " in line, line  # ls opens the fourth
+        assert re.search("hook failed.*exit_code=3", old.log_text())
+
+
 if __name__ == "__main__":
-    sys.exit(run_cases({"probes": probes}, sys.argv))
+    sys.exit(run_cases({"probes": probes, "hook": hook}, sys.argv))

@@ -22,7 +22,7 @@ endforeach()
 foreach(name child_last_words child_line last_words standard_output)
   oc_add_unit_test(output_${name} SOURCES output/${name}_test.c LIBS oc_supervisor)
 endforeach()
-foreach(name admin_socket certificate_files open_port service_manager)
+foreach(name admin_socket certificate_files leader_hook open_port service_manager)
   oc_add_unit_test(supervisor_${name} SOURCES ${name}_test.c LIBS oc_supervisor)
 endforeach()
 

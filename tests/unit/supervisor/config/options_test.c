@@ -120,6 +120,7 @@ static const struct value_case value_cases[] = {
     {"log.color", "true", "red", NULL},
     {"log.pid", "true", "pid", NULL},
     {"paused", "true", "later", NULL},
+    {"hook.leader-change", "/bin/true", NULL, NULL},
     {"network", "op-mainnet", NULL, NULL},
     {"rollup.config", "/dev/null", NULL, NULL},
     {"override.canyon", "1", "soon", NULL},

@@ -1,0 +1,163 @@
+#include "supervisor/leader_hook.h"
+
+#include "shared/base/fd.h"
+#include "shared/base/log.h"
+#include "supervisor/config/env.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <limits.h>
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#define LOG_READ_BUDGET_BYTES 4096 /* per turn of the loop */
+#define FACT_SIZE (SERVER_ID_SIZE + 32)
+#define FAILED "The leader-change hook failed"
+
+int leader_hook_init(struct leader_hook *h, const struct options *opts, char *const envp[], struct loop *loop,
+                     struct output *out, char *error, size_t error_size)
+{
+    *h = (struct leader_hook){
+        .opts = opts,
+        .search_path = env_find(envp, "PATH"),
+        .loop = loop,
+        .out = out,
+        .log_style = {.format = opts->log_format, .role = "hook", .prefix = "[hook] ", .level = LOG_INFO},
+        .log.fd = -1,
+        .log_source.fd = -1,
+    };
+    return opts->leader_hook[0] != '\0' ? role_users_find_hook(&h->user, error, error_size) : 0;
+}
+
+static bool is_self(const struct leader_hook *h, const char *id)
+{
+    return strcmp(id, h->opts->server_id) == 0;
+}
+
+/* ---- the command ---- */
+
+static void close_log(struct leader_hook *h)
+{
+    loop_remove(h->loop, &h->log_source);
+    child_output_close(&h->log);
+}
+
+static void on_log_ready(void *ctx, uint32_t events)
+{
+    struct leader_hook *h = ctx;
+    (void)events;
+    if (!child_output_read(&h->log, LOG_READ_BUDGET_BYTES))
+        close_log(h);
+}
+
+/* Of our environment, which may hold secrets, the command gets only PATH. */
+static int spawn_shell(struct leader_hook *h, int null_fd, int log_fd, int directory_fd)
+{
+    char facts[5][FACT_SIZE], path[PATH_MAX] = "", shell[] = "/bin/sh", option[] = "-c";
+    char command[sizeof h->opts->leader_hook];
+    memcpy(command, h->opts->leader_hook, sizeof command);
+    snprintf(facts[0], FACT_SIZE, "CONDUCTOR_NODE=%s", h->opts->server_id);
+    snprintf(facts[1], FACT_SIZE, "CONDUCTOR_LEADER=%s", h->newest.leader);
+    snprintf(facts[2], FACT_SIZE, "CONDUCTOR_PREVIOUS_LEADER=%s", h->told.leader);
+    snprintf(facts[3], FACT_SIZE, "CONDUCTOR_IS_LEADER=%s", is_self(h, h->newest.leader) ? "true" : "false");
+    snprintf(facts[4], FACT_SIZE, "CONDUCTOR_TERM=%" PRIu64, h->newest.term);
+    bool has_path = h->search_path != NULL && snprintf(path, sizeof path, "PATH=%s", h->search_path) < (int)sizeof path;
+    const struct spawn_spec spec = {
+        .path = shell,
+        .argv = (char *const[]){shell, option, command, NULL},
+        .envp = (char *const[]){facts[0], facts[1], facts[2], facts[3], facts[4], has_path ? path : NULL, NULL},
+        .fds = {null_fd, log_fd, log_fd},
+        .fd_count = 3,
+        .own_group = true,
+        .death_signal = SIGKILL,
+        .no_new_privs = true,
+        .user = h->user.is_own ? &h->user.user : NULL,
+        .directory_fd = directory_fd,
+    };
+    return spawn_process(&spec, &h->process);
+}
+
+static void start(struct leader_hook *h, uint64_t now_ns)
+{
+    LOG_INFO("Running the leader-change hook", LOG_S("leader", h->newest.leader), LOG_U("term", h->newest.term));
+    int null_fd = open("/dev/null", O_RDONLY | O_CLOEXEC), root_fd = open("/", O_PATH | O_CLOEXEC), log_fd = -1;
+    int rc = null_fd < 0 || root_fd < 0 ? -errno : child_output_open(&h->log, h->out, &h->log_style, &log_fd);
+    if (rc == 0) {
+        /* What is left in the pipe at the end is forwarded in one turn, so it must be little. */
+        (void)fcntl(log_fd, F_SETPIPE_SZ, LOG_READ_BUDGET_BYTES);
+        rc = loop_add(h->loop, &h->log_source, h->log.fd, EPOLLIN, on_log_ready, h);
+    }
+    if (rc == 0)
+        rc = spawn_shell(h, null_fd, log_fd, root_fd);
+    fd_close(&null_fd);
+    fd_close(&root_fd);
+    fd_close(&log_fd);
+    if (rc < 0) {
+        LOG_WARN(FAILED, LOG_S("reason", "cannot start it"), LOG_E(rc));
+        close_log(h);
+    }
+    h->told = h->newest;
+    h->started_ns = now_ns;
+}
+
+static void log_failure(const struct leader_hook *h, const siginfo_t *end, bool is_late)
+{
+    struct spawn_failure failure;
+    if (read(h->process.status_fd, &failure, sizeof failure) == (ssize_t)sizeof failure)
+        LOG_WARN(FAILED, LOG_S("reason", spawn_step_text(failure.step)), LOG_E(-failure.err));
+    else if (end->si_code != CLD_EXITED)
+        LOG_WARN(FAILED, LOG_S("reason", is_late ? "it took too long" : strsignal(end->si_status)));
+    else if (end->si_status != 0)
+        LOG_WARN(FAILED, LOG_I("exit_code", end->si_status));
+}
+
+static void watch(struct leader_hook *h, bool is_late)
+{
+    siginfo_t end = {0};
+    (void)waitid(P_PIDFD, (id_t)h->process.pidfd, &end, WEXITED | WNOHANG | WNOWAIT);
+    if (end.si_pid == 0 && !is_late)
+        return;
+    /* What it left in the background could overtake the next run. The number is still its own: it is not reaped. */
+    (void)kill(-h->process.pid, SIGKILL);
+    (void)kill(h->process.pid, SIGKILL); /* it may have left its group */
+    if (end.si_pid == 0)
+        return;
+    (void)waitid(P_PIDFD, (id_t)h->process.pidfd, &end, WEXITED | WNOHANG);
+    close_log(h);
+    log_failure(h, &end, is_late);
+    fd_close(&h->process.pidfd);
+    fd_close(&h->process.status_fd);
+    h->process.pid = 0;
+}
+
+/* ---- when it runs ---- */
+
+static void update_facts(struct leader_hook *h, const struct msg_leadership *m, bool is_stopping, uint64_t now_ns)
+{
+    if (is_stopping) { /* another leader goes on without this node */
+        if (is_self(h, h->newest.leader))
+            h->newest.leader[0] = '\0';
+    } else if (m->leader_id[0] != '\0' && (m->leader_ready != 0 || !is_self(h, m->leader_id))) {
+        memcpy(h->newest.leader, m->leader_id, sizeof h->newest.leader);
+        h->newest.term = m->term;
+        h->leader_seen_ns = now_ns;
+    } else if (now_ns >= h->leader_seen_ns + HOOK_NO_LEADER_NS) {
+        h->newest.leader[0] = '\0';
+    }
+}
+
+void leader_hook_tick(struct leader_hook *h, const struct msg_leadership *m, bool is_stopping, uint64_t now_ns)
+{
+    if (h->opts->leader_hook[0] == '\0')
+        return;
+    update_facts(h, m, is_stopping, now_ns);
+    if (h->process.pid != 0)
+        watch(h, now_ns >= h->started_ns + (is_stopping ? HOOK_STOP_LIMIT_NS : HOOK_LIMIT_NS));
+    /* The same leader in a new term counts: another one may have led, and run its hook, in between. */
+    if (h->process.pid == 0 && (h->newest.term != h->told.term || strcmp(h->newest.leader, h->told.leader) != 0))
+        start(h, now_ns);
+}
