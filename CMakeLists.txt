@@ -59,8 +59,21 @@ if(NOT WSLAY_LIBRARY)
   message(FATAL_ERROR "wslay was not found: run packaging/install-deps")
 endif()
 
-# One id for all executables of a build: a supervisor refuses workers of another build (HELLO).
-string(TIMESTAMP OC_BUILD_STAMP "%Y%m%d%H%M%S" UTC)
+# One id for all executables of a build: a supervisor refuses workers of another build (HELLO). It is a hash of the
+# sources and settings as they are when cmake configures. Neither it nor the executables depend on the time or the directory.
+file(GLOB_RECURSE inputs shared/* supervisor/* consensus/* healthd/* rpcd/*)
+list(FILTER inputs INCLUDE REGEX "/[^./][^/]*\\.(c|h|def|txt|cmake|html|css|js)$")
+set(recipe ${CMAKE_C_COMPILER_ID} ${CMAKE_C_COMPILER_VERSION} ${CMAKE_SYSTEM_PROCESSOR} ${CMAKE_BUILD_TYPE} ${CMAKE_C_FLAGS}
+           ${OC_SANITIZE} ${OC_DEBIAN_BUILD})
+foreach(input ${CMAKE_CURRENT_LIST_FILE} ${inputs})
+  file(SHA256 ${input} hash)
+  list(APPEND recipe ${hash})
+endforeach()
+string(SHA256 hash "${recipe}")
+string(SUBSTRING ${hash} 0 14 OC_BUILD_STAMP)
+if(NOT CMAKE_BUILD_TYPE STREQUAL "Debug")
+  add_compile_options(-ffile-prefix-map=${CMAKE_SOURCE_DIR}=. -ffile-prefix-map=${CMAKE_BINARY_DIR}=.)
+endif()
 
 foreach(dir shared supervisor consensus healthd rpcd packaging)
   if(EXISTS ${CMAKE_SOURCE_DIR}/${dir}/CMakeLists.txt)
