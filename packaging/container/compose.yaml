@@ -11,6 +11,7 @@
 
 x-sequencer: &sequencer
   image: op-conductor-sim
+  working_dir: /var/lib/op-conductor
   restart: unless-stopped
   # Time for the handover and for op-node to stop.
   stop_grace_period: 60s
@@ -23,6 +24,7 @@ x-sequencer: &sequencer
 x-conductor: &conductor
   OP_CONDUCTOR_CONSENSUS_ADDR: 0.0.0.0
   OP_CONDUCTOR_CONSENSUS_PORT: "50050"
+  OP_CONDUCTOR_RPC_PORT: "8547"
   OP_CONDUCTOR_NODE_RPC: http://127.0.0.1:9545
   OP_CONDUCTOR_EXECUTION_RPC: http://127.0.0.1:8545
   OP_CONDUCTOR_HEALTHCHECK_INTERVAL: "1"
@@ -45,7 +47,7 @@ services:
       OP_CONDUCTOR_RAFT_SERVER_ID: sequencer-1
       OP_CONDUCTOR_CONSENSUS_ADVERTISED: sequencer-1:50050
       OP_CONDUCTOR_RAFT_BOOTSTRAP: "true"
-    command: ["--", "op-node-sim", "--name=sequencer-1", "--data-dir=op-node", "--rpc.addr=0.0.0.0", "--rpc.port=9545",
+    command: ["op-conductor", "--", "op-node-sim", "--name=sequencer-1", "--data-dir=op-node", "--rpc.addr=0.0.0.0", "--rpc.port=9545",
               "--el.port=8545", "--genesis-time=1750000000", "--peer=http://sequencer-2:9545", "--peer=http://sequencer-3:9545"]
     volumes: ["sequencer-1:/var/lib/op-conductor"]
     ports: ["127.0.0.1:8547:8547"]
@@ -57,7 +59,7 @@ services:
       <<: *conductor
       OP_CONDUCTOR_RAFT_SERVER_ID: sequencer-2
       OP_CONDUCTOR_CONSENSUS_ADVERTISED: sequencer-2:50050
-    command: ["--", "op-node-sim", "--name=sequencer-2", "--data-dir=op-node", "--rpc.addr=0.0.0.0", "--rpc.port=9545",
+    command: ["op-conductor", "--", "op-node-sim", "--name=sequencer-2", "--data-dir=op-node", "--rpc.addr=0.0.0.0", "--rpc.port=9545",
               "--el.port=8545", "--genesis-time=1750000000", "--peer=http://sequencer-1:9545", "--peer=http://sequencer-3:9545"]
     volumes: ["sequencer-2:/var/lib/op-conductor"]
 
@@ -68,7 +70,7 @@ services:
       <<: *conductor
       OP_CONDUCTOR_RAFT_SERVER_ID: sequencer-3
       OP_CONDUCTOR_CONSENSUS_ADVERTISED: sequencer-3:50050
-    command: ["--", "op-node-sim", "--name=sequencer-3", "--data-dir=op-node", "--rpc.addr=0.0.0.0", "--rpc.port=9545",
+    command: ["op-conductor", "--", "op-node-sim", "--name=sequencer-3", "--data-dir=op-node", "--rpc.addr=0.0.0.0", "--rpc.port=9545",
               "--el.port=8545", "--genesis-time=1750000000", "--peer=http://sequencer-1:9545", "--peer=http://sequencer-2:9545"]
     volumes: ["sequencer-3:/var/lib/op-conductor"]
 

@@ -106,7 +106,7 @@ def start(engine, name, addresses, *options):
     entry, *first = service.get("entrypoint", [None])
     engine.run("run", "--name", name, "--hostname", name, "--network", NETWORK, "--ip", addresses[name], "--read-only",
                "--tmpfs=/run/op-conductor:mode=1777", "--cap-drop=all", "--security-opt=no-new-privileges", *engine.limits,
-               *(f"--add-host={n}:{a}" for n, a in addresses.items()),
+               f"--workdir={service.get('working_dir', '/')}", *(f"--add-host={n}:{a}" for n, a in addresses.items()),
                *(f"--env={k}={v}" for k, v in service.get("environment", {}).items()),
                *(f"--volume={v}" for v in service.get("volumes", ())),
                *([f"--entrypoint={entry}"] if entry else []), *options, service["image"], *first, *service.get("command", ()))
@@ -122,7 +122,7 @@ def play(engine, nodes, addresses):
     wait_whole(nodes)
     lead = wait_leader(nodes)
     cost(nodes, f"a cluster of three, {lead.name} leads", lambda: None, 2 * BLOCK_MS)
-    assert lead.exec("sh", "-c", "tr '\\0' ' ' < /proc/1/cmdline").startswith("/usr/bin/op-conductor"), "process 1 is another"
+    assert lead.exec("sh", "-c", "tr '\\0' ' ' < /proc/1/cmdline").startswith("op-conductor "), "process 1 is another"
     lead.exec("sh", "-c", "sleep 0.1 & sleep 0.1 & exit 0")
     cl.wait_for(lambda: "Z (zombie)" not in lead.exec("sh", "-c", "grep -h State: /proc/[0-9]*/status"), 5, "zombies to be collected")
 

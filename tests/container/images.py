@@ -1,4 +1,5 @@
 """Builds the image on a minimal Debian."""
+import json
 import subprocess
 import tempfile
 import time
@@ -7,6 +8,7 @@ import roots
 
 BASE_PACKAGES = "ca-certificates"
 IMAGES = {"final": "op-conductor", "sim": "op-conductor-sim"}
+SIZE_MAX_MB = 40
 
 
 def import_base(engine, work, suite):
@@ -26,9 +28,12 @@ def build(engine, base, context):
     for target, name in IMAGES.items():
         engine.run("build", "--build-arg", f"BASE={base}", "--network", "host", "--target", target, *engine.limits, "-t", name,
                    "-f", context / "packaging/container/Dockerfile", context, timeout_s=900)
-    own, below = (int(engine.run("image", "inspect", "-f", "{{.Size}}", name).strip()) for name in (IMAGES["final"], base))
-    print(f"   built in {time.monotonic() - start:.0f} s; {(own - below) / 1e6:.0f} MB above its base of {below / 1e6:.0f} MB",
-          flush=True)
-    said = engine.run("run", "--rm", "--network", "none", *engine.limits, IMAGES["final"], "--version").strip()
-    assert "version" in said, f"--version says {said!r}"
-    print(f"   {said}", flush=True)
+    size_mb = int(engine.run("image", "inspect", "-f", "{{.Size}}", IMAGES["final"])) / 1e6
+    assert size_mb <= SIZE_MAX_MB, f"the image has {size_mb:.0f} MB, at most {SIZE_MAX_MB} MB are allowed"
+    run = ["run", "--rm", "--network", "none", *engine.limits, IMAGES["final"]]
+    sbom = json.loads(engine.run(*run, "cat", "/usr/share/doc/op-conductor/sbom.cdx.json"))
+    names = [c["name"] for c in sbom["components"]]
+    for part in ("busybox", "libc6", "libraft", "libssl", "libwslay", "llhttp", "zlib"):
+        assert any(part in name for name in names), f"the SBOM lacks {part}: {names}"
+    assert sbom["metadata"]["component"]["version"] in engine.run(*run, "op-conductor", "--version")
+    print(f"   built in {time.monotonic() - start:.0f} s; {size_mb:.0f} MB from {len(names)} packages", flush=True)
