@@ -15,6 +15,8 @@ add_library(oc_consensus_node STATIC ${OC_CONSENSUS_REQUESTS_SOURCES} node_callb
 target_link_libraries(oc_consensus_node PUBLIC oc_consensus_core PkgConfig::UV)
 
 file(GLOB OC_CONSENSUS_OFFLINE_SOURCES CONFIGURE_DEPENDS offline/*.c)
-add_executable(op-conductor-consensus ${OC_CONSENSUS_OFFLINE_SOURCES} dispatch_messages.c load_certificates.c main.c node.c)
+file(GLOB OC_CONSENSUS_FORMATION_SOURCES CONFIGURE_DEPENDS formation/*.c)
+add_executable(op-conductor-consensus ${OC_CONSENSUS_OFFLINE_SOURCES} ${OC_CONSENSUS_FORMATION_SOURCES}
+               dispatch_messages.c load_certificates.c main.c node.c)
 target_link_libraries(op-conductor-consensus PRIVATE oc_consensus_node oc_consensus_peers oc_loop oc_sandbox)
 install(TARGETS op-conductor-consensus DESTINATION ${CMAKE_INSTALL_LIBEXECDIR}/op-conductor)

@@ -15,6 +15,7 @@
 #include <errno.h>
 #include <libgen.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>
 #include <unistd.h>
@@ -87,6 +88,9 @@ static void on_prepare(uv_prepare_t *prepare)
     if (!n->is_started || n->is_exiting)
         return;
     uint64_t now = clock_mono_ms();
+    formation_tick(n, now);
+    if (n->is_exiting)
+        return;
     peers_tick(n->peers, now);
     node_publish_changes(n);
     mark_as_joined(n);
@@ -122,9 +126,8 @@ static int fail_storage(struct node *n, const char *what, int rc, const char *te
     char reason[STORAGE_TEXT_SIZE + 256];
     bool is_damaged = rc == OC_ECORRUPT;
     const char *fix =
-        is_damaged
-            ? ". Without its old data this server must not vote: remove it from the cluster, empty the directory, "
-              "start it, and add it again"
+        is_damaged ? ". Without its old data this server must not vote: empty the directory and start it. The leader "
+                     "then adds it again"
         : rc == -EACCES || rc == -EPERM
             ? ". All of it must belong to the user of this process. For the package's service, that is op-conductor"
         : rc == -EROFS ? ". If a service runs this, add the directory to its ReadWritePaths="
@@ -160,7 +163,8 @@ static int listen_for_peers(struct node *n)
                                .election_timeout_ms = n->config.election_timeout_ms,
                                .process_nonce = make_random(),
                                .proposal_level = PROPOSAL_LEVEL};
-    const struct peers_events events = node_peers_events(n);
+    struct peers_events events = node_peers_events(n);
+    events.probed = formation_on_probed;
     const char *host = n->config.bind_host;
     char text[SERVER_ADDR_SIZE + 16], unused[SERVER_ADDR_SIZE];
     uint16_t port;
@@ -187,8 +191,8 @@ static int listen_for_peers(struct node *n)
     if (n->config.advertised[0])
         snprintf(n->advertised, sizeof n->advertised, "%s", n->config.advertised);
     else
-        (void)identity_join_host_port(host, port, n->advertised, sizeof n->advertised);
-    const char *reason = identity_split_host_port(n->advertised, unused, sizeof unused, &port);
+        (void)host_port_join(host, port, n->advertised, sizeof n->advertised);
+    const char *reason = host_port_split(n->advertised, unused, sizeof unused, &port);
     if (reason != NULL) {
         LOG_CRIT("--consensus.advertised is not host:port", LOG_S("value", n->advertised), LOG_S("reason", reason));
         return WORKER_EXIT_CONFIG;
@@ -212,10 +216,10 @@ static int bootstrap(struct node *n, const char *address)
     if (member_mark_exists(n->config.storage_dir)) {
         char path[MEMBER_MARK_PATH_SIZE];
         member_mark_path(n->config.storage_dir, path);
-        LOG_WARN(
-            "No new cluster is formed: this server was a member of one, and its storage is empty. Add it there again "
-            "(conductorctl add-voter). If that cluster is gone for good, delete the file and restart",
-            LOG_S("file", path));
+        LOG_WARN("No new cluster is formed: this server was a member of one, and its storage is empty. The leader adds "
+                 "it again. "
+                 "If that cluster is gone for good, delete the file and restart",
+                 LOG_S("file", path));
         return 0;
     }
     if (storage_identity(n->storage)->gave_up_cluster) {
@@ -252,6 +256,8 @@ static int start_driver(struct node *n, const char *address)
     if (rc != 0)
         return fail_storage(n, "Cannot read the raft storage", rc, text);
     n->logged_index = recovered.first_index + recovered.entry_count - 1;
+    for (unsigned i = 0; i < recovered.entry_count; i++)
+        n->has_logged_block |= entry_type(recovered.entries[i]) == ENTRY_COMMAND;
     if (*text)
         LOG_WARN("The raft log has lost its end", LOG_S("what", text));
     rc = storage_start(n->storage);
@@ -262,6 +268,35 @@ static int start_driver(struct node *n, const char *address)
     if (rc != 0 && !n->is_exiting)
         LOG_CRIT("Cannot start raft", LOG_E(rc));
     return rc ? WORKER_EXIT_INTERNAL : 0;
+}
+
+static int watch_disk(struct node *n)
+{
+    uv_poll_t *poll = malloc(sizeof *poll);
+    if (poll == NULL || uv_poll_init(&n->loop, poll, storage_fd(n->storage))) {
+        free(poll);
+        return WORKER_EXIT_INTERNAL;
+    }
+    poll->data = n;
+    n->disk_poll = poll;
+    uv_poll_start(poll, UV_READABLE, on_disk);
+    return 0;
+}
+
+static void free_handle(uv_handle_t *handle)
+{
+    free(handle);
+}
+
+static void close_log(struct node *n)
+{
+    driver_close(n->driver);
+    if (n->disk_poll != NULL)
+        uv_close((uv_handle_t *)n->disk_poll, free_handle);
+    storage_close(n->storage);
+    n->driver = NULL;
+    n->disk_poll = NULL;
+    n->storage = NULL;
 }
 
 static int start(struct node *n)
@@ -285,13 +320,7 @@ static int start(struct node *n)
     rc = bootstrap(n, address);
     if (rc == 0)
         rc = start_driver(n, address);
-    if (rc != 0)
-        return rc;
-    if (uv_poll_init(&n->loop, &n->disk_poll, storage_fd(n->storage)))
-        return WORKER_EXIT_INTERNAL;
-    n->disk_poll.data = n;
-    uv_poll_start(&n->disk_poll, UV_READABLE, on_disk);
-    return 0;
+    return rc != 0 ? rc : watch_disk(n);
 }
 
 void node_start(struct node *n)
@@ -304,9 +333,36 @@ void node_start(struct node *n)
     if (n->is_exiting)
         return; /* the log could not be applied */
     n->is_started = n->is_dirty = true;
+    formation_start(n, clock_mono_ms());
     node_publish_changes(n); /* before anybody connects: `peers` has to know the members */
     if (worker_ready(&n->worker) < 0)
         node_exit(n, WORKER_EXIT_INTERNAL);
+}
+
+/* Raft takes a first configuration only at its start. */
+static int restart_raft_with(struct node *n, const struct membership *m)
+{
+    const char *address = identity_find_id(m, n->raft_id)->address;
+    /* This server may have voted for a founder that was never heard of again. */
+    int rc = node_view(n).term > 0 ? storage_give_up_cluster(n->storage) : 0;
+    close_log(n);
+    int code = open_storage(n);
+    if (code != 0)
+        return code;
+    if (rc == 0)
+        rc = storage_form_cluster(n->storage, m);
+    if (rc != 0)
+        return fail_storage(n, "Cannot form the cluster", rc, "");
+    code = start_driver(n, address);
+    return code != 0 ? code : watch_disk(n);
+}
+
+void node_form_cluster(struct node *n, const struct membership *m)
+{
+    int code = restart_raft_with(n, m);
+    if (code != 0)
+        _exit(code); /* the rest of this turn of the loop needs a log */
+    n->is_dirty = true;
 }
 
 void node_give_up_cluster(struct node *n)
@@ -330,14 +386,11 @@ static bool close_all(struct node *n)
 {
     channels_free(n->channels);
     peer_probe_cancel(n->members.probe);
+    survey_close(&n->formation.survey);
     peers_free(n->peers);
-    driver_close(n->driver);
-    n->driver = NULL;
     uv_close((uv_handle_t *)&n->timer, NULL);
     uv_close((uv_handle_t *)&n->prepare, NULL);
-    if (n->disk_poll.data != NULL)
-        uv_close((uv_handle_t *)&n->disk_poll, NULL);
-    storage_close(n->storage);
+    close_log(n);
     for (uint64_t end = clock_mono_ms() + CLOSE_MS; uv_run(&n->loop, UV_RUN_NOWAIT) && clock_mono_ms() < end;)
         (void)usleep(1000);
     window_free(n->window);

@@ -3,6 +3,7 @@
 #define OC_CONSENSUS_NODE_H
 
 #include "consensus/disk/storage.h"
+#include "consensus/formation/formation.h"
 #include "consensus/head/block_history.h"
 #include "consensus/head/payload_window.h"
 #include "consensus/peers/peers.h"
@@ -41,6 +42,7 @@ struct node {
     struct payload_export exports[EXPORTS_IN_FLIGHT_MAX];
     struct log_wait adoption; /* of a head, requested by an operator */
     struct members members;
+    struct formation formation;
     struct transfer transfer;
     struct log_wait *waits; /* all requests that wait for a log entry */
     struct refused_block refused;
@@ -48,7 +50,7 @@ struct node {
     struct channels *channels;
     uv_timer_t timer; /* fires at the earliest deadline */
     uv_prepare_t prepare;
-    uv_poll_t disk_poll;
+    uv_poll_t *disk_poll;
     uint64_t refusal_logged_ms;        /* when a refused entry or snapshot was last logged; 0: never */
     uint64_t bootstrap_again_ms;       /* after giving up its cluster: when to form one again; 0: never */
     uint64_t head_changed_ms;          /* when the state machine last changed, or the start */
@@ -60,9 +62,10 @@ struct node {
     uint64_t logged_index; /* the last entry of the log at the start: entries up to it are no news */
     uint64_t rewinds_total, rewound_blocks_total;
     bool is_started, is_exiting;
-    bool is_dirty;   /* something changed: node_publish_changes must publish it */
-    bool is_marked;  /* the file of was_member_file.h was written */
-    bool is_stopped; /* the conductor is stopped: no more changes of the membership */
+    bool has_logged_block; /* also if it is not applied yet */
+    bool is_dirty;         /* something changed: node_publish_changes must publish it */
+    bool is_marked;        /* the file of was_member_file.h was written */
+    bool is_stopped;       /* the conductor is stopped: no more changes of the membership */
     enum other_cluster other_cluster;
     int exit_code;
 };
@@ -75,6 +78,8 @@ void node_start(struct node *n);
 /* Another cluster adds this server, whose own cluster does not count (node_cluster_counts): gives up that cluster and
  * restarts without it. The claim may be false. So if no cluster adds this server, it forms its own again. */
 void node_give_up_cluster(struct node *n);
+/* This server has no log yet: begins one with these members. On failure the worker exits. */
+void node_form_cluster(struct node *n, const struct membership *m);
 void node_exit(struct node *n, int code);
 
 /* ---- one turn of the loop (node_state.c, without loop and sockets, so that simulations run it too) ---- */
@@ -103,6 +108,7 @@ const struct membership *node_membership(const struct node *n);
 /* Whether this server's cluster has a block or another member. If not, the cluster is not announced. So a server that
  * formed one by a needless --raft.bootstrap can still be added to the real one. */
 bool node_cluster_counts(const struct node *n);
+bool node_has_blocks(const struct node *n);
 /* Gets a member's name, or "" if it is unknown. */
 void node_server_name(const struct node *n, uint64_t id, char ret_name[SERVER_ID_SIZE]);
 struct driver_view node_view(const struct node *n);

@@ -16,10 +16,30 @@ static int io_save_term_vote(void *ctx, uint64_t term, uint64_t voted_for)
     return storage_save_term_vote(n->storage, term, voted_for);
 }
 
+/* A new server belongs to the first cluster that gives it something to store. Two clusters may want it, and Raft could
+ * not tell their entries apart. Returns false if nothing may be stored. */
+static bool join_sender(struct node *n)
+{
+    uint8_t id[CLUSTER_ID_BYTES];
+    if (identity_has_cluster(storage_identity(n->storage)->cluster_id) || !peers_get_sender_cluster(n->peers, id))
+        return true;
+    int rc = storage_set_cluster_id(n->storage, id);
+    if (rc != 0) {
+        LOG_CRIT("Cannot store the cluster id", LOG_S("dir", n->config.storage_dir), LOG_E(rc));
+        node_exit(n, WORKER_EXIT_TRY_LATER);
+        return false;
+    }
+    peers_set_cluster_id(n->peers, id, true);
+    LOG_INFO("Joined a cluster");
+    return true;
+}
+
 static void io_append(void *ctx, uint64_t index, struct entry *e)
 {
     struct node *n = ctx;
-    storage_append(n->storage, index, e);
+    n->has_logged_block |= entry_type(e) == ENTRY_COMMAND;
+    if (join_sender(n))
+        storage_append(n->storage, index, e);
 }
 
 static void io_truncate(void *ctx, uint64_t from_index)
@@ -31,7 +51,8 @@ static void io_truncate(void *ctx, uint64_t from_index)
 static void io_save_snapshot(void *ctx, struct snapshot *s, uint64_t keep_from, bool install)
 {
     struct node *n = ctx;
-    storage_save_snapshot(n->storage, s, keep_from, install);
+    if (join_sender(n))
+        storage_save_snapshot(n->storage, s, keep_from, install);
 }
 
 static void io_send(void *ctx, uint64_t peer_id, const struct wire_msg *msg)

@@ -28,6 +28,11 @@ bool node_cluster_counts(const struct node *n)
     return node_membership(n)->count > 1 || window_head(n->window) != NULL;
 }
 
+bool node_has_blocks(const struct node *n)
+{
+    return n->has_logged_block || window_head(n->window) != NULL;
+}
+
 void node_server_name(const struct node *n, uint64_t id, char ret_name[SERVER_ID_SIZE])
 {
     const struct member *m = identity_find_id(node_membership(n), id);
@@ -120,27 +125,10 @@ uint64_t node_deadline_ms(const struct node *n)
     return earliest(driver_deadline_ms(n->driver), (ns + 999999) / 1000000);
 }
 
-/* A new member learns the cluster's id from the leader, once it is in the configuration. */
-static void adopt_cluster_id(struct node *n, const struct driver_view *view)
-{
-    uint8_t id[CLUSTER_ID_BYTES];
-    if (identity_has_cluster(storage_identity(n->storage)->cluster_id) || view->leader_id == 0 ||
-        identity_find_id(view->membership, n->raft_id) == NULL || !peers_get_cluster_id(n->peers, view->leader_id, id))
-        return;
-    int rc = storage_set_cluster_id(n->storage, id);
-    if (rc != 0) {
-        LOG_CRIT("Cannot store the cluster id", LOG_S("dir", n->config.storage_dir), LOG_E(rc));
-        node_exit(n, WORKER_EXIT_TRY_LATER);
-        return;
-    }
-    LOG_INFO("Joined a cluster");
-}
-
 static void publish_changes(struct node *n)
 {
     struct driver_view view = node_view(n);
     n->is_dirty = false;
-    adopt_cluster_id(n, &view);
     peers_set_cluster_id(n->peers, storage_identity(n->storage)->cluster_id, node_cluster_counts(n));
     peers_sync(n->peers, view.membership, view.committed_membership->index != view.membership->index);
     publish_page(n);

@@ -93,6 +93,7 @@ void publish_page(struct node *n)
     if (node_cluster_counts(n))
         memcpy(page.cluster_id, storage_identity(n->storage)->cluster_id, sizeof page.cluster_id);
     memcpy(page.self_addr, n->advertised, sizeof page.self_addr);
+    memcpy(page.outside, n->formation.outside, sizeof page.outside);
     fill_servers(n, &view, &page);
     page_publish(n->worker.page, &page, now_ns);
     n->publisher.page_ns = now_ns;
@@ -113,6 +114,7 @@ void publish_leadership(struct node *n)
         .asked = view.asked,
         .fresh_bootstrap = identity->fresh_bootstrap,
         .other_cluster = n->other_cluster == OTHER_CLUSTER_NONE && is_lonely ? OTHER_CLUSTER_AWAY : n->other_cluster,
+        .is_unstarted = n->config.listed.count > 0 && !node_has_blocks(n),
         .head_valid = head != NULL};
     node_server_name(n, view.leader_id, now.leader_id);
     if (p->sent_once && memcmp(&now, &p->sent, sizeof now) == 0)

@@ -30,36 +30,38 @@ bool storage_is_pristine(const struct storage *s)
     return s->is_pristine;
 }
 
-/* Appends a configuration with this server as the only voter. */
-static int append_sole_voter(struct storage *s, uint64_t index, uint64_t self_id, const char *self_address)
+static int make_sole_voter(uint64_t self_id, const char *self_address, struct membership *ret)
 {
-    struct membership m = {.count = 1, .members = {{.id = self_id, .role = MEMBER_VOTER}}};
-    int n = snprintf(m.members[0].address, sizeof m.members[0].address, "%s", self_address);
-    if (n < 0 || (size_t)n >= sizeof m.members[0].address)
-        return OC_ERANGE;
-    struct entry *e = configuration_to_entry(&m, s->meta.term);
+    *ret = (struct membership){.count = 1, .members = {{.id = self_id, .role = MEMBER_VOTER}}};
+    int n = snprintf(ret->members[0].address, sizeof ret->members[0].address, "%s", self_address);
+    return n < 0 || (size_t)n >= sizeof ret->members[0].address ? OC_ERANGE : 0;
+}
+
+static int append_configuration(struct storage *s, uint64_t index, const struct membership *m)
+{
+    struct entry *e = configuration_to_entry(m, s->meta.term);
     int rc = e == NULL ? -ENOMEM : segments_append(&s->segments, index, e);
     entry_unref(e);
     return rc;
 }
 
-static int begin_new_cluster(struct storage *s)
+static int begin_new_cluster(struct storage *s, bool is_alone)
 {
     if (getentropy(s->identity.id.cluster_id, CLUSTER_ID_BYTES) != 0)
         return -errno;
-    s->identity.id.fresh_bootstrap = true;
+    s->identity.id.fresh_bootstrap = is_alone;
     return identity_file_write(&s->identity, s->dir_fd);
 }
 
-int storage_bootstrap(struct storage *s, uint64_t self_id, const char *self_address)
+static int write_first_entry(struct storage *s, const struct membership *m, bool is_alone)
 {
     if (!s->is_pristine)
         return -EEXIST;
     s->identity.bootstrapping = true;
-    int rc = begin_new_cluster(s);
+    int rc = begin_new_cluster(s, is_alone);
     s->meta.term = 1;
     if (rc == 0)
-        rc = append_sole_voter(s, 1, self_id, self_address);
+        rc = append_configuration(s, 1, m);
     if (rc != 0)
         return rc;
     /* Close the log again: storage_recover reads it back. */
@@ -74,13 +76,28 @@ int storage_bootstrap(struct storage *s, uint64_t self_id, const char *self_addr
     return identity_file_write(&s->identity, s->dir_fd);
 }
 
+int storage_bootstrap(struct storage *s, uint64_t self_id, const char *self_address)
+{
+    struct membership m;
+    int rc = make_sole_voter(self_id, self_address, &m);
+    return rc != 0 ? rc : write_first_entry(s, &m, true);
+}
+
+int storage_form_cluster(struct storage *s, const struct membership *m)
+{
+    return write_first_entry(s, m, false);
+}
+
 int storage_force_new_cluster(struct storage *s, uint64_t self_id, const char *self_address, uint64_t last_index)
 {
+    struct membership m;
     s->identity.id.is_forced = true;
-    int rc = begin_new_cluster(s);
+    int rc = make_sole_voter(self_id, self_address, &m);
+    if (rc == 0)
+        rc = begin_new_cluster(s, true);
     if (rc == 0)
         rc = storage_save_term_vote(s, s->meta.term + 1, self_id);
-    return rc != 0 ? rc : append_sole_voter(s, last_index + 1, self_id, self_address);
+    return rc != 0 ? rc : append_configuration(s, last_index + 1, &m);
 }
 
 int storage_give_up_cluster(struct storage *s)

@@ -47,6 +47,12 @@ int storage_make_directory(const char *dir);
 int storage_open(const struct storage_options *options, struct storage **ret_storage, char ret_text[STORAGE_TEXT_SIZE]);
 /* Writes what is queued (unless the disk has failed), ends the disk thread and unlocks the directory. Accepts NULL. */
 void storage_close(struct storage *s);
+/* Whether somebody has deleted the files. Writes to them still succeed then, but nothing is stored. */
+bool storage_is_deleted(const struct storage *s);
+/* Renames the directory, so that the next storage_open makes a new one. Deletes the one that was set aside before.
+ * Returns 0 or -errno. */
+#define STORAGE_ASIDE_SUFFIX ".former"
+int storage_set_aside(const struct storage *s);
 
 /* Borrowed. The setters below change it. */
 const struct storage_identity *storage_identity(const struct storage *s);
@@ -60,6 +66,8 @@ bool storage_is_pristine(const struct storage *s);
  * entry 1 of term 1. If this is interrupted, the next storage_open finds the directory pristine again. Returns -EEXIST
  * if it is not pristine. Call it between storage_open and storage_recover. */
 int storage_bootstrap(struct storage *s, uint64_t self_id, const char *self_address);
+/* The same with these members, and without fresh_bootstrap. */
+int storage_form_cluster(struct storage *s, const struct membership *m);
 /* Makes this server the only voter of a new cluster that continues its log. The new cluster id is written first. If
  * this is interrupted after that, the server cannot reach the old members, and the call can be repeated. Call it
  * between storage_recover and storage_start. */

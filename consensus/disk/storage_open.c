@@ -180,6 +180,25 @@ int storage_open(const struct storage_options *options, struct storage **ret_sto
     return 0;
 }
 
+bool storage_is_deleted(const struct storage *s)
+{
+    struct stat st;
+    return fstat(s->meta.fd, &st) == 0 && st.st_nlink == 0;
+}
+
+int storage_set_aside(const struct storage *s)
+{
+    char aside[sizeof s->dir + sizeof STORAGE_ASIDE_SUFFIX];
+    snprintf(aside, sizeof aside, "%s%s", s->dir, STORAGE_ASIDE_SUFFIX);
+    DIR *former = opendir(aside);
+    if (former != NULL) {
+        for (const struct dirent *entry; (entry = readdir(former)) != NULL;)
+            (void)unlinkat(dirfd(former), entry->d_name, 0); /* if one stays, rename fails */
+        closedir(former);
+    }
+    return rename(s->dir, aside) != 0 ? -errno : 0;
+}
+
 void storage_close(struct storage *s)
 {
     if (s == NULL)

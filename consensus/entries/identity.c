@@ -2,7 +2,6 @@
 #include "shared/base/err.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 uint64_t identity_raft_id(const char *name, const uint8_t uuid[STORAGE_UUID_BYTES])
@@ -13,6 +12,18 @@ uint64_t identity_raft_id(const char *name, const uint8_t uuid[STORAGE_UUID_BYTE
     for (const unsigned char *p = (const unsigned char *)name; *p; p++)
         h = (h ^ *p) * UINT64_C(0x100000001b3);
     return h ? h : 1;
+}
+
+uint64_t identity_placeholder_id(const char *name)
+{
+    static const uint8_t NO_STORAGE[STORAGE_UUID_BYTES];
+    return identity_raft_id(name, NO_STORAGE);
+}
+
+bool identity_is_placeholder(const struct member *m)
+{
+    char name[SERVER_ID_SIZE];
+    return identity_parse_address(m->address, name, NULL) == 0 && m->id == identity_placeholder_id(name);
 }
 
 int identity_check_name(const char *name)
@@ -44,44 +55,6 @@ int identity_parse_address(const char *address, char ret_name[SERVER_ID_SIZE], c
     if (ret_host_port != NULL)
         memcpy(ret_host_port, at + 1, strlen(at + 1) + 1);
     return 0;
-}
-
-/* Decimal digits, 1 to 65535. */
-static int parse_port(const char *text, uint16_t *ret_port)
-{
-    char *end;
-    unsigned long value = strtoul(text, &end, 10);
-    if (strspn(text, "0123456789") != (size_t)(end - text) || *end != '\0' || value == 0 || value > UINT16_MAX)
-        return OC_ESYNTAX;
-    *ret_port = (uint16_t)value;
-    return 0;
-}
-
-const char *identity_split_host_port(const char *host_port, char *ret_host, size_t host_size, uint16_t *ret_port)
-{
-    bool has_brackets = host_port[0] == '[';
-    const char *host = host_port + has_brackets, *end = strchr(host, has_brackets ? ']' : ':');
-    if (end == NULL)
-        return has_brackets ? "missing ']' in address" : "missing port in address";
-    const char *colon = end + has_brackets;
-    if (*colon != ':')
-        return "missing port in address";
-    if (!has_brackets && strchr(colon + 1, ':') != NULL)
-        return "too many colons in address";
-    if (end == host || (size_t)(end - host) >= host_size)
-        return "no such host";
-    if (parse_port(colon + 1, ret_port) != 0)
-        return "invalid port";
-    memcpy(ret_host, host, (size_t)(end - host));
-    ret_host[end - host] = '\0';
-    return NULL;
-}
-
-int identity_join_host_port(const char *host, uint16_t port, char *ret_host_port, size_t size)
-{
-    int n = strchr(host, ':') != NULL ? snprintf(ret_host_port, size, "[%s]:%u", host, (unsigned)port)
-                                      : snprintf(ret_host_port, size, "%s:%u", host, (unsigned)port);
-    return n < 0 || (size_t)n >= size ? OC_ERANGE : 0;
 }
 
 bool identity_has_cluster(const uint8_t cluster_id[CLUSTER_ID_BYTES])

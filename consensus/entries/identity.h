@@ -6,6 +6,7 @@
 #define OC_CONSENSUS_ENTRIES_IDENTITY_H
 
 #include "consensus/entries/configuration.h"
+#include "shared/base/host_port.h"
 
 #include <stddef.h>
 #include <stdint.h>
@@ -18,6 +19,9 @@
 
 /* FNV-1a over the UUID and the name. Never 0 (which means "nobody"). */
 uint64_t identity_raft_id(const char *name, const uint8_t uuid[STORAGE_UUID_BYTES]);
+/* The raft id that holds the place of an initial member until it is first seen. */
+uint64_t identity_placeholder_id(const char *name);
+bool identity_is_placeholder(const struct member *m);
 
 /* A server's name has 1 to SERVER_ID_SIZE-1 printable characters, none of them '@'. Returns 0 or OC_ESYNTAX. */
 int identity_check_name(const char *name);
@@ -27,12 +31,6 @@ int identity_format_address(const char *name, const char *host_port, char *ret_a
 
 /* The parts of "name@host:port"; either result may be NULL. Returns 0 or OC_ESYNTAX. */
 int identity_parse_address(const char *address, char ret_name[SERVER_ID_SIZE], char ret_host_port[SERVER_ADDR_SIZE]);
-
-/* The parts of "host:port" or "[v6]:port". Returns NULL, or the text that Go gives for this error. */
-const char *identity_split_host_port(const char *host_port, char *ret_host, size_t host_size, uint16_t *ret_port);
-
-/* Puts brackets around a host with a ':'. Returns 0 or OC_ERANGE. */
-int identity_join_host_port(const char *host, uint16_t port, char *ret_host_port, size_t size);
 
 /* Whether a server with this id belongs to a cluster. */
 bool identity_has_cluster(const uint8_t cluster_id[CLUSTER_ID_BYTES]);

@@ -106,12 +106,13 @@ static void judge_extension(const struct judge_input *in, struct judge_verdict *
         propose(in, v, JUDGE_EXTEND);
 }
 
-/* The first head of a cluster: no member may have a higher one. For a member that is down, its last report counts. */
+/* The first head of a cluster: no member may have a higher one. For a member that is down, its last report counts.
+ * Only a new chain does not wait for members that have never started. */
 static void judge_first(const struct judge_input *in, struct judge_verdict *v)
 {
     for (unsigned i = 0; i < in->members->count; i++) {
         const struct member_head *m = &in->members->of[i];
-        if (!m->has_told) {
+        if (!m->has_told && !(m->is_placeholder && in->block.number == 1)) {
             answer(v, JUDGE_WAIT, OC_ENOTYET,
                    "there is no unsafe head yet, and not all members have reported theirs. To decide without them, use "
                    "conductorctl adopt-head");

@@ -8,6 +8,7 @@
 struct member_head {
     bool is_self;
     bool voter;
+    bool is_placeholder; /* an initial member that has never started */
     bool has_told; /* its head is known, however old the report is */
     bool reported; /* and the report is recent */
     bool is_down;  /* its op-node does not answer */

@@ -22,6 +22,9 @@ static void note_cluster(const struct conn *c)
 {
     struct peers *p = c->peers;
     const struct frame_hello *h = &c->hello;
+    if (!c->dialed && c->purpose == PURPOSE_LOG && identity_has_cluster(h->cluster_id) &&
+        !identity_is_same_cluster(p->cluster_id, h->cluster_id))
+        p->wanted_ms = c->heard_ms;
     /* An accepted connection proves nothing. But a server that is alone dials no others, so it must rely on what they
      * claim. */
     if (!identity_has_cluster(p->cluster_id) || !identity_has_cluster(h->cluster_id) ||
@@ -59,8 +62,8 @@ bool conn_check_hello(const struct peers *p, const struct frame_hello *h, char *
      * configuration. */
     bool is_other = m != NULL && m->id != h->raft_id && h->membership_index <= p->membership.index;
     if (is_other || (m == NULL && strcmp(p->self.name, h->name) == 0)) {
-        snprintf(text, text_size,
-                 "server %s is known with another storage: remove it from the cluster and add it again", h->name);
+        snprintf(text, text_size, "server %s is known with another storage, so the leader has to add it again",
+                 h->name);
         return false;
     }
     if (m == NULL && was_removed(p, h)) {
@@ -196,6 +199,11 @@ static int on_hello(struct conn *c, const struct frame_hello *h)
         return 0;
     }
     note_cluster(c);
+    hint_note_caller(c);
+    if (c->dialed_peer != NULL)
+        c->dialed_peer->refuses_us = is_other_cluster(p, h);
+    if (!c->dialed && c->purpose == PURPOSE_PROBE && p->events.probed != NULL)
+        p->events.probed(p->events.ctx, h);
     if (c->dialed || c->purpose == PURPOSE_PROBE) {
         begin(c);
         return 0;
@@ -224,7 +232,11 @@ static int on_hello(struct conn *c, const struct frame_hello *h)
 static void on_record(struct conn *c, const struct frame_record *record)
 {
     struct peer *peer = peers_find(c->peers, c->hello.raft_id);
-    if (peer != NULL && record->valid) {
+    if (peer == NULL)
+        return;
+    hint_note_caller(c);
+    hint_note_reached(c->peers, record, c->heard_ms);
+    if (record->valid) {
         peer->record = *record;
         peer->record_ms = c->heard_ms;
     }
@@ -252,6 +264,8 @@ static int on_frame(struct conn *c, struct frame *f)
             return 0;
         }
         if (f->kind == FRAME_REFUSE && c->dialed) {
+            if (c->dialed_peer != NULL)
+                c->dialed_peer->refuses_us = true;
             conn_fail(c, f->text);
             return 0;
         }
@@ -271,7 +285,9 @@ static int on_frame(struct conn *c, struct frame *f)
     } else if (f->kind == FRAME_PROGRESS) {
         (void)report_progress(peers_find(p, c->hello.raft_id));
     } else {
+        p->sender = c;
         int rc = p->events.receive(p->events.ctx, c->hello.raft_id, &f->msg);
+        p->sender = NULL;
         f->msg.kind = 0; /* receive() took over the contents */
         return rc;
     }

@@ -90,19 +90,10 @@ int conn_check_held(const struct conn *c)
     return make_room(c, true, max_bytes / 2) && make_room(c, false, max_bytes) ? 0 : OC_EFULL;
 }
 
-/* A server that listens on all addresses sees those of IPv4 as ::ffff:10.0.0.1. */
-static const char *write_host(const struct sockaddr *addr, char ret[INET6_ADDRSTRLEN])
-{
-    static const char mapped[] = "::ffff:";
-    if (uv_ip_name(addr, ret, INET6_ADDRSTRLEN) != 0)
-        return "";
-    return strncmp(ret, mapped, sizeof mapped - 1) == 0 ? ret + sizeof mapped - 1 : ret;
-}
-
 static bool is_same_host(const struct sockaddr *a, const struct sockaddr *b)
 {
-    char text_a[INET6_ADDRSTRLEN], text_b[INET6_ADDRSTRLEN];
-    return strcmp(write_host(a, text_a), write_host(b, text_b)) == 0;
+    const struct frame_ip ip_a = hint_ip_of(a), ip_b = hint_ip_of(b);
+    return memcmp(&ip_a, &ip_b, sizeof ip_a) == 0;
 }
 
 bool peers_may_shake_hands(struct peers *p, const struct sockaddr *from, uint64_t now_ms)

@@ -48,18 +48,38 @@ static void wait_and_retry(struct dialer *d, uint64_t delay_ms)
     d->deadline_ms = clock_mono_ms() + delay_ms;
 }
 
+/* Whether a hint is worth a try when the present dial fails. After a hint, the name gets its turn again. */
+static bool find_hint(const struct dialer *d, struct sockaddr_storage *ret_addr)
+{
+    return d->hint.ss_family == AF_UNSPEC &&
+           hint_find(d->peer->peers, d->peer->host_port, &d->addr, clock_mono_ms(), ret_addr);
+}
+
+/* After a failed dial: follows a hint at once, or looks the name up again later. */
+static void try_elsewhere(struct dialer *d, uint64_t delay_ms)
+{
+    bool has_hint = find_hint(d, &d->hint);
+    if (!has_hint) {
+        d->hint.ss_family = AF_UNSPEC;
+        d->attempt++;
+    }
+    d->addr_known = has_hint;
+    wait_and_retry(d, has_hint ? 0 : delay_ms);
+}
+
 static void dial_failed(struct dialer *d, int rc)
 {
+    if (d->hint.ss_family != AF_UNSPEC)
+        rc = d->last_rc; /* only what happens at its name is worth a line */
     if (rc != d->last_rc && d->purpose == PURPOSE_CONTROL)
         LOG_INFO("Cannot reach another conductor", LOG_S("peer", d->peer->name), LOG_S("address", d->peer->host_port),
                  LOG_S("err", rc > OC_ERR_BASE && rc < OC_ERR_LAST ? err_text(rc) : uv_strerror(rc)));
     d->last_rc = rc;
-    d->addr_known = false; /* look the name up again */
-    d->attempt++;
+    d->peer->refuses_us = false;
     d->backoff_ms = d->backoff_ms ? d->backoff_ms * 2 : RETRY_MIN_MS;
     if (d->backoff_ms > RETRY_MAX_MS)
         d->backoff_ms = RETRY_MAX_MS;
-    wait_and_retry(d, d->backoff_ms);
+    try_elsewhere(d, d->backoff_ms);
     report_gone(d);
 }
 
@@ -74,10 +94,8 @@ static void note_refusal(struct peer *peer, const char *what, const char *reason
 static void refused(struct dialer *d, const char *text)
 {
     note_refusal(d->peer, "Another conductor refuses this one, or its address belongs to another server", text);
-    d->addr_known = false; /* the member may have moved, and another server may have its address */
-    d->attempt++;
-    wait_and_retry(d, RETRY_REFUSED_MS);
-    report_gone(d); /* whatever answers there now, the lost process is gone */
+    try_elsewhere(d, RETRY_REFUSED_MS); /* the member may have moved, and another server may have its address */
+    report_gone(d);                     /* whatever answers there now, the lost process is gone */
 }
 
 static void on_down(struct conn *c, int rc, const char *refusal)
@@ -125,6 +143,9 @@ static void on_up(struct conn *c)
         refused(d, text);
         return;
     }
+    if (d->hint.ss_family != AF_UNSPEC)
+        d->addr = d->hint;
+    d->hint.ss_family = AF_UNSPEC;
     d->state = DIAL_UP;
     d->addr_known = true;
     d->gone_ms = 0;
@@ -149,7 +170,9 @@ static void on_up(struct conn *c)
 
 static void dial_addr(struct dialer *d)
 {
-    d->conn = conn_dial(d->peer->peers, (struct sockaddr *)&d->addr, d->peer->is_plain, d->purpose, on_up, on_down, d);
+    const struct sockaddr_storage *addr = d->hint.ss_family != AF_UNSPEC ? &d->hint : &d->addr;
+    d->conn =
+        conn_dial(d->peer->peers, (const struct sockaddr *)addr, d->peer->is_plain, d->purpose, on_up, on_down, d);
     if (d->conn == NULL) {
         dial_failed(d, UV_ENOMEM);
         return;
@@ -183,7 +206,7 @@ static void dial(struct dialer *d)
         dial_addr(d);
         return;
     }
-    if (identity_split_host_port(d->peer->host_port, host, sizeof host, &port) != NULL) {
+    if (host_port_split(d->peer->host_port, host, sizeof host, &port) != NULL) {
         dial_failed(d, UV_EINVAL);
         return;
     }
@@ -200,7 +223,7 @@ void dialer_retry_now(struct dialer *d, bool urgent)
     /* The peer can be reached again, but TCP repeats a lost request to connect only after a second: start over. */
     if (d->state == DIAL_HELLO && !d->conn->is_connected && now_ms - d->conn->opened_ms > RETRY_MAX_MS) {
         hang_up(d);
-        d->state = DIAL_WAIT;
+        try_elsewhere(d, 0);
     }
     if (d->state != DIAL_WAIT)
         return;
@@ -217,6 +240,14 @@ void dialer_renew(struct dialer *d)
     wait_and_retry(d, 0);
 }
 
+/* An address that was given up often does not answer at all. Neither it nor a wrong hint may hold up the other. */
+static bool is_overdue(const struct dialer *d, uint64_t now_ms)
+{
+    struct sockaddr_storage unused;
+    return now_ms >= d->deadline_ms || (!d->conn->has_tcp && now_ms >= d->conn->opened_ms + HINT_PATIENCE_MS &&
+                                        (d->hint.ss_family != AF_UNSPEC || find_hint(d, &unused)));
+}
+
 void dialer_tick(struct dialer *d, uint64_t now_ms)
 {
     if (d->state == DIAL_WAIT && now_ms >= d->deadline_ms) {
@@ -225,7 +256,7 @@ void dialer_tick(struct dialer *d, uint64_t now_ms)
     }
     if (d->gone_ms && now_ms >= d->gone_ms && d->state != DIAL_UP)
         report_gone(d);
-    if (d->state == DIAL_HELLO && now_ms >= d->deadline_ms) {
+    if (d->state == DIAL_HELLO && is_overdue(d, now_ms)) {
         hang_up(d);
         dial_failed(d, UV_ETIMEDOUT);
     }

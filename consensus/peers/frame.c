@@ -105,6 +105,21 @@ static void hello_fields(struct layout *l, struct frame_hello *h)
     text(l, h->version, VERSION_SIZE);
 }
 
+static void formation_fields(struct layout *l, struct frame_formation *f)
+{
+    u64(l, &f->list_id);
+    u64(l, &f->founder_id);
+    u64(l, &f->height);
+}
+
+static void reached_fields(struct layout *l, struct frame_record *r)
+{
+    for (unsigned i = 0; i < CLUSTER_SERVERS_MAX; i++) {
+        u64(l, &r->reached[i].id);
+        bytes(l, &r->reached[i].ip, sizeof r->reached[i].ip);
+    }
+}
+
 static void record_fields(struct layout *l, uint32_t *valid, struct frame_record *r)
 {
     u32(l, valid);
@@ -265,6 +280,7 @@ void frame_put_hello(struct frame_out *out, const struct frame_hello *hello)
     struct frame_hello h = *hello;
     hello_fields(&l, &h);
     token_fields(&l, &h.token);
+    formation_fields(&l, &h.formation);
     finish_small(out, (struct frame_fields){.kind = FRAME_HELLO}, &l);
 }
 
@@ -284,6 +300,7 @@ void frame_put_record(struct frame_out *out, const struct frame_record *record)
     uint32_t valid = r.valid;
     record_fields(&l, &valid, &r);
     record_origin_fields(&l, &r.record);
+    reached_fields(&l, &r);
     finish_small(out, (struct frame_fields){.kind = FRAME_RECORD}, &l);
 }
 
@@ -326,8 +343,10 @@ int frame_get_hello(const uint8_t *data, size_t len, struct frame_hello *ret)
     struct layout l = reader(data);
     memset(ret, 0, sizeof *ret);
     hello_fields(&l, ret);
-    if (len >= HELLO_BYTES)
+    if (len >= HELLO_MIN_BYTES + TOKEN_BYTES)
         token_fields(&l, &ret->token);
+    if (len >= HELLO_BYTES)
+        formation_fields(&l, &ret->formation);
     if (ret->purpose < PURPOSE_CONTROL || ret->purpose > PURPOSE_PROBE || !is_terminated(ret->name, SERVER_ID_SIZE) ||
         !is_terminated(ret->address, SERVER_ADDR_SIZE) || !is_terminated(ret->version, VERSION_SIZE) ||
         ret->proposal_level == 0 || identity_check_name(ret->name) != 0 ||
@@ -344,6 +363,8 @@ int frame_get_record(const uint8_t *data, size_t len, struct frame_record *ret)
     record_fields(&l, &valid, ret);
     if (len >= RECORD_BYTES)
         record_origin_fields(&l, &ret->record);
+    if (len >= RECORD_BYTES + REACHED_BYTES)
+        reached_fields(&l, ret);
     ret->valid = valid == 1;
     if (ret->record.reason >= READY_REASON_COUNT)
         ret->record.reason = READY_UNKNOWN; /* from a later version: not ready in any case */

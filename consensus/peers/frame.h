@@ -47,6 +47,18 @@ struct frame_token {
 /* What a connection is for: urgent messages, entries and snapshots, or only asking an address which server uses it. */
 enum frame_purpose { PURPOSE_CONTROL = 1, PURPOSE_LOG, PURPOSE_PROBE };
 
+/* What a server tells those that look for a cluster (see consensus/formation/). All zero from an older version. */
+struct frame_formation {
+    uint64_t list_id;    /* a checksum of its --raft.initial-members; 0: it has none */
+    uint64_t founder_id; /* the raft id of the server that it wants to form the cluster; 0: nobody */
+    uint64_t height;     /* rises with its unsafe head; 0: it has no block */
+};
+
+/* IPv4 is written as ::ffff:10.0.0.1. */
+struct frame_ip {
+    uint8_t bytes[16];
+};
+
 /* The first frame in each direction. */
 struct frame_hello {
     uint32_t purpose; /* enum frame_purpose */
@@ -61,6 +73,7 @@ struct frame_hello {
     char address[SERVER_ADDR_SIZE]; /* host:port, as advertised */
     char version[VERSION_SIZE];     /* of its op-conductor, for people */
     struct frame_token token;       /* for the server at the dialed address (see prove_address.c) */
+    struct frame_formation formation;
 };
 
 /* A member's self record, sent about five times a second. It also shows that a control connection is alive. */
@@ -68,6 +81,10 @@ struct frame_record {
     bool valid; /* false: its supervisor has not sent one yet */
     uint32_t age_ms;
     struct msg_self_record record;
+    struct {
+        uint64_t id; /* 0: unused */
+        struct frame_ip ip;
+    } reached[CLUSTER_SERVERS_MAX]; /* where it reaches the other members (see address_hints.c) */
 };
 
 /* ---- sending ---- */

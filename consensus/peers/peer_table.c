@@ -27,6 +27,7 @@ static void send_records(struct peers *p, uint64_t now_ms)
     struct frame_out out = {.payload_len = 0};
     struct frame_record record = p->record;
     record.age_ms = record.valid ? (uint32_t)(now_ms - p->record_ms) : 0;
+    hint_put_reached(p, &record);
     frame_put_record(&out, &record);
     for (struct peer *peer = p->list; peer != NULL; peer = peer->next)
         if (peer->control.state == DIAL_UP)
@@ -136,6 +137,11 @@ struct peers *peers_new(uv_loop_t *loop, const struct frame_hello *self, uint64_
 void peers_set_address(struct peers *p, const char *host_port)
 {
     snprintf(p->self.address, sizeof p->self.address, "%s", host_port);
+}
+
+void peers_set_formation(struct peers *p, const struct frame_formation *formation)
+{
+    p->self.formation = *formation;
 }
 
 void peers_set_cluster_id(struct peers *p, const uint8_t cluster_id[CLUSTER_ID_BYTES], bool is_announced)
@@ -262,16 +268,30 @@ uint64_t peers_queued_bytes(const struct peers *p, uint64_t id)
     return bytes;
 }
 
-bool peers_get_cluster_id(const struct peers *p, uint64_t id, uint8_t ret_cluster_id[CLUSTER_ID_BYTES])
+bool peers_get_sender_cluster(const struct peers *p, uint8_t ret_cluster_id[CLUSTER_ID_BYTES])
 {
     static const uint8_t NONE[CLUSTER_ID_BYTES - CLUSTER_NAME_BYTES];
-    for (const struct conn *c = p->conns; c != NULL; c = c->next)
-        if (c->dialed && c->is_up && c->purpose != PURPOSE_PROBE && c->hello.raft_id == id &&
-            memcmp(c->hello.cluster_id + CLUSTER_NAME_BYTES, NONE, sizeof NONE) != 0) {
-            memcpy(ret_cluster_id, c->hello.cluster_id, CLUSTER_ID_BYTES);
-            return true;
-        }
-    return false;
+    if (p->sender == NULL || memcmp(p->sender->hello.cluster_id + CLUSTER_NAME_BYTES, NONE, sizeof NONE) == 0)
+        return false;
+    memcpy(ret_cluster_id, p->sender->hello.cluster_id, CLUSTER_ID_BYTES);
+    return identity_has_cluster(ret_cluster_id);
+}
+
+const char *peers_why_shut_out(const struct peers *p)
+{
+    const char *reason = NULL;
+    int balance = 0;
+    for (const struct peer *peer = p->list; peer != NULL; peer = peer->next) {
+        balance += peer->refuses_us ? 1 : -1;
+        if (peer->refuses_us)
+            reason = peer->refusal;
+    }
+    return balance >= 0 ? reason : NULL;
+}
+
+bool peers_is_wanted(const struct peers *p, uint64_t now_ms)
+{
+    return p->wanted_ms != 0 && now_ms < p->wanted_ms + OTHER_CLUSTER_MS;
 }
 
 enum other_cluster peers_cluster_beside(const struct peers *p, uint64_t now_ms)

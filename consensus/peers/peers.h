@@ -30,6 +30,8 @@ struct peers_events {
      * member. */
     void (*added_elsewhere)(void *ctx);
     void (*progress)(void *ctx, uint64_t id); /* it is sending a large payload, or receiving ours */
+    /* A server has probed this one. Without TLS, its hello is only a claim. May be NULL. */
+    void (*probed)(void *ctx, const struct frame_hello *hello);
 };
 
 /* Copies self and ignores its purpose. window_bytes, the limit of this node's own window, also limits the memory for
@@ -43,6 +45,7 @@ void peers_free(struct peers *p);
 int peers_listen(struct peers *p, const char *host, uint16_t port, uint16_t *ret_port, char *ret_text,
                  size_t text_size);
 void peers_set_address(struct peers *p, const char *host_port);
+void peers_set_formation(struct peers *p, const struct frame_formation *formation);
 /* Uses TLS from now on, and takes over the certificates. Can be called again with new ones: then all members are dialed
  * again, and connections end if these do not vouch for the other side. allows_plain: also accepts and dials connections
  * without TLS. */
@@ -76,8 +79,12 @@ bool peers_is_connected(const struct peers *p, uint64_t id);
 /* Whether another conductor keeps a log connection to this server. It does so if this server is one of its members. */
 bool peers_is_dialed(const struct peers *p);
 uint64_t peers_queued_bytes(const struct peers *p, uint64_t id);
-/* Gets the cluster id, with its key, that a member sent from its own address. Returns false if it has sent none. */
-bool peers_get_cluster_id(const struct peers *p, uint64_t id, uint8_t ret_cluster_id[CLUSTER_ID_BYTES]);
+/* Inside `receive`: gets the sender's cluster id, with its key. Returns false if it has sent none. */
+bool peers_get_sender_cluster(const struct peers *p, uint8_t ret_cluster_id[CLUSTER_ID_BYTES]);
+/* If at least half of the other members refuse this server, returns the reason of one. Else NULL. Borrowed. */
+const char *peers_why_shut_out(const struct peers *p);
+/* Whether a server of another cluster has just dialed this one as its member. */
+bool peers_is_wanted(const struct peers *p, uint64_t now_ms);
 /* Whether some of these servers are in another cluster. That happens when an operator forces a new cluster of one
  * member (conductorctl force-new-cluster), and the other members come back. */
 enum other_cluster peers_cluster_beside(const struct peers *p, uint64_t now_ms);

@@ -19,6 +19,7 @@ struct conn {
     struct conn *next;
     uv_tcp_t tcp;
     uv_connect_t connect;
+    struct frame_ip ip;                                 /* of the other side */
     char address[64];                                   /* of the other side, for the log */
     struct tls_stream *tls;                             /* NULL: without TLS, or not started yet */
     struct unencrypted *unencrypted, *last_unencrypted; /* what waits to be sent with TLS */
@@ -61,6 +62,7 @@ struct dialer {
     struct conn *conn;
     struct sockaddr_storage addr; /* of the last dial */
     bool addr_known;              /* the next dial needs no look-up */
+    struct sockaddr_storage hint; /* dialed instead of addr; AF_UNSPEC: this dial follows no hint */
     int last_rc;
 };
 
@@ -86,7 +88,14 @@ struct peer {
     char version[VERSION_SIZE]; /* from the last hello at its address, as is proposal_level */
     uint32_t proposal_level;    /* 0: it was never connected */
     bool timeout_warned;
+    bool refuses_us;         /* it gave `refusal` as its reason, or is in another cluster */
     char refusal[TEXT_SIZE]; /* the last one logged */
+};
+
+struct address_hint {
+    char host_port[SERVER_ADDR_SIZE];
+    struct frame_ip ip;
+    uint64_t heard_ms;
 };
 
 struct peers {
@@ -111,6 +120,9 @@ struct peers {
     uint64_t record_ms, next_record_ms;
     uint64_t other_cluster_ms; /* when another cluster of these servers last sent a hello; 0: never */
     bool is_other_cluster_newer;
+    uint64_t wanted_ms;        /* when a server of another cluster last dialed this one as its member; 0: never */
+    const struct conn *sender; /* during events.receive */
+    struct address_hint hints[2 * CLUSTER_SERVERS_MAX];
 };
 
 struct peer *peers_find(const struct peers *p, uint64_t id);
@@ -206,6 +218,18 @@ typedef void (*name_lookup_fn)(void *ctx, int rc, const struct sockaddr *addr);
 struct name_lookup *name_lookup_start(uv_loop_t *loop, const char *host, uint16_t port, unsigned attempt,
                                       name_lookup_fn done, void *ctx);
 void name_lookup_cancel(struct name_lookup *l); /* accepts NULL; no callback follows */
+
+/* ---- address_hints.c ---- */
+/* How long a dial waits for TCP if there is a hint to try instead. */
+#define HINT_PATIENCE_MS 500
+struct frame_ip hint_ip_of(const struct sockaddr *addr);
+/* Notes where an accepted connection comes from, if its hello can be believed. */
+void hint_note_caller(const struct conn *c);
+void hint_put_reached(const struct peers *p, struct frame_record *record);
+void hint_note_reached(struct peers *p, const struct frame_record *record, uint64_t now_ms);
+/* Gets another address than `tried` at which the server may be. Returns false if none is known. */
+bool hint_find(const struct peers *p, const char *host_port, const struct sockaddr_storage *tried, uint64_t now_ms,
+               struct sockaddr_storage *ret_addr);
 
 /* ---- dial.c ---- */
 void dialer_close(struct dialer *d);

@@ -26,7 +26,8 @@ struct peer_probe {
     struct sockaddr_storage addr;
     struct name_lookup *lookup;
     struct conn *conn;
-    bool is_plain; /* dial without TLS */
+    bool is_plain;  /* dial without TLS */
+    bool is_hinted; /* addr is a hint */
 };
 
 static void on_timer_closed(uv_handle_t *handle)
@@ -74,6 +75,19 @@ static void on_retry(uv_timer_t *timer)
     dial(timer->data);
 }
 
+/* The name did not lead to the server. Returns whether the probe goes on at another address. */
+static bool follow_hint(struct peer_probe *b)
+{
+    if (b->is_hinted || !hint_find(b->peers, b->host_port, &b->addr, clock_mono_ms(), &b->addr))
+        return false;
+    if (b->conn != NULL)
+        conn_close(b->conn);
+    b->conn = NULL;
+    b->is_hinted = true;
+    uv_timer_start(&b->timer, on_retry, 0, 0);
+    return true;
+}
+
 static void on_up(struct conn *c)
 {
     struct frame_hello hello = c->hello;
@@ -86,6 +100,8 @@ static void on_down(struct conn *c, int rc, const char *refusal)
     struct peer_probe *b = c->owner;
     b->conn = NULL;
     b->is_plain = conn_lacks_tls(c);
+    if (!c->has_tcp && follow_hint(b))
+        return;
     if ((rc == UV_ECONNREFUSED || b->is_plain) && age_ms(b) < REFUSED_PATIENCE_MS &&
         age_ms(b) + REFUSED_RETRY_MS < b->timeout_ms) {
         uv_timer_start(&b->timer, on_retry, REFUSED_RETRY_MS, 0);
@@ -105,10 +121,22 @@ static void on_deadline(uv_timer_t *timer)
     refuse(b, OC_EDEADLINE, "dial tcp %.200s: i/o timeout", b->host_port);
 }
 
-static void dial(struct peer_probe *b)
+static uint64_t left_ms(const struct peer_probe *b)
 {
     uint64_t age = age_ms(b);
-    uv_timer_start(&b->timer, on_deadline, age < b->timeout_ms ? b->timeout_ms - age : 0, 0);
+    return age < b->timeout_ms ? b->timeout_ms - age : 0;
+}
+
+static void on_slow(uv_timer_t *timer)
+{
+    struct peer_probe *b = timer->data;
+    if (b->conn->has_tcp || !follow_hint(b))
+        uv_timer_start(&b->timer, on_deadline, left_ms(b), 0);
+}
+
+static void dial(struct peer_probe *b)
+{
+    uv_timer_start(&b->timer, on_slow, left_ms(b) < HINT_PATIENCE_MS ? left_ms(b) : HINT_PATIENCE_MS, 0);
     b->conn = conn_dial(b->peers, (const struct sockaddr *)&b->addr, b->is_plain, PURPOSE_PROBE, on_up, on_down, b);
     if (b->conn == NULL)
         refuse(b, -ENOMEM, "%s", err_text(-ENOMEM));
@@ -119,7 +147,8 @@ static void on_lookup(void *ctx, int rc, const struct sockaddr *addr)
     struct peer_probe *b = ctx;
     b->lookup = NULL;
     if (rc != 0) {
-        refuse(b, rc, "dial tcp: lookup %.128s: no such host", b->host);
+        if (!follow_hint(b))
+            refuse(b, rc, "dial tcp: lookup %.128s: no such host", b->host);
         return;
     }
     memcpy(&b->addr, addr, addr->sa_family == AF_INET6 ? sizeof(struct sockaddr_in6) : sizeof(struct sockaddr_in));
@@ -131,7 +160,7 @@ static void on_start(uv_timer_t *timer)
     struct peer_probe *b = timer->data;
     uint16_t port;
     uv_timer_start(&b->timer, on_deadline, b->timeout_ms, 0);
-    const char *reason = identity_split_host_port(b->host_port, b->host, sizeof b->host, &port);
+    const char *reason = host_port_split(b->host_port, b->host, sizeof b->host, &port);
     if (reason != NULL) {
         refuse(b, OC_ESYNTAX, "dial tcp: address %.150s: %s", b->host_port, reason);
         return;

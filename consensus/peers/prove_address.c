@@ -91,7 +91,7 @@ void peers_close_unproven(struct peers *p)
 bool conn_is_stranger(const struct conn *c)
 {
     const struct peers *p = c->peers;
-    return !c->dialed && p->membership.count > 0 && identity_has_cluster(p->cluster_id) &&
+    return !c->dialed && identity_has_cluster(p->cluster_id) &&
            !(c->is_proven && identity_find_id(&p->membership, c->hello.raft_id) != NULL) &&
            memcmp(p->cluster_id, c->hello.cluster_id, CLUSTER_ID_BYTES) != 0;
 }

@@ -105,6 +105,7 @@ struct conn *conn_dial(struct peers *p, const struct sockaddr *addr, bool is_pla
     c->up = up;
     c->down = down;
     c->owner = owner;
+    c->ip = hint_ip_of(addr);
     format_addr(addr, c->address, sizeof c->address);
     if (uv_tcp_connect(&c->connect, &c->tcp, addr, on_connect) == 0)
         return c;
@@ -124,6 +125,7 @@ static void on_connection(uv_stream_t *server, int status)
         conn_close(c);
         return;
     }
+    c->ip = hint_ip_of((struct sockaddr *)&addr);
     format_addr((struct sockaddr *)&addr, c->address, sizeof c->address);
     set_socket_options(c);
     conn_enforce_limit(c);

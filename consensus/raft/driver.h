@@ -164,9 +164,10 @@ void driver_fail(struct driver *d, int rc, const char *why);
 int driver_propose(struct driver *d, uint64_t now_ms, struct entry *e, uint64_t *ret_index, uint64_t *ret_term);
 /* Proposes an entry that changes nothing. */
 int driver_barrier(struct driver *d, uint64_t now_ms, uint64_t *ret_index, uint64_t *ret_term);
-/* One server at a time: add a SPARE, change a role, or remove one. Errors: OC_ENOTLEADER, OC_ECHANGING, OC_EUNKNOWN,
- * -EEXIST, OC_ERANGE (the last voter; or this leader itself, with only one other voter: transfer leadership first). */
-int driver_member_add(struct driver *d, uint64_t now_ms, uint64_t id, const char *address);
+/* One server at a time: add one without a vote, change a role, or remove one. The added server takes the place of
+ * old_id, unless that is 0. Errors: OC_ENOTLEADER, OC_ECHANGING, OC_EUNKNOWN, -EEXIST, OC_ERANGE (the last voter; or
+ * this leader itself, with only one other voter: transfer leadership first). */
+int driver_member_add(struct driver *d, uint64_t now_ms, const struct member *added, uint64_t old_id);
 int driver_member_set_role(struct driver *d, uint64_t now_ms, uint64_t id, enum member_role role);
 int driver_member_remove(struct driver *d, uint64_t now_ms, uint64_t id);
 /* If this server is the only voter, changes its address in the configuration to the one in its options. -EEXIST:
@@ -174,6 +175,7 @@ int driver_member_remove(struct driver *d, uint64_t now_ms, uint64_t id);
 int driver_renew_address(struct driver *d, uint64_t now_ms);
 /* Lets a member catch up with the log. Do this before you promote it. */
 int driver_catch_up_start(struct driver *d, uint64_t now_ms, uint64_t id);
+void driver_catch_up_cancel(struct driver *d);
 enum catch_up_state { CATCH_UP_NONE, CATCH_UP_RUNNING, CATCH_UP_FINISHED }; /* NONE also if it was too slow */
 enum catch_up_state driver_catch_up_state(const struct driver *d, uint64_t id);
 /* id 0: the most up-to-date voter. `asked`: an operator chose this target; the target is told so. The transfer runs

@@ -90,21 +90,21 @@ static int submit(struct driver *d, const struct membership *m)
     return rc;
 }
 
-int driver_member_add(struct driver *d, uint64_t now_ms, uint64_t id, const char *address)
+int driver_member_add(struct driver *d, uint64_t now_ms, const struct member *added, uint64_t old_id)
 {
     struct membership m;
-    struct member *added;
-    int rc = begin(d, now_ms, 0, &m, &added);
+    struct member *place;
+    int rc = begin(d, now_ms, old_id, &m, &place);
     if (rc != 0)
         return rc;
-    if (m.count == CLUSTER_SERVERS_MAX || id == 0 || address[0] == 0 || strlen(address) >= MEMBER_ADDRESS_SIZE)
+    if (place == m.members + CLUSTER_SERVERS_MAX || old_id == d->options.self_id || added->id == 0 ||
+        added->address[0] == 0 || added->role == MEMBER_VOTER)
         return OC_ERANGE;
-    for (unsigned i = 0; i < m.count; i++)
-        if (m.members[i].id == id || strcmp(m.members[i].address, address) == 0)
+    for (const struct member *other = m.members; other < m.members + m.count; other++)
+        if (other != place && (other->id == added->id || strcmp(other->address, added->address) == 0))
             return -EEXIST;
-    m.count++;
-    *added = (struct member){.id = id, .role = MEMBER_SPARE};
-    snprintf(added->address, sizeof added->address, "%s", address);
+    m.count += old_id == 0;
+    *place = *added;
     return submit(d, &m);
 }
 
@@ -169,12 +169,23 @@ int driver_catch_up_start(struct driver *d, uint64_t now_ms, uint64_t id)
     return rc;
 }
 
+/* The core has no event for this. It would refuse all changes until its last round has timed out. */
+void driver_catch_up_cancel(struct driver *d)
+{
+    if (!driver_is_leader(d))
+        return;
+    d->raft.leader_state.promotee_id = 0;
+    d->raft.leader_state.round_number = 0;
+    d->raft.leader_state.round_index = 0;
+    d->raft.leader_state.round_start = 0;
+}
+
 enum catch_up_state driver_catch_up_state(const struct driver *d, uint64_t id)
 {
     int status;
     if (d->failed || !d->started || raft_catch_up(&d->raft, id, &status) != 0)
         return CATCH_UP_NONE;
-    return status == RAFT_CATCH_UP_FINISHED  ? CATCH_UP_FINISHED
-           : status == RAFT_CATCH_UP_RUNNING ? CATCH_UP_RUNNING
-                                             : CATCH_UP_NONE;
+    if (d->raft.leader_state.promotee_id == id)
+        return CATCH_UP_RUNNING;
+    return status == RAFT_CATCH_UP_FINISHED ? CATCH_UP_FINISHED : CATCH_UP_NONE;
 }

@@ -24,7 +24,7 @@ static bool is_usable(const struct membership *m)
     uint16_t port;
     for (unsigned i = 0; i < m->count; i++)
         if (identity_parse_address(m->members[i].address, NULL, host_port) != 0 ||
-            identity_split_host_port(host_port, host, sizeof host, &port) != NULL)
+            host_port_split(host_port, host, sizeof host, &port) != NULL)
             return false;
     return configuration_count_voters(m) > 0;
 }

@@ -34,7 +34,7 @@ void leader_view_take(const struct node *n, struct leader_view *ret)
         struct member_head *head = &ret->members.of[i];
         struct msg_self_record record;
         uint64_t age;
-        *head = (struct member_head){.is_self = m->id == n->raft_id, .voter = m->role == MEMBER_VOTER};
+        *head = (struct member_head){.is_self = m->id == n->raft_id, .voter = m->role == MEMBER_VOTER, .is_placeholder = identity_is_placeholder(m)};
         if (peers_get_record(n->peers, m->id, now, &record, &age)) {
             /* A zero hash: that node does not know its op-node's head. A witness has no op-node. */
             head->has_told = memcmp(record.unsafe_head.hash, NONE, HASH_SIZE) != 0 || record.reason == READY_WITNESS;

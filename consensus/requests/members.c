@@ -71,6 +71,7 @@ static void finish(struct node *n, int rc)
     if (job->request_id)
         members_answer(n, job->request_id, rc < 0 ? rc : 0, m->text);
     peer_probe_cancel(m->probe);
+    driver_catch_up_cancel(n->driver);
     log_wait_cancel(&n->waits, &m->change);
     m->probe = NULL;
     m->is_committed = false;
@@ -90,7 +91,7 @@ static bool is_alive(const struct node *n, uint64_t id)
 static int decide_known(struct node *n, const struct member *known)
 {
     struct member_job *job = n->members.jobs;
-    bool has_new_address = strcmp(known->address, job->address) != 0;
+    bool has_new_address = strcmp(known->address, job->added.address) != 0;
     if (has_new_address && job->target_id == n->raft_id)
         return fail(n, OC_ECONFLICT,
                     "the leader's own address cannot be changed: transfer leadership first. (The only voter "
@@ -99,7 +100,7 @@ static int decide_known(struct node *n, const struct member *known)
         (known->role == MEMBER_VOTER || (known->role == MEMBER_STANDBY && job->op.verb == MEMBER_ADD_NONVOTER)))
         return JOB_DONE;
     job->old_id = job->target_id;
-    job->step = has_new_address ? STEP_DROP_OLD : STEP_REACH;
+    job->step = has_new_address ? STEP_ADD : STEP_REACH;
     return 0;
 }
 
@@ -109,7 +110,9 @@ static int decide_add(struct node *n, const struct membership *conf)
     const struct member *named = identity_find_name(conf, job->op.id);
     const struct member *same = identity_find_id(conf, job->target_id);
     const struct member *there = identity_find_host_port(conf, job->op.addr);
-    if (identity_format_address(job->op.id, job->op.addr, job->address, sizeof job->address))
+    job->added.id = job->target_id;
+    job->added.role = job->op.verb == MEMBER_ADD_VOTER ? MEMBER_SPARE : MEMBER_STANDBY;
+    if (identity_format_address(job->op.id, job->op.addr, job->added.address, sizeof job->added.address))
         return OC_ERANGE;
     if (same != NULL && same != named)
         return fail(n, OC_ECONFLICT, "found duplicate ID in configuration: %.100s", job->op.id);
@@ -123,7 +126,7 @@ static int decide_add(struct node *n, const struct membership *conf)
         return 0; /* the server with the old storage was heard from a moment ago: wait until it is silent */
     if (named != NULL) {
         job->old_id = named->id; /* its disk was emptied, or the machine was replaced */
-        job->step = STEP_DROP_OLD;
+        job->step = STEP_ADD;
         return 0;
     }
     if (conf->count >= CLUSTER_SERVERS_MAX)
@@ -215,7 +218,7 @@ static int check_quorum(struct node *n)
 {
     struct member_job *job = n->members.jobs;
     const struct membership *conf = node_membership(n);
-    uint64_t id = job->step == STEP_DROP_OLD ? job->old_id : job->target_id, now = clock_mono_ms();
+    uint64_t id = job->step == STEP_ADD ? job->old_id : job->target_id, now = clock_mono_ms();
     bool votes_after = job->step == STEP_PROMOTE && job->op.verb == MEMBER_ADD_VOTER;
     char text[TEXT_SIZE];
     if (job->op.is_forced)
@@ -235,13 +238,13 @@ static int submit(struct node *n)
     uint64_t now = clock_mono_ms();
     switch (job->step) {
     case STEP_ADD:
-        return driver_member_add(n->driver, now, job->target_id, job->address);
+        return driver_member_add(n->driver, now, &job->added, job->old_id);
     case STEP_PROMOTE:
     case STEP_DEMOTE:
         return driver_member_set_role(n->driver, now, job->target_id,
                                       job->op.verb == MEMBER_ADD_VOTER ? MEMBER_VOTER : MEMBER_STANDBY);
     default:
-        return driver_member_remove(n->driver, now, job->step == STEP_DROP_OLD ? job->old_id : job->target_id);
+        return driver_member_remove(n->driver, now, job->target_id);
     }
 }
 
@@ -263,6 +266,8 @@ static int submit_change(struct node *n)
     rc = submit(n);
     if (rc == OC_ECHANGING)
         return 0; /* another change is not committed yet: try again, until the deadline */
+    if (rc == -EEXIST && job->step == STEP_PROMOTE)
+        return JOB_DONE; /* a standby has its role from the start */
     if (rc == OC_ERANGE && job->target_id == n->raft_id && configuration_count_voters(node_membership(n)) > 1)
         return fail(n, rc, "a leader can leave only if two other voters stay: transfer leadership first");
     if (rc == OC_ERANGE)
@@ -300,9 +305,9 @@ static int take_step(struct node *n)
         return decide(n);
     if (n->members.is_committed) {
         n->members.is_committed = false;
-        if (job->step != STEP_DROP_OLD && job->step != STEP_ADD)
+        if (job->step != STEP_ADD)
             return JOB_DONE;
-        job->step = job->step == STEP_DROP_OLD ? STEP_ADD : STEP_REACH;
+        job->step = STEP_REACH;
         return 0;
     }
     if (view.state != RAFT_ROLE_LEADER || view.term != job->term)
@@ -339,7 +344,8 @@ static const char *deadline_text(const struct members *m)
         return "two servers with this name are running, with different storage: rename one";
     case STEP_REACH:
     case STEP_CATCH_UP:
-        return "the server did not catch up in time. It stays in the configuration without a role: add it again";
+        return "the server did not catch up in time. It stays in the configuration, and a voter gets its vote when it "
+               "has caught up";
     default:
         return QUEUED_TOO_LONG;
     }
@@ -389,7 +395,6 @@ static int check(const struct node *n, const struct msg_member_op *op, const cha
 
 void members_request(struct node *n, const struct chan_msg *msg)
 {
-    struct member_job *job = &n->members.jobs[n->members.count];
     struct msg_member_op op;
     const char *text = NULL;
     memcpy(&op, msg->body, sizeof op);
@@ -399,9 +404,19 @@ void members_request(struct node *n, const struct chan_msg *msg)
         members_answer(n, msg->request_id, rc, text);
         return;
     }
+    if (n->members.count > 0 && n->members.jobs[0].is_repair) /* it begins again later, if it is still needed */
+        finish(n, fail(n, OC_ECHANGING, "an operator's request goes first"));
+    struct member_job *job = &n->members.jobs[n->members.count];
     *job = (struct member_job){.request_id = msg->request_id, .op = op};
     job->step = op.verb == MEMBER_ADD_VOTER || op.verb == MEMBER_ADD_NONVOTER ? STEP_PROBE : STEP_DECIDE;
     n->members.count++;
+    n->members.next_poll_ns = 0;
+}
+
+void members_repair(struct node *n, const struct msg_member_op *op, uint64_t raft_id)
+{
+    n->members.jobs[0] = (struct member_job){.step = STEP_DECIDE, .is_repair = true, .op = *op, .target_id = raft_id};
+    n->members.count = 1;
     n->members.next_poll_ns = 0;
 }
 

@@ -1,6 +1,6 @@
-/* Adds, demotes and removes members at an operator's request. To add a server, the leader asks it for its identity,
- * adds it as a spare, lets it catch up with the log, and then gives it its role. Requests run one at a time, and each
- * has a deadline. Repeating a request that took effect succeeds.
+/* Adds, demotes and removes members. To add a voter, the leader asks it for its identity, adds it as a spare, lets it
+ * catch up with the log, and then gives it its vote. So a spare is always meant to vote, and the next leader can finish
+ * the job. Requests run one at a time, and each has a deadline. Repeating a request that took effect succeeds.
  */
 #ifndef OC_CONSENSUS_REQUESTS_MEMBERS_H
 #define OC_CONSENSUS_REQUESTS_MEMBERS_H
@@ -16,9 +16,8 @@ struct peer_probe;
 enum member_step {
     STEP_PROBE,  /* ask the server at this address for its identity */
     STEP_DECIDE, /* compare with the configuration */
-    STEP_DROP_OLD,
-    STEP_ADD,
-    STEP_REACH, /* wait until it is connected */
+    STEP_ADD,    /* in place of old_id, if there is one */
+    STEP_REACH,  /* wait until it is connected */
     STEP_CATCH_UP,
     STEP_PROMOTE,
     STEP_DEMOTE,
@@ -27,12 +26,13 @@ enum member_step {
 
 struct member_job {
     enum member_step step;
+    bool is_repair;      /* no operator asked for it */
     uint64_t request_id; /* 0: nobody waits for the answer */
     struct msg_member_op op;
     uint64_t term;      /* in which this server leads; 0 before STEP_DECIDE */
     uint64_t target_id; /* raft ids */
     uint64_t old_id;
-    char address[MEMBER_ADDRESS_SIZE];
+    struct member added;
     uint64_t quorum_check_ms; /* when check_quorum began to wait; 0: it does not */
 };
 
@@ -49,6 +49,8 @@ struct members {
 
 /* Handles MEMBER_OP from rpcd; answers later, or at once if it refuses the request. */
 void members_request(struct node *n, const struct chan_msg *msg);
+/* Begins a change that the leader has decided on itself. No other job may run. raft_id: of the server to add. */
+void members_repair(struct node *n, const struct msg_member_op *op, uint64_t raft_id);
 /* Sends MEMBER_RESULT to rpcd. text: NULL or empty for the error code's own text. */
 void members_answer(struct node *n, uint64_t request_id, int rc, const char *text);
 /* rpcd is gone: the running job goes on without an answer, and the waiting ones are dropped. */

@@ -393,6 +393,13 @@ void doctor_judge_cluster(struct doctor_report *r, const cJSON *status)
                    member_explain_no_leader(status));
         return;
     }
+    if (field_text(status, "outside")[0] != '\0') {
+        doctor_add(r, DOCTOR_ERROR, "member",
+                   "if this lasts, run conductorctl doctor on the other nodes, and compare their "
+                   "--raft.initial-members. conductorctl add-voter on the leader adds a node by hand",
+                   "this node is not a member: %s", field_text(status, "outside"));
+        return;
+    }
     if (c.voters == 0) {
         doctor_add(r, DOCTOR_ERROR, "cluster",
                    "run conductorctl add-voter on the leader of its cluster, or form a new cluster with conductorctl "

@@ -39,11 +39,20 @@ void answer_switch(struct rpc_call *call)
     struct page_supervisor s;
     bool is_known = status_read_supervisor(&call->app->status, &s);
     const enum method_id id = call->msg.method->id;
-    rpc_reply_bool(call, id == METHOD_ACTIVE              ? is_known && s.paused == 0 && s.stopped == 0
-                         : id == METHOD_PAUSED            ? s.paused != 0
-                         : id == METHOD_STOPPED           ? s.stopped != 0
-                         : id == METHOD_LEADER_OVERRIDDEN ? s.overridden != 0
-                                                          : s.healthy != 0);
+    rpc_reply_bool(call, id == METHOD_ACTIVE    ? is_known && s.paused == 0 && s.stopped == 0
+                         : id == METHOD_PAUSED  ? s.paused != 0
+                         : id == METHOD_STOPPED ? s.stopped != 0
+                                                : s.overridden != 0);
+}
+
+/* A new node that nobody has added yet may be healthy: op-conductor-ops waits for that before it adds the node. */
+void answer_healthy(struct rpc_call *call)
+{
+    struct page_supervisor s;
+    struct page_consensus consensus;
+    (void)status_read_supervisor(&call->app->status, &s);
+    bool is_outside = status_read_consensus(&call->app->status, &consensus) && consensus.outside[0] != '\0';
+    rpc_reply_bool(call, s.healthy != 0 && !is_outside);
 }
 
 void answer_membership(struct rpc_call *call)

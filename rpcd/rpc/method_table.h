@@ -22,7 +22,7 @@ enum method_kind {
     X(ACTIVE, "conductor_active", "", KIND_OWN, READ, answer_switch)                                                   \
     X(PAUSED, "conductor_paused", "", KIND_OWN, READ, answer_switch)                                                   \
     X(STOPPED, "conductor_stopped", "", KIND_OWN, READ, answer_switch)                                                 \
-    X(SEQUENCER_HEALTHY, "conductor_sequencerHealthy", "", KIND_OWN, READ, answer_switch)                              \
+    X(SEQUENCER_HEALTHY, "conductor_sequencerHealthy", "", KIND_OWN, READ, answer_healthy)                             \
     X(CLUSTER_MEMBERSHIP, "conductor_clusterMembership", "", KIND_OWN, READ, answer_membership)                        \
     X(STATUS, "conductor_status", "", KIND_OWN, READ, answer_status)                                                   \
     X(EVENTS, "conductor_events", "?uu", KIND_OWN, READ, answer_events)                                                \

@@ -105,6 +105,9 @@ void event_sentence_make(const struct event_record *r, char *ret, size_t size)
     case RECORDED_READY:
         snprintf(ret, size, "%s%s", r->code == READY_OK ? "" : "not ready: ", r->text);
         return;
+    case RECORDED_REPAIR:
+        snprintf(ret, size, "%s %s", r->subject, r->text);
+        return;
     case RECORDED_MEMBERSHIP:
         snprintf(ret, size, "the members are %s (version %" PRIu64 ")", r->detail, r->count);
         return;

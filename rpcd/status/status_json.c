@@ -201,6 +201,8 @@ static void put_consensus(struct text *o, const struct page_consensus *p, bool i
     put_block(o, p->head_valid != 0, &p->head);
     text_put(o, ",\"refused_block\":");
     put_block(o, true, &p->refused);
+    text_put(o, ",\"outside\":");
+    text_add_json(o, p->outside);
     text_put(o, ",\"majority_head\":");
     put_block(o, true, &p->majority_head);
     hex_encode(p->cluster_id, sizeof p->cluster_id, hex);

@@ -110,6 +110,8 @@ void summary_judge(const struct page_consensus *c, const struct page_supervisor 
         set(ret, VERDICT_BAD, "This node's consensus process does not answer, so the leader is unknown.");
     else if (s != NULL && s->overridden != 0)
         set(ret, VERDICT_WARN, "Leadership is overridden here: this node claims to lead, whatever the others say.");
+    else if (c->outside[0] != '\0')
+        set(ret, VERDICT_BAD, "This node is not a member of the cluster: conductorctl doctor says why.");
     else if (c->server_count == 0)
         set(ret, VERDICT_BAD, "This node is not in a cluster yet: bootstrap it, or add it on the leader.");
     else if (c->leader_id[0] == '\0')

@@ -4,6 +4,7 @@
 #define OC_SHARED_CONFIG_WORKER_CONFIG_H
 
 #include "shared/config/jwt_secret.h"
+#include "shared/config/member_list.h"
 #include "shared/proto/message_bodies.h"
 
 #include <stdint.h>
@@ -52,6 +53,9 @@ struct config_consensus {
     uint64_t trailing_logs;
     uint64_t window_payloads;
     uint64_t window_bytes;
+    uint32_t auto_rejoin;
+    uint32_t had_blocks; /* an earlier process of this conductor was in a cluster with blocks */
+    struct member_list listed;
     struct config_tls tls;
 };
 

@@ -33,7 +33,8 @@
     X(MEMBERSHIP, "membership")   /* count: version; detail: the servers */                                            \
     X(OPERATOR, "operator")       /* subject: the request; text: its arguments, or the error if there is a code */     \
     X(HEAD, "unsafe_head")        /* subject: left, ahead, replaced or adopted; head: the payload */                   \
-    X(CONTACT, "contact")         /* subject: a member; code: 1 regained, 0 lost; duration: without contact */
+    X(CONTACT, "contact")         /* subject: a member; code: 1 regained, 0 lost; duration: without contact */         \
+    X(REPAIR, "repair")           /* subject: a server; text: what the cluster does about it by itself */
 
 enum event_kind {
     RECORDED_NONE,

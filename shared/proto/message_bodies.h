@@ -87,7 +87,13 @@ struct msg_leadership {
     uint32_t fresh_bootstrap; /* this node created the cluster, and no operator has resumed it yet */
     uint32_t asked;           /* leader because an operator transferred leadership to this node */
     uint32_t other_cluster;   /* enum other_cluster */
+    uint64_t is_unstarted;    /* this node has --raft.initial-members, and no block in its log */
     struct block_id head;
+};
+
+struct msg_repair {
+    char id[SERVER_ID_SIZE]; /* of a server */
+    char text[TEXT_SIZE];    /* continues a sentence that begins with the id */
 };
 
 struct msg_transfer {

@@ -65,6 +65,7 @@ struct page_consensus {
     struct page_server servers[CLUSTER_SERVERS_MAX];
     uint8_t cluster_id[8];            /* the part of the id that is not secret */
     char self_addr[SERVER_ADDR_SIZE]; /* this node's advertised address */
+    char outside[TEXT_SIZE]; /* why this node is not a member, although it was one or is meant to be; else "" */
 };
 
 struct page_health {

@@ -200,6 +200,9 @@ int conductor_on_message(struct conductor *c, uint64_t now_ns, struct chan_msg *
         events_note_head(c, msg->body);
         permit_on_head_event(c, msg->body);
         break;
+    case MSG_REPAIR:
+        events_note_repair(c, msg->body);
+        break;
     case MSG_COMPARE_BLOCKS:
         left_on_unclear(c, msg->body);
         break;

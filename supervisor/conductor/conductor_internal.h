@@ -39,8 +39,9 @@ struct leadership {
 /* operator_requests.c */
 enum pause {
     PAUSE_NONE,
-    PAUSE_ASKED, /* by an operator */
-    PAUSE_HELD,  /* by the conductor: the cluster is new, or another sequencer is running */
+    PAUSE_ASKED,     /* by an operator */
+    PAUSE_HELD,      /* by the conductor: the cluster is new, or another sequencer is running */
+    PAUSE_UNSTARTED, /* by the conductor: nobody has told the initial members to start the chain */
 };
 
 struct operators {

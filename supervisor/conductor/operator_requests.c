@@ -48,6 +48,11 @@ void operator_finish(struct conductor *c, uint32_t verb, uint64_t request_id, in
 void operator_on_leadership(struct conductor *c)
 {
     bool is_new = c->lead.last.fresh_bootstrap != 0;
+    if (c->lead.last.is_unstarted != 0 && !c->operators.has_resumed && c->operators.pause == PAUSE_NONE) {
+        c->operators.pause = PAUSE_UNSTARTED;
+        LOG_INFO("OpConductor has been paused", LOG_S("server", c->opts->server_id),
+                 LOG_S("reason", "not in a running cluster yet"));
+    }
     if (is_new && !c->operators.has_resumed && c->operators.pause == PAUSE_NONE) {
         c->operators.pause = PAUSE_HELD;
         LOG_INFO("OpConductor has been paused", LOG_S("server", c->opts->server_id), LOG_S("reason", "new cluster"));
@@ -113,10 +118,33 @@ static void resume_conductor(struct conductor *c)
     c->stop.not_before_ns = c->transfer.not_before_ns = 0;
 }
 
+static bool is_all_safe(const struct block_id *unsafe_head, const struct block_id *safe_head)
+{
+    return unsafe_head->number <= safe_head->number;
+}
+
+/* Initial members start together: when the cluster has blocks, when an operator has resumed one of them, or by
+ * --raft.start-active. That flag tends to stay in a configuration. So it counts only while no op-node has an unsafe
+ * block, which a sequencer would have built. */
+static bool may_start_with_cluster(const struct conductor *c)
+{
+    const struct msg_health *h = &c->node.health;
+    bool is_new_chain = c->node.is_checked && h->node_reachable && is_all_safe(&h->unsafe_head, &h->safe_head);
+    bool is_resumed = c->lead.last.is_unstarted == 0;
+    for (const struct page_server *s = NULL; (s = conductor_next_other(c, s)) != NULL;) {
+        is_resumed |= s->record_age_ms != UINT64_MAX && !s->record.paused;
+        is_new_chain &= is_all_safe(&s->record.unsafe_head, &s->record.safe_head);
+    }
+    return c->lead.last.leader_id[0] != '\0' && (is_resumed || (c->opts->start_active && is_new_chain)) &&
+           find_obstacle(c) == NULL;
+}
+
 void operator_on_time(struct conductor *c)
 {
     struct operators *o = &c->operators;
     unsigned count = o->resume_count;
+    if (o->pause == PAUSE_UNSTARTED && may_start_with_cluster(c))
+        resume_conductor(c);
     if (o->pause != PAUSE_NONE && !rival_exists(c) && c->now_ns < rival_search_ends_ns(c, o->resume_asked_ns))
         return;
     o->resume_count = 0;

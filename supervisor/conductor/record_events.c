@@ -107,6 +107,14 @@ static void record_membership(struct conductor *c)
     events_put(c, &r);
 }
 
+void events_note_repair(struct conductor *c, const struct msg_repair *m)
+{
+    struct msg_repair repair = *m;
+    repair.id[sizeof repair.id - 1] = repair.text[sizeof repair.text - 1] = '\0';
+    struct event_record r = event_record_make(RECORDED_REPAIR, repair.id, repair.text);
+    events_put(c, &r);
+}
+
 void events_record_changes(struct conductor *c)
 {
     record_leadership(c);

@@ -29,6 +29,7 @@ void events_note_sequencer(struct conductor *c, enum event_kind kind, const stru
 void events_note_transfer(struct conductor *c, int rc, const char *text);
 /* The wait for another node to sequence after a handover has ended. */
 void events_note_successor(struct conductor *c, bool seen);
+void events_note_repair(struct conductor *c, const struct msg_repair *m);
 void events_note_head(struct conductor *c, const struct msg_head_event *m);
 /* An operator's request to the supervisor, or its refusal. */
 void events_note_request(struct conductor *c, const struct msg_admin *a);

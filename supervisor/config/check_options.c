@@ -410,7 +410,7 @@ int options_check(struct options *opts, const struct given *given, char *err, si
     struct check c = {opts, given, err, err_size};
     bool node = !opts->raft_witness;
     warn_about_inert_flags(&c);
-    if (check_required(&c) != 0 || check_files(&c) != 0 ||
+    if (check_required(&c) != 0 || check_files(&c) != 0 || options_read_members(opts, given, err, err_size) != 0 ||
         check_host(&c, "consensus.addr", "missing consensus address", opts->consensus_host) != 0 ||
         check_advertised(&c) != 0 || check_tls(&c) != 0 || check_identity(&c) != 0 ||
         check_url(&c, "node.rpc", "missing node RPC", opts->node_rpc, node) != 0 ||

@@ -29,6 +29,9 @@ struct options {
     char tls_cert[CONFIG_PATH_SIZE], tls_key[CONFIG_PATH_SIZE], tls_ca[CONFIG_PATH_SIZE]; /* "": no TLS */
     bool tls_allow_plain;
     bool raft_bootstrap;
+    struct member_list listed;
+    bool start_active;
+    bool auto_rejoin;
     bool raft_witness;
     bool drop_refused;
     char server_id[SERVER_ID_SIZE];

@@ -24,6 +24,10 @@ void options_warn(struct options *opts, const char *env_var, const char *format,
  * Returns 0, or OC_ESYNTAX with the reason in `err`. */
 int options_check(struct options *opts, const struct given *given, char *err, size_t err_size);
 
+/* Reads --raft.initial-members and --raft.optional-members, and advertises this node at its entry. Returns like
+ * options_check. */
+int options_read_members(struct options *opts, const struct given *given, char *err, size_t err_size);
+
 /* Splits a command line into words like a POSIX shell: quotes and backslashes work, nothing is expanded. *ret_argv is
  * NULL-terminated; the caller frees it with one free(). Returns 0, OC_ESYNTAX (an open quote or a trailing backslash)
  * or -ENOMEM. */

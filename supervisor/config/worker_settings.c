@@ -48,6 +48,8 @@ void worker_settings_for_consensus(const struct options *opts, uint32_t incarnat
     pack_string(ret->advertised, sizeof ret->advertised, opts->consensus_advertised);
     ret->bind_port = opts->consensus_port;
     ret->bootstrap = opts->raft_bootstrap;
+    ret->listed = opts->listed;
+    ret->auto_rejoin = opts->auto_rejoin;
     ret->drop_refused = opts->drop_refused;
     ret->election_timeout_ms = (uint32_t)opts->election_timeout_ms;
     ret->snapshot_interval_ms = opts->snapshot_interval_ms;

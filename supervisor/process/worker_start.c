@@ -113,7 +113,8 @@ void workers_remember(struct workers *w, const struct page_consensus *page)
     /* The port of an advertised address may be translated (NAT), so it may not be the one that consensus listens on. */
     if (w->opts->consensus_port == 0 && w->opts->consensus_advertised[0] == '\0' && port <= UINT16_MAX)
         w->consensus_port = (uint32_t)port;
-    w->had_cluster = w->had_cluster || page->head_valid != 0 || page->server_count > 1;
+    w->had_blocks = w->had_blocks || page->head_valid != 0;
+    w->had_cluster = w->had_cluster || w->had_blocks || page->server_count > 1;
 }
 
 /* Writes the configuration to a sealed memory file. Returns its fd or a negative code. */
@@ -133,6 +134,7 @@ static int make_config(const struct workers *w, enum proc_role role, uint32_t in
         config.consensus.tls = *w->tls;
         if (config.consensus.bind_port == 0)
             config.consensus.bind_port = w->consensus_port;
+        config.consensus.had_blocks = w->had_blocks;
         if (w->had_cluster)
             config.consensus.bootstrap = 0;
         bytes = sizeof config.consensus;

@@ -21,7 +21,8 @@ struct workers {
     char *argv[2];
     char node_token[RPC_TOKEN_SIZE]; /* for the managed op-node's calls to rpcd; random */
     uint32_t consensus_port;         /* the port that the system picked for --consensus.port=0; 0: none yet */
-    bool had_cluster;                /* its cluster has had a block or another member */
+    bool had_blocks;                 /* its cluster has had a block */
+    bool had_cluster;                /* … or another member */
 };
 
 /* Finds the executables, beside op-conductor or in ../libexec/op-conductor. Returns 0, or a negative code with a

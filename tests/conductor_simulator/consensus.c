@@ -169,12 +169,12 @@ uint64_t peers_queued_bytes(const struct peers *p, uint64_t id)
     return 0;
 }
 
-bool peers_get_cluster_id(const struct peers *p, uint64_t id, uint8_t ret_cluster_id[CLUSTER_ID_BYTES])
+bool peers_get_sender_cluster(const struct peers *p, uint8_t ret_cluster_id[CLUSTER_ID_BYTES])
 {
     static const uint8_t NONE[CLUSTER_ID_BYTES];
-    if (!peers_is_connected(p, id))
+    if (p->sender == NULL)
         return false;
-    memcpy(ret_cluster_id, reached_as(p, id)->storage.identity.cluster_id, CLUSTER_ID_BYTES);
+    memcpy(ret_cluster_id, p->sender->storage.identity.cluster_id, CLUSTER_ID_BYTES);
     return memcmp(ret_cluster_id, NONE, sizeof NONE) != 0;
 }
 
@@ -381,6 +381,7 @@ void consensus_deliver(struct host *h, struct packet *p)
     }
     h->peers.contact_ms[p->from] = w->now_ms;
     h->peers.contact_id[p->from] = w->hosts[p->from].raft_id;
+    h->node->peers->sender = &w->hosts[p->from];
     int rc = driver_receive(h->node->driver, w->now_ms, w->hosts[p->from].raft_id, &p->msg);
     if (rc != 0 && rc != OC_EUNKNOWN) /* removed, or not known there yet */
         world_fail(w, "%s refused an honest message of kind %d: %d", h->options.server_id, (int)p->msg.kind, rc);

@@ -75,6 +75,7 @@ struct storage {
 
 struct peers {
     struct host *host;
+    const struct host *sender; /* of the last message */
     uint64_t contact_ms[HOSTS_MAX], contact_id[HOSTS_MAX];
     struct {
         bool valid;

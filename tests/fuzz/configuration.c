@@ -11,8 +11,8 @@ static void check_address(const char *address)
         return;
     if (identity_format_address(name, host_port, again, sizeof again) != 0 || strcmp(again, address) != 0)
         fail("another address", strlen(address), strlen(again));
-    if (identity_split_host_port(host_port, host, sizeof host, &port) == NULL)
-        (void)identity_join_host_port(host, port, host_port, sizeof host_port);
+    if (host_port_split(host_port, host, sizeof host, &port) == NULL)
+        (void)host_port_join(host, port, host_port, sizeof host_port);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

@@ -112,7 +112,7 @@ static void take_request(struct member_world *w, uint64_t id)
 {
     switch (take_byte(&in) % 6) {
     case 0:
-        (void)driver_member_add(w->driver, w->now_ms, id, "n9@host:9");
+        (void)driver_member_add(w->driver, w->now_ms, &(struct member){id, MEMBER_SPARE, "n9@host:9"}, 0);
         break;
     case 1:
         (void)driver_member_remove(w->driver, w->now_ms, 1 + id % 4);

@@ -47,7 +47,9 @@ static int change_any(struct sim *s, struct driver *d)
     struct member fresh;
     if (m == NULL) {
         sim_fill_member(&fresh, id);
-        return driver_member_add(d, s->now_ms, id, fresh.address);
+        fresh.role = sim_chance(s, 80) ? MEMBER_SPARE : MEMBER_STANDBY;
+        bool replaces = count_voters(now) > 2 && sim_chance(s, 40);
+        return driver_member_add(d, s->now_ms, &fresh, replaces ? now->members[sim_random(s, now->count)].id : 0);
     }
     if (m->role == MEMBER_VOTER) {
         if (count_voters(now) <= 2 && !sim_chance(s, 10))
@@ -55,6 +57,8 @@ static int change_any(struct sim *s, struct driver *d)
         return sim_chance(s, 50) ? driver_member_remove(d, s->now_ms, id)
                                  : driver_member_set_role(d, s->now_ms, id, MEMBER_STANDBY);
     }
+    if (sim_chance(s, 2))
+        driver_catch_up_cancel(d);
     if (driver_catch_up_state(d, id) == CATCH_UP_FINISHED)
         return driver_member_set_role(d, s->now_ms, id, MEMBER_VOTER);
     if (m->role == MEMBER_SPARE && sim_chance(s, 30))

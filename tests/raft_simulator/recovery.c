@@ -188,7 +188,8 @@ static void expect_change(struct sim *s, const struct sim_node *leader)
         if (driver_catch_up_state(leader->driver, i + 1) == CATCH_UP_RUNNING)
             return; /* with a dead one, for minutes */
     sim_fill_member(&stranger, STRANGER);
-    int rc = driver_member_add(leader->driver, s->now_ms, STRANGER, stranger.address);
+    stranger.role = MEMBER_SPARE;
+    int rc = driver_member_add(leader->driver, s->now_ms, &stranger, 0);
     if (rc != 0)
         sim_fail(s, "the leader takes no change of the members any more: %d", rc);
     sim_run_ms(s, CHANGE_MS, NULL);

@@ -41,6 +41,7 @@ MAY_KNOW = {
     "consensus/tls": set(),
     "consensus/peers": {"consensus/entries", "consensus/raft", "consensus/tls"},
     "consensus/requests": {"consensus/entries", "consensus/raft", "consensus/head"},
+    "consensus/formation": {"consensus/entries", "consensus/disk", "consensus/peers"},
     "consensus/offline": {"consensus/entries", "consensus/head", "consensus/disk"},
     "supervisor/config": set(),
     "supervisor/output": set(),
@@ -64,6 +65,7 @@ MAY_KNOW = {
 # share its state.
 UPWARDS = {
     "consensus/requests": {"consensus/node.h", "consensus/dispatch_messages.h"},
+    "consensus/formation": {"consensus/node.h", "consensus/dispatch_messages.h"},
     "rpcd/methods": {"rpcd/rpcd.h", "rpcd/channels.h"},
     "supervisor/conductor/observe": {"supervisor/conductor/conductor_internal.h"},
     "supervisor/conductor/decide": {"supervisor/conductor/conductor_internal.h"},

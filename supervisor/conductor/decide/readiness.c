@@ -90,6 +90,8 @@ enum ready_reason readiness_for_people(const struct conductor *c)
 {
     enum ready_reason own = readiness_for_peers(c);
     uint64_t patience_ns = max_ns(3 * c->opts->election_timeout_ms * MS_NS, ELECTION_MIN_NS);
+    if (c->view.outside[0] != '\0' && own != READY_STOPPED && own != READY_RIVAL)
+        return READY_NOT_MEMBER;
     if (own != READY_OK)
         return own;
     if (!c->consensus_up)

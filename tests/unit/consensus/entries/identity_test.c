@@ -81,7 +81,7 @@ static void test_host_and_port(void **state)
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         char host[64], joined[80];
         uint16_t port = 0;
-        const char *reason = identity_split_host_port(rows[i].text, host, sizeof host, &port);
+        const char *reason = host_port_split(rows[i].text, host, sizeof host, &port);
         if (rows[i].reason) {
             assert_string_equal(reason, rows[i].reason);
             continue;
@@ -89,7 +89,7 @@ static void test_host_and_port(void **state)
         assert_null(reason);
         assert_string_equal(host, rows[i].host);
         assert_int_equal(port, rows[i].port);
-        assert_int_equal(identity_join_host_port(host, port, joined, sizeof joined), 0);
+        assert_int_equal(host_port_join(host, port, joined, sizeof joined), 0);
         assert_string_equal(joined, rows[i].text);
     }
 }

@@ -81,7 +81,7 @@ void side_open(struct side *s, const char *name, uint8_t storage, uint8_t cluste
         peers_set_certificates(s->peers, load_certificate(&own, name), false);
     }
     assert_int_equal(peers_listen(s->peers, "127.0.0.1", port, &port, text, sizeof text), 0);
-    assert_int_equal(identity_join_host_port("127.0.0.1", port, s->host_port, sizeof s->host_port), 0);
+    assert_int_equal(host_port_join("127.0.0.1", port, s->host_port, sizeof s->host_port), 0);
     peers_set_address(s->peers, s->host_port);
 }
 

@@ -116,7 +116,6 @@ static void test_records_are_exchanged(void **state)
 static void test_answers_reach_a_server_that_is_not_configured(void **state)
 {
     struct wire_msg result = {.kind = WIRE_APPEND_RESULT, .term = 3};
-    uint8_t cluster[CLUSTER_ID_BYTES];
     (void)state;
     side_open(&a, "seq-0", 1, 7, 0);
     side_open(&b, "seq-1", 2, 0, 0); /* member of nothing yet */
@@ -126,12 +125,6 @@ static void test_answers_reach_a_server_that_is_not_configured(void **state)
     run_for(50);
     peers_send(b.peers, a.self.raft_id, &result);
     assert_true(run_until(&a.received[WIRE_APPEND_RESULT], 1, WAIT_MS));
-    /* The cluster's id is stored for good: only the member's own address is asked, and there is none yet. */
-    assert_false(peers_get_cluster_id(b.peers, a.self.raft_id, cluster));
-    peers_sync(b.peers, &m, false);
-    assert_true(run_until(&b.connected, 1, WAIT_MS));
-    assert_true(peers_get_cluster_id(b.peers, a.self.raft_id, cluster));
-    assert_int_equal(cluster[0], 7);
 }
 
 /* b removed a, but its newest configuration may not be committed, and a goes by another one. */

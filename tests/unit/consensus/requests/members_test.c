@@ -72,10 +72,15 @@ int driver_member_set_role(struct driver *d, uint64_t now_ms, uint64_t id, enum 
     return driver_member_remove(d, now_ms, id);
 }
 
-int driver_member_add(struct driver *d, uint64_t now_ms, uint64_t id, const char *address)
+int driver_member_add(struct driver *d, uint64_t now_ms, const struct member *added, uint64_t old_id)
 {
-    (void)address;
-    return driver_member_remove(d, now_ms, id);
+    (void)added;
+    return driver_member_remove(d, now_ms, old_id);
+}
+
+void driver_catch_up_cancel(struct driver *d)
+{
+    (void)d;
 }
 
 int driver_renew_address(struct driver *d, uint64_t now_ms)

@@ -1,0 +1,158 @@
+#include "consensus/formation/formation.h"
+
+#include "consensus/disk/was_member_file.h"
+#include "consensus/dispatch_messages.h"
+#include "consensus/formation/founding.h"
+#include "consensus/node.h"
+#include "shared/base/clock.h"
+#include "shared/base/log.h"
+
+#include <stdio.h>
+
+#define PERIOD_MS 100
+/* After this time without a leader, a member looks for the listed servers. An election takes less. */
+#define SEEK_AFTER_MS 2000
+#define GIVE_WAY_AFTER_MS 5000
+
+void formation_report(struct node *n, const char *name, const char *text)
+{
+    struct msg_repair event = {"", ""};
+    snprintf(event.id, sizeof event.id, "%s", name);
+    snprintf(event.text, sizeof event.text, "%s", text);
+    LOG_INFO("The members change", LOG_S("server", name), LOG_S("what", text));
+    channels_send_supervisor(n->channels, MSG_REPAIR, 0, &event, -1);
+}
+
+void formation_on_probed(void *node, const struct frame_hello *hello)
+{
+    struct node *n = node;
+    const struct listed_member *listed = member_list_find(&n->config.listed, hello->name);
+    if (listed != NULL && hello->formation.list_id != 0)
+        n->formation.probed_ms[listed - n->config.listed.members] = clock_mono_ms();
+}
+
+static void give_way(struct node *n, uint64_t now_ms)
+{
+    int rc = storage_set_aside(n->storage);
+    if (rc != 0) {
+        LOG_ERROR("This server's cluster is gone, but its storage cannot be renamed: empty the directory",
+                  LOG_S("dir", n->config.storage_dir), LOG_E(rc));
+        n->formation.led_ms = now_ms; /* waits before the next try */
+        return;
+    }
+    formation_report(n, n->config.common.server_id,
+                     "starts anew, because the others have left its cluster. Its old storage directory now ends "
+                     "in " STORAGE_ASIDE_SUFFIX);
+    node_exit(n, WORKER_EXIT_TRY_LATER);
+}
+
+/* Returns the founder that this empty server supports, as founding_choose does. */
+static uint64_t choose_founder(const struct node *n, const struct founding_view *v, char ret_why[TEXT_SIZE])
+{
+    const struct listed_member *own = member_list_find(v->list, n->config.common.server_id);
+    uint64_t founder_id = founding_choose(v, ret_why);
+    if (own == NULL || strcmp(own->address, n->advertised) != 0)
+        snprintf(ret_why, TEXT_SIZE, "--raft.initial-members has no entry %.60s=%.120s", n->config.common.server_id,
+                 n->advertised);
+    else if (n->formation.was_member && founder_id != 0)
+        snprintf(ret_why, TEXT_SIZE,
+                 "its storage is empty, but it was in a cluster. If that is gone for good, delete %.140s%s and restart",
+                 n->config.storage_dir, MEMBER_MARK_SUFFIX);
+    else
+        return founder_id;
+    return 0;
+}
+
+/* The probes also tell a leader that this server wants in. ret_why is set only for an empty server. */
+static void seek_cluster(struct node *n, uint64_t now_ms, char ret_why[TEXT_SIZE])
+{
+    struct formation *f = &n->formation;
+    const bool is_empty = node_membership(n)->count == 0;
+    struct sighting self = {
+        .kind = is_empty ? SIGHTING_EMPTY : SIGHTING_MEMBER, .raft_id = n->raft_id, .told = f->told};
+    struct founding_view v = {.list = &n->config.listed, .self = &self};
+    memcpy(self.cluster_id, storage_identity(n->storage)->cluster_id, sizeof self.cluster_id);
+    for (unsigned i = 0; i < v.list->count; i++) {
+        const struct listed_member *who = &v.list->members[i];
+        bool is_self = strcmp(who->name, n->config.common.server_id) == 0;
+        v.seen[i] = is_self ? &self : survey_look(&f->survey, n->peers, who, now_ms);
+    }
+    if (!is_empty) {
+        if (now_ms >= f->led_ms + GIVE_WAY_AFTER_MS && (n->config.auto_rejoin || !node_has_blocks(n)) &&
+            founding_must_give_way(&v, node_membership(n)))
+            give_way(n, now_ms);
+        return;
+    }
+    self.told.founder_id = choose_founder(n, &v, ret_why);
+    if (self.told.founder_id != f->told.founder_id)
+        f->chosen_ms = now_ms;
+    f->told = self.told;
+    f->led_ms = now_ms; /* a new cluster gets the full time for its first election */
+    if (founding_is_due(&v, f->chosen_ms, now_ms)) {
+        struct membership m;
+        founding_make_membership(&v, &m);
+        node_form_cluster(n, &m);
+        formation_report(n, n->config.common.server_id, "has formed a cluster of the initial members");
+    }
+}
+
+/* Returns why this server is not a member although it should be one, or "". seeking: what seek_cluster said. */
+static const char *find_why_outside(const struct node *n, uint64_t now_ms, const char *seeking)
+{
+    const struct driver_view view = node_view(n);
+    const struct member *self = identity_find_id(view.membership, n->raft_id);
+    if (view.membership->count == 0 && seeking[0] != '\0')
+        return seeking;
+    if (!node_cluster_counts(n) && peers_is_wanted(n->peers, now_ms))
+        return "a cluster expects it at this address, but the leader has not added its new storage yet";
+    if (view.membership->count > 0 && (self == NULL || self->role == MEMBER_SPARE))
+        return self != NULL || view.leader_id != 0 ? "it is catching up with the log" : "it was removed";
+    const char *refusal = view.leader_id == 0 ? peers_why_shut_out(n->peers) : NULL;
+    return refusal != NULL ? refusal : "";
+}
+
+static void tell_peers(struct node *n)
+{
+    const struct block_id *head = window_head(n->window);
+    n->formation.told.height = head != NULL ? head->number + 1 : node_has_blocks(n);
+    peers_set_formation(n->peers, &n->formation.told);
+}
+
+void formation_start(struct node *n, uint64_t now_ms)
+{
+    struct formation *f = &n->formation;
+    f->told.list_id = founding_list_id(&n->config.listed);
+    f->was_member = n->config.had_blocks || member_mark_exists(n->config.storage_dir);
+    f->led_ms = f->followed_ms = now_ms;
+    tell_peers(n);
+}
+
+void formation_tick(struct node *n, uint64_t now_ms)
+{
+    struct formation *f = &n->formation;
+    if (now_ms < f->next_ms && !(n->is_dirty && f->outside[0] != '\0')) /* a server that was added says so at once */
+        return;
+    f->next_ms = now_ms + PERIOD_MS;
+    if (storage_is_deleted(n->storage)) {
+        LOG_CRIT("The raft storage was deleted: consensus starts anew", LOG_S("dir", n->config.storage_dir));
+        node_exit(n, WORKER_EXIT_TRY_LATER);
+        return;
+    }
+    const struct driver_view view = node_view(n);
+    char seeking[TEXT_SIZE] = "";
+    if (view.leader_ready)
+        formation_start_repair(n, now_ms);
+    else
+        f->followed_ms = now_ms;
+    if (view.leader_id != 0) {
+        f->led_ms = now_ms;
+        f->told.founder_id = 0;
+    } else if (n->config.listed.count > 0 && (view.membership->count == 0 || now_ms >= f->led_ms + SEEK_AFTER_MS)) {
+        seek_cluster(n, now_ms, seeking);
+    }
+    tell_peers(n);
+    const char *why = find_why_outside(n, now_ms, seeking);
+    if (why[0] != '\0' && strcmp(why, f->outside) != 0)
+        LOG_INFO("This server is not a member", LOG_S("reason", why));
+    snprintf(f->outside, sizeof f->outside, "%s", why);
+}

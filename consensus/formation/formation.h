@@ -1,0 +1,35 @@
+/* Forms a cluster and keeps it whole, without an operator. A server without a leader looks for the listed ones
+ * (founding.h). A leader takes in the servers that belong to its cluster (repair.h). Both believe only what they hear
+ * at an address from their own list or configuration (survey.h). */
+#ifndef OC_CONSENSUS_FORMATION_FORMATION_H
+#define OC_CONSENSUS_FORMATION_FORMATION_H
+
+#include "consensus/formation/survey.h"
+
+struct node;
+
+struct formation {
+    struct survey survey;
+    struct frame_formation told; /* in this server's hello */
+    bool was_member;             /* of a cluster with blocks: this server never helps to form another one */
+    uint64_t next_ms;
+    uint64_t led_ms;                         /* when a leader was last known, or the start */
+    uint64_t followed_ms;                    /* when this server last did not lead */
+    uint64_t chosen_ms;                      /* when told.founder_id last changed */
+    uint64_t probed_ms[CLUSTER_SERVERS_MAX]; /* when each listed server last probed this one; 0: never */
+    uint64_t repaired_ms, repaired_version;  /* when the last repair began, and in which configuration */
+    unsigned next_repair;                    /* one repair that keeps failing must not hold up the others */
+    char outside[TEXT_SIZE];                 /* see page_consensus */
+};
+
+void formation_start(struct node *n, uint64_t now_ms);
+/* Call it before node_publish_changes. The loop wakes up often enough for the status page. */
+void formation_tick(struct node *n, uint64_t now_ms);
+/* For peers_events. */
+void formation_on_probed(void *node, const struct frame_hello *hello);
+/* Tells the log and the event record what happens to a server. The text continues a sentence after its name. */
+void formation_report(struct node *n, const char *name, const char *text);
+/* On a leader: begins the next repair, if one is needed (start_repairs.c). */
+void formation_start_repair(struct node *n, uint64_t now_ms);
+
+#endif

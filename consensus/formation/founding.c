@@ -1,0 +1,128 @@
+#include "consensus/formation/founding.h"
+
+#include "shared/base/crc32c.h"
+
+#include <stdio.h>
+
+/* How long a majority waits for the other initial members. They may be about to start, and know of a cluster. */
+#define LATECOMERS_MS 3000
+
+uint64_t founding_list_id(const struct member_list *list)
+{
+    uint32_t crc = 0;
+    for (unsigned i = 0; i < list->initial_count; i++) {
+        crc = crc32c(crc, list->members[i].name, strlen(list->members[i].name) + 1);
+        crc = crc32c(crc, list->members[i].address, strlen(list->members[i].address) + 1);
+    }
+    return (uint64_t)list->initial_count << 32 | crc;
+}
+
+static bool is_majority(const struct founding_view *v, unsigned count)
+{
+    return count > v->list->initial_count / 2;
+}
+
+/* The majorities of different lists need not share a server. */
+static bool is_willing(const struct founding_view *v, const struct sighting *s)
+{
+    return s->kind == SIGHTING_EMPTY && s->told.list_id == v->self->told.list_id;
+}
+
+/* Whether a cluster exists, or may exist. One that was seen with blocks still exists when it falls silent. */
+static bool may_have_cluster(const struct founding_view *v, char ret_why[TEXT_SIZE])
+{
+    bool is_open = false;
+    for (unsigned i = 0; i < v->list->count; i++) {
+        const struct sighting *s = v->seen[i];
+        is_open |= s->kind == SIGHTING_UNASKED;
+        if (s->kind == SIGHTING_MEMBER || s->kind == SIGHTING_ALONE || s->told.height > 0) {
+            snprintf(ret_why, TEXT_SIZE, "it waits until the leader of %s's cluster adds it", v->list->members[i].name);
+            return true;
+        }
+    }
+    snprintf(ret_why, TEXT_SIZE, "it looks for the other members");
+    return is_open;
+}
+
+/* The founder is the first server of the list that sees an empty majority itself. */
+uint64_t founding_choose(const struct founding_view *v, char ret_why[TEXT_SIZE])
+{
+    unsigned willing = 0;
+    uint64_t founder_id = 0;
+    if (may_have_cluster(v, ret_why))
+        return 0;
+    for (unsigned i = v->list->initial_count; i-- > 0;) {
+        const struct sighting *s = v->seen[i];
+        if (!is_willing(v, s))
+            snprintf(ret_why, TEXT_SIZE, "too few initial members are there. %.60s: %.150s", v->list->members[i].name,
+                     s->kind == SIGHTING_ABSENT ? s->problem : "its --raft.initial-members differs");
+        else if (s == v->self || s->told.founder_id != 0)
+            founder_id = s->raft_id;
+        willing += is_willing(v, s);
+    }
+    if (!is_majority(v, willing))
+        return 0;
+    snprintf(ret_why, TEXT_SIZE, "it waits until a majority of the initial members agrees to form a cluster");
+    return founder_id;
+}
+
+bool founding_is_due(const struct founding_view *v, uint64_t chosen_ms, uint64_t now_ms)
+{
+    unsigned supporters = 0;
+    for (unsigned i = 0; i < v->list->initial_count; i++)
+        supporters += is_willing(v, v->seen[i]) && v->seen[i]->told.founder_id == v->self->raft_id;
+    return v->self->told.founder_id == v->self->raft_id &&
+           (supporters == v->list->initial_count ||
+            (is_majority(v, supporters) && now_ms >= chosen_ms + LATECOMERS_MS));
+}
+
+void founding_make_membership(const struct founding_view *v, struct membership *ret)
+{
+    *ret = (struct membership){.count = v->list->initial_count};
+    for (unsigned i = 0; i < ret->count; i++) {
+        const struct listed_member *listed = &v->list->members[i];
+        struct member *m = &ret->members[i];
+        m->role = MEMBER_VOTER;
+        m->id = is_willing(v, v->seen[i]) ? v->seen[i]->raft_id : identity_placeholder_id(listed->name);
+        (void)identity_format_address(listed->name, listed->address, m->address, sizeof m->address);
+    }
+}
+
+static bool is_in_cluster_of(const struct sighting *s, const struct sighting *other)
+{
+    return s->kind == SIGHTING_MEMBER && identity_is_same_cluster(s->cluster_id, other->cluster_id);
+}
+
+/* Whether so many voters have shown up with another storage or cluster that the rest can never elect a leader. */
+static bool has_lost_majority(const struct founding_view *v, const struct membership *m)
+{
+    unsigned voters = configuration_count_voters(m), left = voters;
+    for (unsigned i = 0; i < v->list->count; i++) {
+        const struct sighting *s = v->seen[i];
+        const struct member *named = identity_find_name(m, v->list->members[i].name);
+        if (s == v->self || named == NULL || named->role != MEMBER_VOTER || is_in_cluster_of(s, v->self))
+            continue;
+        left -= s->kind == SIGHTING_MEMBER || (s->kind == SIGHTING_EMPTY && s->raft_id != named->id);
+    }
+    return left <= voters / 2;
+}
+
+/* Whether a majority of the initial members builds the chain in one other cluster. */
+static bool is_superseded(const struct founding_view *v)
+{
+    for (unsigned i = 0; i < v->list->initial_count; i++) {
+        unsigned count = 0;
+        for (unsigned k = 0; k < v->list->initial_count; k++)
+            count += is_in_cluster_of(v->seen[k], v->seen[i]) && v->seen[k]->is_growing &&
+                     v->seen[k]->told.list_id == v->self->told.list_id;
+        if (is_majority(v, count) && !is_in_cluster_of(v->seen[i], v->self))
+            return true;
+    }
+    return false;
+}
+
+/* A log with blocks may hold the newest acknowledged one. It stays for an operator, until the chain has gone on. */
+bool founding_must_give_way(const struct founding_view *v, const struct membership *m)
+{
+    return has_lost_majority(v, m) && (v->self->told.height == 0 || is_superseded(v));
+}

@@ -1,0 +1,31 @@
+/* When the listed servers form a cluster, and when one of them leaves a cluster that is dead. Pure.
+ *
+ * The first configuration has every initial member as a voter, and a server belongs to only one cluster. So Raft's own
+ * majority lets only one cluster work, even if two are formed. The choice of a founder only makes that rare. */
+#ifndef OC_CONSENSUS_FORMATION_FOUNDING_H
+#define OC_CONSENSUS_FORMATION_FOUNDING_H
+
+#include "consensus/formation/sighting.h"
+#include "shared/config/member_list.h"
+
+/* The listed servers as one of them sees them, itself included. */
+struct founding_view {
+    const struct member_list *list;
+    const struct sighting *seen[CLUSTER_SERVERS_MAX]; /* in the order of the list */
+    const struct sighting *self;
+};
+
+/* Equal on servers with the same initial members. 0 only for an empty list. */
+uint64_t founding_list_id(const struct member_list *list);
+
+/* For an empty server: returns the raft id of the founder that it supports, or 0 if no cluster may be formed. ret_why
+ * says what it waits for. */
+uint64_t founding_choose(const struct founding_view *v, char ret_why[TEXT_SIZE]);
+/* Whether this server forms the cluster now. chosen_ms: since when it has supported itself. */
+bool founding_is_due(const struct founding_view *v, uint64_t chosen_ms, uint64_t now_ms);
+void founding_make_membership(const struct founding_view *v, struct membership *ret);
+
+/* For a server whose cluster has these members and no leader: whether it should start again without its log. */
+bool founding_must_give_way(const struct founding_view *v, const struct membership *m);
+
+#endif

@@ -1,0 +1,32 @@
+/* What a leader does about one server, without being asked. Pure. */
+#ifndef OC_CONSENSUS_FORMATION_REPAIR_H
+#define OC_CONSENSUS_FORMATION_REPAIR_H
+
+#include "consensus/formation/sighting.h"
+#include "shared/config/member_list.h"
+
+/* An optional member leaves after this silence. To leave too early costs little, because it returns by itself. */
+#define REPAIR_LEAVE_MS 30000
+
+enum repair {
+    REPAIR_NONE,
+    REPAIR_JOIN,    /* a listed server becomes a voter */
+    REPAIR_REJOIN,  /* a member's new storage takes the place of the lost one */
+    REPAIR_PROMOTE, /* the adding of a voter was interrupted */
+    REPAIR_LEAVE,   /* an optional member is gone */
+};
+
+struct repair_input {
+    const struct member_list *list;
+    const struct membership *membership;
+    const uint8_t *cluster_id;
+    bool auto_rejoin;
+    const char *name;            /* of a member, or a listed server */
+    bool is_connected;           /* as a member */
+    uint64_t heard_ms;           /* when the member was last heard, or this leader began */
+    const struct sighting *seen; /* at its address; NULL: there was no reason to ask */
+};
+
+enum repair repair_choose(const struct repair_input *in, uint64_t now_ms);
+
+#endif

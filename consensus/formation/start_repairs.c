@@ -1,0 +1,82 @@
+/* Looks at each member and each listed server, and hands one repair at a time to requests/members.c. */
+#include "consensus/formation/repair.h"
+#include "consensus/node.h"
+
+#define PROBED_LIVES_MS 5000 /* a server that wants in probes more often */
+#define RETRY_MS 5000
+/* A server that needs longer to catch up keeps what it has got, and the next repair goes on from there. */
+#define REPAIR_TIMEOUT_MS 15000
+
+/* Positions count the members first, then the listed servers. Returns false if there is nothing to look at.
+ * ret_may_answer: there is a sign of a server at that address, so it is worth asking. */
+static bool find_server(const struct node *n, unsigned position, uint64_t now_ms, struct listed_member *ret_who,
+                        bool *ret_may_answer)
+{
+    const struct membership *members = node_membership(n);
+    if (position < members->count) {
+        const struct member *m = &members->members[position];
+        *ret_may_answer = peers_refusal(n->peers, m->id)[0] != '\0';
+        return identity_parse_address(m->address, ret_who->name, ret_who->address) == 0;
+    }
+    const uint64_t probed_ms = n->formation.probed_ms[position - members->count];
+    *ret_who = n->config.listed.members[position - members->count];
+    *ret_may_answer = probed_ms != 0 && now_ms < probed_ms + PROBED_LIVES_MS;
+    return *ret_may_answer;
+}
+
+/* Returns whether a repair has begun. */
+static bool repair_server(struct node *n, const struct listed_member *who, bool may_answer, uint64_t now_ms)
+{
+    static const char *const texts[] = {
+        [REPAIR_JOIN] = "is listed and runs: adding it",
+        [REPAIR_REJOIN] = "has lost its storage: adding it again",
+        [REPAIR_PROMOTE] = "has no vote yet: letting it catch up",
+        [REPAIR_LEAVE] = "is optional and gone: removing it",
+    };
+    const struct member *m = identity_find_name(node_membership(n), who->name);
+    const uint64_t known_id = m != NULL ? m->id : 0, heard_ms = peers_contact_ms(n->peers, known_id);
+    struct repair_input in = {.list = &n->config.listed,
+                              .membership = node_membership(n),
+                              .cluster_id = storage_identity(n->storage)->cluster_id,
+                              .auto_rejoin = n->config.auto_rejoin != 0,
+                              .name = who->name,
+                              .is_connected = peers_is_connected(n->peers, known_id),
+                              .heard_ms = heard_ms > n->formation.followed_ms ? heard_ms : n->formation.followed_ms};
+    if (may_answer && !in.is_connected)
+        in.seen = survey_look(&n->formation.survey, n->peers, who, now_ms);
+    const enum repair repair = repair_choose(&in, now_ms);
+    if (repair == REPAIR_NONE)
+        return false;
+    struct msg_member_op op = {.verb = repair == REPAIR_LEAVE                   ? MEMBER_REMOVE
+                                       : m != NULL && m->role == MEMBER_STANDBY ? MEMBER_ADD_NONVOTER
+                                                                                : MEMBER_ADD_VOTER,
+                               .deadline_mono_ns = (now_ms + REPAIR_TIMEOUT_MS) * 1000000};
+    memcpy(op.id, who->name, sizeof op.id);
+    memcpy(op.addr, who->address, sizeof op.addr);
+    if (m != NULL && in.is_connected) /* then its address is right, whatever the list says */
+        (void)identity_parse_address(m->address, NULL, op.addr);
+    formation_report(n, who->name, texts[repair]);
+    members_repair(n, &op, in.seen != NULL ? in.seen->raft_id : known_id);
+    return true;
+}
+
+void formation_start_repair(struct node *n, uint64_t now_ms)
+{
+    struct formation *f = &n->formation;
+    const uint64_t version = node_membership(n)->index;
+    const unsigned count = node_membership(n)->count + n->config.listed.count;
+    const bool has_just_failed = version == f->repaired_version && now_ms < f->repaired_ms + RETRY_MS;
+    if (n->members.count > 0 || n->is_stopped || node_check_leader(n) != 0 || has_just_failed)
+        return;
+    for (unsigned i = 0; i < count; i++) {
+        struct listed_member who = {"", ""};
+        bool may_answer;
+        f->next_repair = (f->next_repair + 1) % count;
+        if (find_server(n, f->next_repair, now_ms, &who, &may_answer) &&
+            strcmp(who.name, n->config.common.server_id) != 0 && repair_server(n, &who, may_answer, now_ms)) {
+            f->repaired_ms = now_ms;
+            f->repaired_version = version;
+            return;
+        }
+    }
+}

@@ -1,0 +1,79 @@
+#include "consensus/formation/survey.h"
+
+#include "shared/base/clock.h"
+
+#include <stdio.h>
+
+#define PROBE_TIMEOUT_MS 2000
+#define ASK_EMPTY_MS 200 /* its choice of a founder may change at any moment */
+#define ASK_OTHERS_MS 1000
+#define SIGHTING_LIVES_MS (ASK_OTHERS_MS + PROBE_TIMEOUT_MS + 1000)
+
+/* An old address may lead to a server of the same name in another installation. A server with a list is advertised at
+ * its entry, which tells them apart. */
+static bool is_meant(const struct listed_member *who, const struct frame_hello *h)
+{
+    return strcmp(h->name, who->name) == 0 && (h->formation.list_id == 0 || strcmp(h->address, who->address) == 0);
+}
+
+static void take_hello(struct sighting *s, const struct frame_hello *h)
+{
+    /* A height of 1 stands for blocks that are not applied yet. */
+    s->is_growing = identity_is_same_cluster(s->cluster_id, h->cluster_id) &&
+                    (s->is_growing || (s->told.height > 1 && h->formation.height > s->told.height));
+    s->kind = identity_has_cluster(h->cluster_id) ? SIGHTING_MEMBER
+              : h->membership_index > 0           ? SIGHTING_ALONE
+                                                  : SIGHTING_EMPTY;
+    s->raft_id = h->raft_id;
+    s->told = h->formation;
+    memcpy(s->cluster_id, h->cluster_id, sizeof s->cluster_id);
+}
+
+static void on_probe(void *ctx, int rc, const struct frame_hello *hello, const char *text)
+{
+    struct survey_slot *slot = ctx;
+    struct sighting *s = &slot->sighting;
+    slot->probe = NULL;
+    slot->answered_ms = clock_mono_ms();
+    s->kind = SIGHTING_ABSENT;
+    if (rc != 0)
+        snprintf(s->problem, sizeof s->problem, "%s", text);
+    else if (!is_meant(&slot->who, hello))
+        snprintf(s->problem, sizeof s->problem, "the server at its address calls itself %.60s=%.120s", hello->name,
+                 hello->address);
+    else
+        take_hello(s, hello);
+}
+
+static struct survey_slot *find_slot(struct survey *s, const struct listed_member *who)
+{
+    struct survey_slot *oldest = s->slots;
+    for (size_t i = 0; i < sizeof s->slots / sizeof *s->slots; i++) {
+        struct survey_slot *slot = &s->slots[i];
+        if (strcmp(slot->who.name, who->name) == 0 && strcmp(slot->who.address, who->address) == 0)
+            return slot;
+        if (slot->looked_ms < oldest->looked_ms)
+            oldest = slot;
+    }
+    peer_probe_cancel(oldest->probe);
+    *oldest = (struct survey_slot){.who = *who};
+    return oldest;
+}
+
+const struct sighting *survey_look(struct survey *s, struct peers *p, const struct listed_member *who, uint64_t now_ms)
+{
+    struct survey_slot *slot = find_slot(s, who);
+    slot->looked_ms = now_ms;
+    if (now_ms > slot->answered_ms + SIGHTING_LIVES_MS)
+        slot->sighting.kind = SIGHTING_UNASKED;
+    const uint64_t pause_ms = slot->sighting.kind == SIGHTING_EMPTY ? ASK_EMPTY_MS : ASK_OTHERS_MS;
+    if (slot->probe == NULL && now_ms >= slot->answered_ms + pause_ms)
+        slot->probe = peer_probe_start(p, who->address, PROBE_TIMEOUT_MS, on_probe, slot);
+    return &slot->sighting;
+}
+
+void survey_close(struct survey *s)
+{
+    for (size_t i = 0; i < sizeof s->slots / sizeof *s->slots; i++)
+        peer_probe_cancel(s->slots[i].probe);
+}

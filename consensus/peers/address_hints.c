@@ -1,0 +1,106 @@
+/* Finds a server whose host name still leads to its old address. A restarted pod has a new address at once, but name
+ * servers keep the old one for a while.
+ *
+ * A server is probably at the address from which it calls. Two servers that have both moved cannot call each other, so
+ * members also tell each other where they reach the others. These are only hints, because addresses may be translated:
+ * the name is always tried first. */
+#include "consensus/peers/peers_internal.h"
+
+#include <netinet/in.h>
+#include <stdio.h>
+#include <string.h>
+
+#define HINT_LIVES_MS 5000 /* a server that is not reached calls again within this time */
+#define IPV4_AT 12
+
+static const struct frame_ip IPV4_PREFIX = {{[10] = 0xff, [11] = 0xff}};
+
+struct frame_ip hint_ip_of(const struct sockaddr *addr)
+{
+    struct frame_ip ip = IPV4_PREFIX;
+    if (addr->sa_family == AF_INET6)
+        memcpy(&ip, &((const struct sockaddr_in6 *)(const void *)addr)->sin6_addr, sizeof ip);
+    else if (addr->sa_family == AF_INET)
+        memcpy(ip.bytes + IPV4_AT, &((const struct sockaddr_in *)(const void *)addr)->sin_addr, sizeof ip - IPV4_AT);
+    return ip;
+}
+
+static void make_address(const struct frame_ip *ip, uint16_t port, struct sockaddr_storage *ret)
+{
+    struct sockaddr_in v4 = {.sin_family = AF_INET, .sin_port = htons(port)};
+    struct sockaddr_in6 v6 = {.sin6_family = AF_INET6, .sin6_port = htons(port)};
+    memcpy(&v4.sin_addr, ip->bytes + IPV4_AT, sizeof v4.sin_addr);
+    memcpy(&v6.sin6_addr, ip, sizeof *ip);
+    if (memcmp(ip, &IPV4_PREFIX, IPV4_AT) == 0)
+        memcpy(ret, &v4, sizeof v4);
+    else
+        memcpy(ret, &v6, sizeof v6);
+}
+
+/* Replaces the hint for this name, or else the oldest one. */
+static void note(struct peers *p, const char *host_port, const struct frame_ip *ip, uint64_t now_ms)
+{
+    struct address_hint *place = p->hints;
+    for (size_t i = 0; i < sizeof p->hints / sizeof *p->hints && strcmp(place->host_port, host_port) != 0; i++)
+        if (p->hints[i].heard_ms < place->heard_ms || strcmp(p->hints[i].host_port, host_port) == 0)
+            place = &p->hints[i];
+    snprintf(place->host_port, sizeof place->host_port, "%s", host_port);
+    place->ip = *ip;
+    place->heard_ms = now_ms;
+}
+
+/* Whoever is dialed learns the cluster's key and the member's token. So the caller needs a certificate, or must know
+ * the key already. A server without a cluster has nothing to give away, and listens to anybody in any case. */
+void hint_note_caller(const struct conn *c)
+{
+    struct peers *p = c->peers;
+    const struct peer *peer = peers_find(p, c->hello.raft_id);
+    bool knows_key = peer != NULL && memcmp(p->cluster_id, c->hello.cluster_id, CLUSTER_ID_BYTES) == 0;
+    if (!c->dialed && (c->tls != NULL || knows_key || !identity_has_cluster(p->cluster_id)))
+        note(p, peer != NULL ? peer->host_port : c->hello.address, &c->ip, c->heard_ms);
+}
+
+void hint_put_reached(const struct peers *p, struct frame_record *record)
+{
+    unsigned count = 0;
+    for (const struct peer *peer = p->list; peer != NULL; peer = peer->next)
+        if (peer->control.state == DIAL_UP) {
+            record->reached[count].id = peer->id;
+            record->reached[count++].ip = peer->control.conn->ip;
+        }
+}
+
+static bool is_tried(const struct frame_ip *ip, const struct sockaddr_storage *tried)
+{
+    const struct frame_ip tried_ip = hint_ip_of((const struct sockaddr *)tried);
+    return memcmp(ip, &tried_ip, sizeof *ip) == 0;
+}
+
+void hint_note_reached(struct peers *p, const struct frame_record *record, uint64_t now_ms)
+{
+    for (unsigned i = 0; i < CLUSTER_SERVERS_MAX; i++) {
+        const struct peer *peer = peers_find(p, record->reached[i].id);
+        if (peer != NULL && !is_tried(&record->reached[i].ip, &peer->control.addr))
+            note(p, peer->host_port, &record->reached[i].ip, now_ms);
+    }
+}
+
+bool hint_find(const struct peers *p, const char *host_port, const struct sockaddr_storage *tried, uint64_t now_ms,
+               struct sockaddr_storage *ret_addr)
+{
+    char host[SERVER_ADDR_SIZE];
+    struct frame_ip unused;
+    uint16_t port;
+    /* An IP address in the configuration is never out of date. */
+    if (host_port_split(host_port, host, sizeof host, &port) != NULL || uv_inet_pton(AF_INET, host, &unused) == 0 ||
+        uv_inet_pton(AF_INET6, host, &unused) == 0)
+        return false;
+    for (size_t i = 0; i < sizeof p->hints / sizeof *p->hints; i++) {
+        const struct address_hint *h = &p->hints[i];
+        if (strcmp(h->host_port, host_port) == 0 && now_ms < h->heard_ms + HINT_LIVES_MS && !is_tried(&h->ip, tried)) {
+            make_address(&h->ip, port, ret_addr);
+            return true;
+        }
+    }
+    return false;
+}

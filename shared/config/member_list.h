@@ -1,0 +1,29 @@
+/* The members that --raft.initial-members and --raft.optional-members name. */
+#ifndef OC_SHARED_CONFIG_MEMBER_LIST_H
+#define OC_SHARED_CONFIG_MEMBER_LIST_H
+
+#include "shared/proto/message_bodies.h"
+
+#include <string.h>
+
+struct listed_member {
+    char name[SERVER_ID_SIZE];
+    char address[SERVER_ADDR_SIZE]; /* host:port */
+};
+
+/* The initial members come first, sorted by name. The optional ones follow. */
+struct member_list {
+    uint32_t count, initial_count;
+    struct listed_member members[CLUSTER_SERVERS_MAX];
+};
+
+/* NULL: not listed. */
+static inline const struct listed_member *member_list_find(const struct member_list *list, const char *name)
+{
+    for (unsigned i = 0; i < list->count; i++)
+        if (strcmp(list->members[i].name, name) == 0)
+            return &list->members[i];
+    return NULL;
+}
+
+#endif
