@@ -137,6 +137,7 @@ def the_list_has_a_wrong_entry(s):
 def old_disks_of_another_cluster(s):
     """A chain gets a new cluster, which --raft.start-active does not start. Then two nodes start with their disks of the
     old cluster. They are the majority, so the third sets its log aside and joins them."""
+    s.c.sim_extra.append("--sim=safe_after_blocks=10000")
     begin(s)
     s.c.stop()
     for n in s.c.nodes:
