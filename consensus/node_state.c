@@ -12,6 +12,8 @@
 
 /* The loop writes the status page again when it is this old and the loop is awake anyway. */
 #define PAGE_OLD_MS 50
+/* Records come five times a second. No election waits for a voter whose record is older than this. */
+#define PREFERRED_SILENT_MS 1000
 
 struct driver_view node_view(const struct node *n)
 {
@@ -85,6 +87,24 @@ static enum driver_turn turn_of(const struct msg_self_record *record)
     return record->reason == READY_OK ? DRIVER_TURN_FIRST : DRIVER_TURN_LATER;
 }
 
+/* The voter that should follow the present leader, if its priority is above `priority`. Else 0. */
+static uint64_t find_preferred(const struct node *n, uint64_t priority, uint64_t now_ms)
+{
+    struct driver_view view = node_view(n);
+    uint64_t id = 0, age_ms;
+    for (unsigned i = 0; i < view.membership->count; i++) {
+        const struct member *m = &view.membership->members[i];
+        struct msg_self_record record;
+        if (m->role == MEMBER_VOTER && m->id != view.leader_id &&
+            peers_get_record(n->peers, m->id, now_ms, &record, &age_ms) && age_ms < PREFERRED_SILENT_MS &&
+            record.priority > priority) {
+            id = m->id;
+            priority = record.priority;
+        }
+    }
+    return id;
+}
+
 void node_take_self_record(struct node *n, const struct msg_self_record *record)
 {
     struct leader_view view;
@@ -98,6 +118,7 @@ void node_take_self_record(struct node *n, const struct msg_self_record *record)
         n->self_moved_ms = clock_mono_ms();
     }
     driver_set_turn(n->driver, clock_mono_ms(), turn_of(record));
+    driver_set_preferred(n->driver, find_preferred(n, record->priority, clock_mono_ms()));
     leader_view_take(n, &view);
     refused_block_look(n, &view, clock_mono_ms());
     rewind_on_derived(n, &view, clock_mono_ms());

@@ -301,6 +301,7 @@ void frame_put_record(struct frame_out *out, const struct frame_record *record)
     record_fields(&l, &valid, &r);
     record_origin_fields(&l, &r.record);
     reached_fields(&l, &r);
+    u64(&l, &r.record.priority);
     finish_small(out, (struct frame_fields){.kind = FRAME_RECORD}, &l);
 }
 
@@ -365,6 +366,8 @@ int frame_get_record(const uint8_t *data, size_t len, struct frame_record *ret)
         record_origin_fields(&l, &ret->record);
     if (len >= RECORD_BYTES + REACHED_BYTES)
         reached_fields(&l, ret);
+    if (len >= RECORD_BYTES + REACHED_BYTES + sizeof ret->record.priority)
+        u64(&l, &ret->record.priority);
     ret->valid = valid == 1;
     if (ret->record.reason >= READY_REASON_COUNT)
         ret->record.reason = READY_UNKNOWN; /* from a later version: not ready in any case */

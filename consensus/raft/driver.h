@@ -152,6 +152,8 @@ void driver_peer_progress(struct driver *d, uint64_t now_ms, uint64_t peer_id); 
 void driver_peer_connected(struct driver *d, uint64_t now_ms, uint64_t peer_id);
 /* If the new turn is earlier and has come already, the driver asks for the votes that it had held back. */
 void driver_set_turn(struct driver *d, uint64_t now_ms, enum driver_turn turn);
+/* When the leader is lost, this server gives that voter a short head start. 0: none. */
+void driver_set_preferred(struct driver *d, uint64_t id);
 
 /* Stops the driver for good, for example because the disk failed. */
 void driver_fail(struct driver *d, int rc, const char *why);

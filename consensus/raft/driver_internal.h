@@ -79,10 +79,12 @@ struct driver {
     uint64_t leader_heard_term;
     uint64_t leaderless_ms; /* since when no leader is known; 0: one is known */
     bool has_withheld;      /* has held back vote requests since then, so that others go first */
+    uint64_t preferred_id;  /* see driver_set_preferred */
     uint64_t lost_tail_term, lost_tail_index;
     struct {                /* an election that does not wait for the core's timer */
         uint64_t leader_id; /* the lost leader; 0: no early election */
         uint64_t next_ms;
+        uint64_t yields_until_ms; /* to the preferred voter */
         unsigned tries;
         bool is_silence; /* the leader only fell silent and may come back */
     } early;

@@ -32,6 +32,8 @@ static uint64_t grace_ms(const struct driver *d)
 
 bool driver_withholds_votes(const struct driver *d)
 {
+    if (d->early.leader_id != 0 && d->now_ms < d->early.yields_until_ms)
+        return true;
     return d->leaderless_ms > 0 && d->now_ms - d->leaderless_ms < grace_ms(d);
 }
 
@@ -124,6 +126,8 @@ static void step_early(struct driver *d)
         d->early.tries++;
     }
     uint64_t retry_ms = d->early.is_silence ? at_least_1(d->options.election_timeout_ms / 4) : EARLY_RETRY_MS;
+    if (d->now_ms < d->early.yields_until_ms)
+        retry_ms = d->early.yields_until_ms - d->now_ms;
     if (d->raft.state != RAFT_LEADER)
         d->early.next_ms = d->now_ms + (expired ? retry_ms : 2);
     else
@@ -149,6 +153,18 @@ static void begin_early(struct driver *d, uint64_t leader_id, uint64_t step_ms, 
     d->early.tries = 0;
     d->early.is_silence = is_silence;
     d->early.next_ms = d->now_ms + 1 + step_ms * rank;
+    d->early.yields_until_ms = 0;
+    /* It forgets the leader at once, so that the preferred voter gets its vote. It asks only when that voter has had
+     * two tries: its log may be too short to win. */
+    if (d->preferred_id != 0 && d->preferred_id != leader_id && driver_leader_id(d) != 0) {
+        d->early.yields_until_ms = d->early.next_ms + d->options.election_timeout_ms / (is_silence ? 2 : 4);
+        d->early.next_ms = d->now_ms + 1;
+    }
+}
+
+void driver_set_preferred(struct driver *d, uint64_t id)
+{
+    d->preferred_id = id;
 }
 
 void driver_set_turn(struct driver *d, uint64_t now_ms, enum driver_turn turn)

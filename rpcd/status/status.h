@@ -33,7 +33,8 @@
  *                   without a relay. flashblocks.h explains the states
  *   servers         [{id, addr, suffrage, awaited, forked, contact_age_ms, record}]; forked: its op-node is on another
  *                   branch than the leader's; contact_age_ms null = never heard;
- *                   record null or {age_ms, ready_reason, paused, sequencing, unsafe_head, safe_head, wall_ms} */
+ *                   record null or {age_ms, ready_reason, paused, sequencing, unsafe_head, safe_head, wall_ms,
+ *                   priority} */
 #ifndef OC_RPCD_STATUS_STATUS_H
 #define OC_RPCD_STATUS_STATUS_H
 

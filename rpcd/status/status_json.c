@@ -95,7 +95,7 @@ static void put_record(struct text *o, const struct page_server *s)
     put_block(o, true, &s->record.unsafe_head);
     text_put(o, ",\"safe_head\":");
     put_block(o, true, &s->record.safe_head);
-    text_put(o, ",\"wall_ms\":%" PRIu64 "}", s->record.wall_ms);
+    text_put(o, ",\"wall_ms\":%" PRIu64 ",\"priority\":%" PRIu64 "}", s->record.wall_ms, s->record.priority);
 }
 
 /* Writes the members that both answers have. The caller closes the object. */

@@ -221,6 +221,7 @@ struct msg_self_record {
     struct block_id safe_head;
     struct block_id went_back; /* where op-node went back to in the last minute, perhaps because of a reorg of L1 */
     struct block_id went_back_from;
+    uint64_t priority; /* --raft.priority while it can take over at once, else 0 */
 };
 
 /* ---- op-node ---- */

@@ -62,6 +62,7 @@ struct op_node {
     bool is_checked; /* a full health check of this op-node has finished */
     bool is_healthy; /* the result of the last full check */
     uint64_t verdict_ns;
+    uint64_t lag_blocks;           /* behind the consensus head, at the time of that check */
     struct block_id high, el_high; /* the last heads of op-node and its execution client, to notice when they go back */
     bool was_idle; /* the sequencer was idle once: if it runs now, it was started after this conductor */
     bool was_unreachable;

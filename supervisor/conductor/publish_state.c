@@ -7,6 +7,8 @@
 #include <string.h>
 
 #define RECORD_INTERVAL_NS (200 * MS_NS)
+/* So many blocks may be on their way to op-node. To catch up with more could cost a slot. */
+#define PRIORITY_LAG_MAX_BLOCKS 2
 
 /* The eight states of the Go op-conductor, and their names in its log. */
 static unsigned find_state(const struct page_supervisor *s, char *ret_text, size_t size)
@@ -64,6 +66,8 @@ void report_record(struct conductor *c)
         .went_back = left_went_back(c),
         .went_back_from = c->left.had,
     };
+    if (r.reason == READY_OK && c->node.lag_blocks <= PRIORITY_LAG_MAX_BLOCKS)
+        r.priority = c->opts->raft_priority;
     if (c->now_ns < c->report.record_due_ns && memcmp(&r, &c->report.record, sizeof r) == 0)
         return;
     /* Consensus is pinged at multiples of this interval, too, so it wakes up only once for both. */

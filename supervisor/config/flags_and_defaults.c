@@ -44,6 +44,8 @@ const struct flag flag_table[] = {
      "If this node has no cluster, form a new one; the node stays paused until resumed.", FIELD(raft_bootstrap)},
     {"raft.witness", FLAG_BOOL, GROUP_RAFT, NEED_NO, NULL, "false",
      "Only vote and store blocks: this node has no op-node and never sequences.", FIELD(raft_witness)},
+    {"raft.priority", FLAG_UINT, GROUP_RAFT, NEED_NO, "N", "0",
+     "When a new leader is needed, prefer the ready voter with the highest number.", FIELD(raft_priority)},
     {"raft.heartbeat-timeout", FLAG_DURATION, GROUP_RAFT, NEED_NO, "DURATION", "300ms",
      "Elect a new leader after this time without a heartbeat; use the same value on every node.",
      FIELD(election_timeout_ms)},

@@ -40,6 +40,7 @@ struct options {
     uint64_t snapshot_threshold;
     uint64_t trailing_logs;
     uint64_t election_timeout_ms;
+    uint64_t raft_priority;
     uint64_t window_payloads;
     uint64_t window_bytes;
 

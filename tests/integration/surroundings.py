@@ -63,5 +63,29 @@ def hook(bin_dir):
         assert re.search("hook failed.*exit_code=3", old.log_text())
 
 
+def priority(bin_dir):
+    """Long timeouts give a head start that is enough on a busy machine."""
+    with running_cluster(bin_dir, payload_bytes=1000, flags=["--raft.heartbeat-timeout=1s"]) as c:
+        first, _, third = c.nodes
+
+        def start_preferred(node):
+            node.start(extra=["--raft.priority=5"])
+            node.ctl("wait-ready")
+            cl.wait_for(lambda: all(s["record"] and s["record"]["priority"] == 5 for n in c.nodes
+                                    for s in n.status()["servers"] if s["id"] == node.name), 10, "all to know its priority")
+            c.wait_blocks(2, 10)
+
+        third.stop()
+        start_preferred(third)
+        assert c.wait_sequencer() is first, "a healthy leader was deposed"
+        first.stop()
+        assert c.wait_sequencer() is third
+        start_preferred(first)
+        third.kill_tree()
+        assert c.wait_sequencer() is first
+        third.start()
+        third.wait_rpc()
+
+
 if __name__ == "__main__":
-    sys.exit(run_cases({"probes": probes, "hook": hook}, sys.argv))
+    sys.exit(run_cases({"probes": probes, "hook": hook, "priority": priority}, sys.argv))

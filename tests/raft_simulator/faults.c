@@ -115,6 +115,8 @@ void sim_inject_faults(struct sim *s)
     if (any->driver != NULL && sim_random(s, 1000) == 0)
         driver_set_turn(any->driver, s->now_ms,
                         sim_chance(s, 70) ? DRIVER_TURN_FIRST : (enum driver_turn)sim_random(s, 3));
+    if (any->driver != NULL && s->now_ms % 500 == 0)
+        driver_set_preferred(any->driver, s->now_ms / 500 % (s->node_count + 1));
     sim_change_members(s);
     for (unsigned i = 0; i < s->node_count; i++) {
         struct sim_node *n = &s->nodes[i];

@@ -93,6 +93,8 @@ static bool is_better(const struct page_consensus *page, const struct choose_his
         return a_bad_ns < b_bad_ns;
     if (a_held != b_held)
         return a_held;
+    if (a->record.priority != b->record.priority)
+        return a->record.priority > b->record.priority;
     if (a_distance != b_distance)
         return a_distance < b_distance;
     return strcmp(a->id, b->id) < 0;

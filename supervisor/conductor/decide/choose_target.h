@@ -45,8 +45,9 @@ void choose_forget(struct choose_notes *n, const char *id);
  *      next: consensus does not begin below it.
  *   2. Its leadership has not ended badly lately. Otherwise, the one whose leadership ended first comes first.
  *   3. It is only held down, which means that it is ready otherwise.
- *   4. Its head is nearest to the consensus head.
- *   5. Its id is the smallest.
+ *   4. Its priority is the highest.
+ *   5. Its head is nearest to the consensus head.
+ *   6. Its id is the smallest.
  * is_idle: this node leads but does not sequence. Then a ready voter whose leadership ended badly is only a fallback.
  * Otherwise it would get every second turn when several nodes cannot sequence.
  * Sets *ret_index (into page->servers) unless it returns CHOOSE_NONE. */

@@ -23,6 +23,7 @@ static void note_verdict(struct conductor *c, const struct msg_health *h)
         LOG_ERROR("Sequencer is unhealthy", LOG_S("server", c->opts->server_id), LOG_S("err", h->text));
     c->node.is_healthy = h->healthy != 0;
     c->node.verdict_ns = c->now_ns;
+    c->node.lag_blocks = c->view.head.number > h->unsafe_head.number ? c->view.head.number - h->unsafe_head.number : 0;
     c->node.is_checked = true;
     c->checked_since = true;
 }

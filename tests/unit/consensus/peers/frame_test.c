@@ -294,6 +294,19 @@ static void test_random_damage(void **state)
     assert_true(errors > 5000 && frames > 0);
 }
 
+static void a_record_of_the_previous_version_has_no_priority(void **state)
+{
+    (void)state;
+    struct frame_out out;
+    struct frame_record r = {.record = {.went_back_from.number = 5, .priority = 7}};
+    frame_put_record(&out, &r);
+    assert_int_equal(frame_get_record(out.small, out.payload_len, &r), 0);
+    assert_int_equal(r.record.priority, 7);
+    assert_int_equal(frame_get_record(out.small, 232, &r), 0);
+    assert_int_equal(r.record.went_back_from.number, 5);
+    assert_int_equal(r.record.priority, 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -307,6 +320,7 @@ int main(void)
         cmocka_unit_test(test_a_hello_may_end_before_its_token),
         cmocka_unit_test(test_chunks_must_fit_their_snapshot),
         cmocka_unit_test(test_random_damage),
+        cmocka_unit_test(a_record_of_the_previous_version_has_no_priority),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

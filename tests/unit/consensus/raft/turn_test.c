@@ -75,6 +75,25 @@ static void a_transfer_waits_for_no_turn(void **state)
     end(w);
 }
 
+static void the_preferred_voter_gets_a_short_head_start(void **state)
+{
+    (void)state;
+    for (unsigned is_gone = 0; is_gone < 2; is_gone++) {
+        struct world *w = start(3, 0);
+        assert_int_equal(receive(w, 2, append(2, 1, 1, NULL)), 0);
+        driver_set_preferred(w->driver, 3);
+        if (is_gone)
+            driver_peer_gone(w->driver, w->now, 2);
+        advance(w, is_gone ? 5 : ET + ET / 2 + 5);
+        assert_int_equal(driver_view(w->driver).leader_id, 0);
+        advance(w, (is_gone ? ET / 4 : ET / 2) - 10);
+        assert_int_equal(count_sent(w, WIRE_REQUEST_VOTE, 3), 0);
+        advance(w, 10);
+        assert_true(count_sent(w, WIRE_REQUEST_VOTE, 3) > 0);
+        end(w);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -82,6 +101,7 @@ int main(void)
         cmocka_unit_test(an_earlier_turn_is_taken_at_once),
         cmocka_unit_test(a_paused_node_does_not_ask_early),
         cmocka_unit_test(a_transfer_waits_for_no_turn),
+        cmocka_unit_test(the_preferred_voter_gets_a_short_head_start),
     };
     return cmocka_run_group_tests_name("turn", tests, NULL, NULL);
 }

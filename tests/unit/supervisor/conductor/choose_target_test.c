@@ -308,6 +308,19 @@ static void test_an_idle_leader_does_not_go_by_words(void **state)
     assert_string_equal(page->servers[index].id, "b");
 }
 
+static void test_priority_counts_until_it_fails(void **state)
+{
+    (void)state;
+    add("a", READY_OK, 100);
+    add("b", READY_OK, 99)->record.priority = 1;
+    add("c", READY_OK, 99)->record.priority = 2;
+    expect(CHOOSE_READY, "c");
+    choose_note(&history.bad_leaders, "c", 999);
+    expect(CHOOSE_READY, "b");
+    choose_note(&history.failed, "b", 2000);
+    expect(CHOOSE_READY, "a");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -327,6 +340,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_clock_offset, setup, teardown),
         cmocka_unit_test_setup_teardown(test_clock_majority, setup, teardown),
         cmocka_unit_test(test_clock_trust_does_not_flicker),
+        cmocka_unit_test(test_priority_counts_until_it_fails),
     };
     return cmocka_run_group_tests_name("choose", tests, NULL, NULL);
 }

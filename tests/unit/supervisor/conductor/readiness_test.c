@@ -414,6 +414,21 @@ static void test_one_late_record_is_no_wrong_clock(void **state)
     }
 }
 
+static void test_priority_needs_a_ready_node_at_the_head(void **state)
+{
+    (void)state;
+    f->opts.raft_priority = 7;
+    fake_workers_up(f);
+    fake_set_head(f, 10);
+    fake_heads(f, 7, 7, NODE_NO);
+    assert_int_equal(f->record.reason, READY_OK);
+    assert_int_equal(f->record.priority, 0);
+    fake_heads(f, 9, 9, NODE_NO);
+    assert_int_equal(f->record.priority, 7);
+    fake_health(f, false, NODE_NO);
+    assert_int_equal(f->record.priority, 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -433,6 +448,7 @@ int main(void)
         cmocka_unit_test(test_the_life_of_rpcd),
         T(test_a_leader_whose_rpcd_keeps_ending),
         T(test_one_late_record_is_no_wrong_clock),
+        T(test_priority_needs_a_ready_node_at_the_head),
     };
     return cmocka_run_group_tests_name("readiness", tests, NULL, NULL);
 }

@@ -76,6 +76,7 @@ static const struct value_case value_cases[] = {
     {"raft.snapshot-interval", "1m30s", "fast", NULL},
     {"raft.snapshot-threshold", "8_192", "-1", NULL},
     {"raft.trailing-logs", "10240", "1e3", NULL},
+    {"raft.priority", "10", "-1", NULL},
     {"raft.window-payloads", "16", "x", NULL},
     {"raft.window-bytes", "1048576", "1M", NULL},
     {"raft.drop-refused-blocks", "true", "2", NULL},
