@@ -169,7 +169,8 @@ static int take_hello(struct node *n, const struct frame_hello *hello)
     if (identity_has_cluster(hello->cluster_id) &&
         !identity_is_same_cluster(hello->cluster_id, storage_identity(n->storage)->cluster_id))
         return fail(n, OC_ECONFLICT,
-                    "server %.100s belongs to another cluster: stop it and empty its raft storage directory first",
+                    "server %.100s belongs to another cluster: if that one sequences, add this server there. Only if "
+                    "not, stop that server and empty its storage directory",
                     hello->name);
     job->target_id = hello->raft_id;
     job->step = STEP_DECIDE;

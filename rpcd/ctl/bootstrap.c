@@ -9,6 +9,9 @@
 #include <string.h>
 
 #define TIMEOUT_DEFAULT_S 60
+/* A conductor answers a moment after its start. Without --timeout, one that is silent for so long has not started or
+ * has exited. */
+#define SILENCE_MAX_MS 5000
 #define POLL_PERIOD_MS 200
 #define STATUS_TIMEOUT_MS 2000
 
@@ -89,6 +92,7 @@ static bool is_late(const struct bootstrap *b)
 /* Waits until a conductor answers. Returns NULL after a timeout or a refusal, which it reports on stderr. */
 static cJSON *wait_status(const struct bootstrap *b, const char *who, const char *rpc)
 {
+    uint64_t end_ms = b->req->timeout != NULL ? b->end_ms : clock_mono_ms() + SILENCE_MAX_MS;
     bool has_printed = false;
     for (;;) {
         cJSON *status = NULL;
@@ -97,9 +101,11 @@ static cJSON *wait_status(const struct bootstrap *b, const char *who, const char
             code = ctl_call_within(stderr, rpc, "conductor_status", "[]", STATUS_TIMEOUT_MS, &status);
         if (code == CTL_OK || code == CTL_REFUSED)
             return status;
-        if (is_late(b)) {
-            fprintf(stderr, "conductorctl: %s does not answer at %s: start it, or correct its address\n", who,
-                    ctl_hide_password(rpc));
+        if (clock_mono_ms() >= end_ms) {
+            fprintf(stderr,
+                    "conductorctl: %s does not answer at %s: start it, or correct its address. If it has exited, its "
+                    "log says why. To wait longer, add --timeout\n",
+                    who, ctl_hide_password(rpc));
             return NULL;
         }
         if (!has_printed)
@@ -168,8 +174,27 @@ static int find_leader(struct bootstrap *b)
 
 /* ---- the members ---- */
 
-/* Refuses a member of another cluster at once. The leader would refuse it each time, until the timeout. */
-static int check_new_member(const struct bootstrap *b, const struct member *m, const char *cluster_id)
+static bool is_alone_without_blocks(const cJSON *status)
+{
+    return cJSON_GetArraySize(field_get(status, "servers")) <= 1 && !cJSON_IsObject(field_get(status, "unsafe_head"));
+}
+
+/* Either cluster may be the one that sequences, and it must keep its members. */
+static void explain_other_cluster(const cJSON *leader, const cJSON *other)
+{
+    const char *name = field_text(other, "node");
+    fprintf(stderr, "conductorctl: %s belongs to another cluster", name);
+    if (is_alone_without_blocks(leader))
+        fprintf(stderr, ", and %s has formed an empty one of its own. Leave %s as it is, and run this command there\n",
+                field_text(leader, "node"), name);
+    else
+        fprintf(stderr, ". Run conductorctl status on both nodes, and keep the cluster that sequences. Stop the nodes "
+                        "of the other one, and empty their storage directories\n");
+}
+
+/* Refuses a member of another cluster at once. The leader would refuse it each time, until the timeout. A node that is
+ * alone and has no blocks gives its cluster up when it is added. */
+static int check_member(const struct bootstrap *b, const struct member *m, const cJSON *leader)
 {
     if (m->rpc[0] == '\0')
         return CTL_OK;
@@ -180,12 +205,8 @@ static int check_new_member(const struct bootstrap *b, const struct member *m, c
     int code = CTL_REFUSED;
     if (strcmp(name, m->name) != 0)
         fprintf(stderr, "conductorctl: the conductor at %s is %s, not %s\n", ctl_hide_password(m->rpc), name, m->name);
-    else if (id[0] != '\0' && strcmp(id, cluster_id) != 0)
-        fprintf(
-            stderr,
-            "conductorctl: %s belongs to another cluster. If it should join this one, stop it and empty its storage "
-            "directory. If the other cluster is the right one, run this there\n",
-            m->name);
+    else if (id[0] != '\0' && strcmp(id, field_text(leader, "cluster_id")) != 0 && !is_alone_without_blocks(status))
+        explain_other_cluster(leader, status);
     else
         code = CTL_OK;
     cJSON_Delete(status);
@@ -198,12 +219,12 @@ static int add_member(const struct bootstrap *b, const struct member *m)
     (void)cJSON_AddItemToArray(params, cJSON_CreateNumber(0));
     char *text = cJSON_PrintUnformatted(params);
     int code = CTL_REFUSED;
-    printf("adding %s at %s\n", m->name, m->addr);
     (void)fflush(stdout);
-    while (text != NULL && code != CTL_OK) {
+    for (unsigned tries = 0; text != NULL && code != CTL_OK; tries++) {
         bool is_last = is_late(b);
         /* The leader answers when the member has caught up. */
-        code = ctl_call(is_last ? stderr : NULL, b->leader_rpc, "conductor_addServerAsVoter", text, &result);
+        code =
+            ctl_call(tries == 0 || is_last ? stderr : NULL, b->leader_rpc, "conductor_addServerAsVoter", text, &result);
         if (is_last)
             break;
         if (code != CTL_OK)
@@ -218,6 +239,20 @@ static int add_member(const struct bootstrap *b, const struct member *m)
     return code;
 }
 
+/* Adds voters as well: the name may be all that is left of one. The leader asks who is at the address, and changes
+ * nothing if that is the voter. */
+static int make_voter(const struct bootstrap *b, const struct member *m, const cJSON *leader)
+{
+    int code = check_member(b, m, leader);
+    if (code != CTL_OK)
+        return code;
+    if (member_is_voter(member_find(leader, m->name)))
+        printf("%s is a voter already: adding it again if it has lost its storage\n", m->name);
+    else
+        printf("adding %s at %s\n", m->name, m->addr);
+    return add_member(b, m);
+}
+
 static int add_members(struct bootstrap *b)
 {
     cJSON *status = wait_status(b, "the leader", b->leader_rpc);
@@ -230,12 +265,10 @@ static int add_members(struct bootstrap *b)
             fprintf(stderr, "conductorctl: %s is a member at %s, not at %s: correct the list, or remove it first\n",
                     m->name, field_text(server, "addr"), m->addr);
             code = CTL_REFUSED;
-        } else if (member_is_voter(server)) {
+        } else if (member_is_self(status, server)) {
             printf("%s is a voter already\n", m->name);
         } else {
-            code = check_new_member(b, m, field_text(status, "cluster_id"));
-            if (code == CTL_OK)
-                code = add_member(b, m);
+            code = make_voter(b, m, status);
         }
     }
     cJSON_ArrayForEach(server, field_get(status, "servers"))

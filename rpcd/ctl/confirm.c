@@ -17,17 +17,15 @@ static bool ask(const char *question, const char *wanted)
 
 bool ctl_confirm(const char *what, const char *warning, bool is_twice)
 {
-    if (!isatty(STDIN_FILENO)) {
-        fprintf(stderr, "conductorctl: %s: %s To confirm without a terminal, add --yes.\n", what, warning);
-        return false;
-    }
+    bool has_terminal = isatty(STDIN_FILENO) != 0;
     fprintf(stderr, "%s\n", warning);
-    if (ask("Continue? (yes/no)", "yes")) {
+    if (has_terminal && ask("Continue? (yes/no)", "yes")) {
         char question[96];
         snprintf(question, sizeof question, "Type '%.32s' to confirm:", what);
         if (!is_twice || ask(question, what))
             return true;
     }
-    fprintf(stderr, "conductorctl: nothing was done\n");
+    fprintf(stderr, "conductorctl: nothing was done%s\n",
+            has_terminal && !feof(stdin) ? "" : ": to confirm without a terminal, add --yes");
     return false;
 }

@@ -54,3 +54,16 @@ uint64_t member_head(const cJSON *member)
 {
     return field_number(field_get(field_get(member, "record"), "unsafe_head"), "number");
 }
+
+int member_column_width(const cJSON *status, const char *key, int least)
+{
+    const cJSON *member;
+    int width = least;
+    cJSON_ArrayForEach(member, field_get(status, "servers"))
+    {
+        int len = (int)strlen(field_text(member, key));
+        if (len > width)
+            width = len;
+    }
+    return width;
+}

@@ -19,5 +19,7 @@ const char *member_suffrage(const cJSON *member);
 const char *member_reason(const cJSON *member);
 /* The number of its unsafe head, or 0 if unknown. */
 uint64_t member_head(const cJSON *member);
+/* The width of a column that shows this field of all members. */
+int member_column_width(const cJSON *status, const char *key, int least);
 
 #endif

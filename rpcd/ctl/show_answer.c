@@ -63,7 +63,8 @@ static void print_members(const cJSON *m)
 {
     const cJSON *item;
     cJSON_ArrayForEach(item, field_get(m, "servers"))
-        printf("%-20s %-28s %s\n", text(item, "id"), text(item, "addr"), member_suffrage(item));
+        printf("%-*s %-*s %s\n", member_column_width(m, "id", 20), text(item, "id"), member_column_width(m, "addr", 28),
+               text(item, "addr"), member_suffrage(item));
     printf("version %" PRIu64 "\n", field_number(m, "version"));
 }
 

@@ -21,6 +21,12 @@ void ctl_describe_member(const cJSON *status, const cJSON *server, char *ret, si
                  field_is(record, "sequencing") ? ", sequencing" : "");
 }
 
+static void print_names(const cJSON *status, char mark, const char *id, const char *addr)
+{
+    printf("%c %-*s %-*s ", mark, member_column_width(status, "id", 20), id, member_column_width(status, "addr", 24),
+           addr);
+}
+
 static void print_member(const cJSON *status, const cJSON *server, uint64_t highest)
 {
     char state[64], head[24] = "-", lag[24] = "-", contact[24] = "-";
@@ -32,8 +38,9 @@ static void print_member(const cJSON *status, const cJSON *server, uint64_t high
     }
     if (cJSON_IsNumber(age) && !member_is_self(status, server))
         snprintf(contact, sizeof contact, "%" PRIu64 " ms", field_number(server, "contact_age_ms"));
-    printf("%c %-20s %-24s %-8s %-26s %10s %5s %9s\n", member_is_self(status, server) ? '*' : ' ',
-           field_text(server, "id"), field_text(server, "addr"), member_suffrage(server), state, head, lag, contact);
+    print_names(status, member_is_self(status, server) ? '*' : ' ', field_text(server, "id"),
+                field_text(server, "addr"));
+    printf("%-8s %-26s %10s %5s %9s\n", member_suffrage(server), state, head, lag, contact);
 }
 
 void ctl_print_cluster(const cJSON *status)
@@ -54,7 +61,8 @@ void ctl_print_cluster(const cJSON *status)
     }
     printf("%u voter%s, %u needed; leader %s, term %" PRIu64 "\n", voters, voters == 1 ? "" : "s", voters / 2 + 1,
            leader[0] != '\0' ? leader : "unknown", field_number(status, "term"));
-    printf("  %-20s %-24s %-8s %-26s %10s %5s %9s\n", "NODE", "ADDRESS", "VOTE", "STATE", "HEAD", "LAG", "HEARD");
+    print_names(status, ' ', "NODE", "ADDRESS");
+    printf("%-8s %-26s %10s %5s %9s\n", "VOTE", "STATE", "HEAD", "LAG", "HEARD");
     cJSON_ArrayForEach(server, servers) print_member(status, server, highest);
     cJSON_ArrayForEach(server, servers)
     {

@@ -93,8 +93,9 @@ static const char *find_obstacle(const struct conductor *c)
         return "op-node receives blocks that no member of this cluster builds: another sequencer is running. "
                "Add this server to that sequencer's cluster (run conductorctl add-voter there), or stop that sequencer";
     if (c->lead.last.fresh_bootstrap != 0 && c->lead.last.other_cluster >= OTHER_CLUSTER_OLDER)
-        return "other servers of this server's old cluster are running: stop them and empty their storage directories "
-               "first";
+        return "other servers of this server's old cluster are running: add this server there (conductorctl "
+               "add-voter). Only if that cluster has lost its majority for good, stop them and empty their storage "
+               "directories";
     return NULL;
 }
 

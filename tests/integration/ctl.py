@@ -68,7 +68,7 @@ class Terminal:
 
 def asking(lead):
     text = run(lead, "node", "stop", code=2)
-    assert "Sequencing continues on" in text and "add --yes" in text, text
+    assert "Sequencing continues on" in text and "nothing was done: to confirm without a terminal, add --yes" in text, text
     t = Terminal(lead, "node", "stop")
     t.read_until("(yes/no)")
     t.type("no\n")
