@@ -16,6 +16,8 @@ oc_add_scenarios(l1_reorgs l1_reorg_noticed_by_all l1_reorg_never_noticed_by_the
 oc_add_scenarios(forming snapshot_before_the_first_block conductor_started_beside_a_live_sequencer
                  conductors_restarted_beside_a_live_sequencer bootstrap_flag_left_on_an_empty_disk
                  joining_with_an_empty_disk)
+oc_add_scenarios(self_repair a_list_forms_a_paused_cluster a_member_starts_late every_storage_is_lost_in_turn
+                 names_lead_to_old_addresses a_node_outside_says_so)
 oc_add_scenarios(useless_leader paused_node_with_the_longest_log stopped_node_with_the_longest_log
                  leader_whose_rpcd_keeps_dying)
 oc_add_scenarios(operating rolling_restart tokens_on_a_running_cluster witness_and_two_sequencers removed_leader_is_added_again)

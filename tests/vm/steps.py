@@ -98,7 +98,7 @@ def build(first, scratch):
     first.shell("cd op-conductor && packaging/package --build 2 /root/newer", timeout_s=600)
     debs = sorted((scratch / "package").glob("*.deb")), sorted((first.root / "root/newer").glob("*.deb"))
     assert [len(d) for d in debs] == [1, 1], f"not one package each: {debs}"
-    return debs[0][0], debs[1][0]
+    return debs[0][0], shutil.copy(debs[1][0], scratch)
 
 
 def stage(vm, deb, newer, scratch):
@@ -277,26 +277,31 @@ def show_services(vms):
                                               "journalctl --no-pager -q -o short-precise -u op-conductor -n 60 | grep -v Inserted", check=False), flush=True)
 
 
-def play(vms, scratch):
+def play(c, deb):
+    files_before = {vm.name: files_of(vm) for vm in c.vms[1:]}
+    install_all(c, deb)
+    look_at_unit(c)
+    look_at_certificates(c)
+    relay_flashblocks(c)
+    move_leadership(c)
+    watchdog(c)
+    upgrade(c)
+    leave_and_purge(c, files_before)
+    take_over_workers(c)
+
+
+def run(story, vms, scratch, debs):
+    """Plays the story on fresh machines. Builds the packages if debs is None, and returns them."""
     print("== three machines boot", flush=True)
     for vm in vms:
         vm.start()
     say(vms[0].shell(". /etc/os-release; echo $PRETTY_NAME, $(systemctl --version | head -n 1)").strip())
-    deb, newer = build(vms[0], scratch)
+    deb, newer = debs or build(vms[0], scratch.parent)
     for vm in vms:
-        stage(vm, deb, newer, scratch)
-    files_before = {vm.name: files_of(vm) for vm in vms[1:]}
+        stage(vm, deb, newer, scratch.parent)
     c = Cluster(vms, scratch)
     try:
-        install_all(c, deb)
-        look_at_unit(c)
-        look_at_certificates(c)
-        relay_flashblocks(c)
-        move_leadership(c)
-        watchdog(c)
-        upgrade(c)
-        leave_and_purge(c, files_before)
-        take_over_workers(c)
+        story(c, deb)
     except (RuntimeError, TimeoutError, AssertionError):
         show_services(vms)
         raise
@@ -308,3 +313,4 @@ def play(vms, scratch):
             assert mark not in vm.shell("journalctl -q -u op-conductor --no-pager"), f"{mark} in the log of {vm.name}"
     verdict = c.check_journals()
     say(f"journals are sound: {verdict['acknowledged']} blocks acknowledged, no fork")
+    return deb, newer

@@ -27,6 +27,9 @@ oc_add_unit_test(consensus_members_quorum SOURCES requests/members_quorum_test.c
 oc_add_unit_test(consensus_members SOURCES requests/members_test.c LIBS oc_consensus_node oc_consensus_peers)
 oc_add_unit_test(consensus_silent_supervisor SOURCES silent_supervisor_test.c LIBS oc_consensus_node oc_consensus_peers)
 
+oc_add_unit_test(consensus_formation SOURCES formation/formation_test.c ${CMAKE_SOURCE_DIR}/consensus/formation/founding.c
+                 ${CMAKE_SOURCE_DIR}/consensus/formation/repair.c LIBS oc_consensus_core)
+
 oc_add_unit_test(peers_frame SOURCES peers/frame_test.c peers/frame_examples.c LIBS oc_consensus_peers)
 set(PEER_RIG peers/peer_rig.c tls/make_certificate.c)
 oc_add_unit_test(peers_peers SOURCES peers/peers_test.c ${PEER_RIG} LIBS oc_consensus_peers)

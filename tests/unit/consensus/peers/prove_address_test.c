@@ -296,6 +296,33 @@ static void wrong_tokens_do_no_harm(void **state)
     }
 }
 
+/* The resolver takes 127.9 for a name of 127.0.0.9, where nobody listens. Returns whether b finds a at 127.0.0.1. */
+static bool is_found_where_it_calls_from(const char *host, bool knows_key)
+{
+    side_open(&a, "seq-0", 1, 7, 0);
+    side_open(&b, "seq-1", 2, 7, 0);
+    struct membership m = both();
+    struct frame_hello h = a.self;
+    snprintf(m.members[0].address, sizeof m.members[0].address, "seq-0@%s:%u", host, port_of(&a));
+    peers_sync(b.peers, &m, false);
+    h.cluster_id[CLUSTER_ID_BYTES - 1] ^= !knows_key;
+    int fd = call(&b);
+    greet(fd, &h, PURPOSE_CONTROL);
+    bool is_found = run_until(&b.connected, 1, SOON_MS);
+    close(fd);
+    side_close(&a);
+    side_close(&b);
+    return is_found;
+}
+
+static void only_the_key_moves_a_member_and_only_one_with_a_name(void **state)
+{
+    (void)state;
+    assert_true(is_found_where_it_calls_from("127.9", true));
+    assert_false(is_found_where_it_calls_from("127.9", false));
+    assert_false(is_found_where_it_calls_from("127.0.0.9", true));
+}
+
 int main(void)
 {
     (void)signal(SIGPIPE, SIG_IGN);
@@ -309,6 +336,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_stranger_that_becomes_a_member_has_to_prove_it, rig_setup, rig_teardown),
         cmocka_unit_test_setup_teardown(a_member_is_heard_soon_after_a_start, rig_setup, rig_teardown),
         cmocka_unit_test_setup_teardown(a_member_is_asked_at_once_when_it_comes, rig_setup, rig_teardown),
+        cmocka_unit_test_setup_teardown(only_the_key_moves_a_member_and_only_one_with_a_name, rig_setup, rig_teardown),
         cmocka_unit_test_setup_teardown(wrong_tokens_do_no_harm, rig_setup, rig_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,151 @@
+/* The decisions of consensus/formation/. Servers a, b and c are initial members, d and e optional ones. A case gives one
+ * letter for each, which says how it is seen. */
+#include "consensus/formation/founding.h"
+#include "consensus/formation/repair.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+
+#include <cmocka.h>
+
+#define COUNT(array) (sizeof(array) / sizeof *(array))
+enum { A = 1, B, C, D, E, NEW_ID = 10, OURS = 7, THEIRS = 8, LIST_ID = 9 };
+
+static const struct member_list LIST = {5, 3, {{"a", "h:1"}, {"b", "h:2"}, {"c", "h:3"}, {"d", "h:4"}, {"e", "h:5"}}};
+static const struct membership FIVE = {.count = 5,
+                                       .members = {{A, MEMBER_VOTER, "a@h:1"},
+                                                   {B, MEMBER_VOTER, "b@h:2"},
+                                                   {C, MEMBER_VOTER, "c@h:3"},
+                                                   {D, MEMBER_VOTER, "d@h:4"},
+                                                   {E, MEMBER_VOTER, "e@h:5"}}};
+
+static struct sighting sighting_of(char letter, uint64_t id)
+{
+    static const struct sighting table[] = {
+        ['?'] = {.kind = SIGHTING_UNASKED},
+        ['-'] = {.kind = SIGHTING_ABSENT},
+        ['~'] = {.kind = SIGHTING_ABSENT, .told = {LIST_ID, 0, 5}}, /* it had blocks */
+        ['0'] = {.kind = SIGHTING_EMPTY, .told = {LIST_ID, 0, 0}},  /* supports nobody */
+        ['a'] = {.kind = SIGHTING_EMPTY, .told = {LIST_ID, A, 0}},  /* supports a */
+        ['b'] = {.kind = SIGHTING_EMPTY, .told = {LIST_ID, B, 0}},
+        ['x'] = {.kind = SIGHTING_EMPTY, .told = {LIST_ID + 1, B, 0}},
+        ['n'] = {.kind = SIGHTING_EMPTY, .raft_id = NEW_ID, .told = {LIST_ID, 0, 0}},
+        ['u'] = {.kind = SIGHTING_EMPTY, .raft_id = NEW_ID}, /* has no list */
+        ['1'] = {.kind = SIGHTING_ALONE, .raft_id = NEW_ID},
+        ['o'] = {.kind = SIGHTING_MEMBER, .cluster_id = {OURS}, .told = {LIST_ID, 0, 0}},
+        ['O'] = {.kind = SIGHTING_MEMBER, .cluster_id = {OURS}, .told = {LIST_ID, 0, 5}},
+        ['R'] = {.kind = SIGHTING_MEMBER, .cluster_id = {OURS}, .raft_id = NEW_ID, .told = {LIST_ID, 0, 5}},
+        ['t'] = {.kind = SIGHTING_MEMBER, .cluster_id = {THEIRS}, .raft_id = NEW_ID, .told = {LIST_ID, 0, 0}},
+        ['T'] = {.kind = SIGHTING_MEMBER, .cluster_id = {THEIRS}, .told = {LIST_ID, 0, 5}, .is_growing = true},
+        ['X'] = {.kind = SIGHTING_MEMBER, .cluster_id = {THEIRS}, .told = {LIST_ID + 1, 0, 5}, .is_growing = true},
+    };
+    struct sighting s = table[(unsigned char)letter];
+    s.raft_id += id;
+    return s;
+}
+
+static const struct founding_view *view_of_b(const char *letters)
+{
+    static struct sighting seen[5];
+    static struct founding_view v = {.list = &LIST, .self = &seen[1]};
+    for (unsigned i = 0; i < COUNT(seen); i++) {
+        seen[i] = sighting_of(letters[i], A + i);
+        v.seen[i] = &seen[i];
+    }
+    return &v;
+}
+
+static void a_founder_needs_an_empty_majority_and_no_cluster(void **state)
+{
+    static const struct {
+        const char *seen;
+        uint64_t founder_id;
+    } cases[] = {{"a00--", A}, {"000--", B}, {"-0b--", B}, {"-0---", 0}, {"-0-00", 0}, {"x0x--", 0}, {"a0?--", 0},
+                 {"a0t--", 0}, {"a01--", 0}, {"a0~--", 0}, {"a0a-T", 0}, {"a0a?-", 0}};
+    char why[TEXT_SIZE];
+    (void)state;
+    for (size_t i = 0; i < COUNT(cases); i++)
+        if (founding_choose(view_of_b(cases[i].seen), why) != cases[i].founder_id)
+            fail_msg("%s: %s", cases[i].seen, why);
+}
+
+static void a_majority_waits_a_moment_for_the_rest(void **state)
+{
+    static const char *const never[] = {"aba--", "-b-bb", "xbx--", "b0b--"};
+    struct membership m;
+    (void)state;
+    assert_true(founding_is_due(view_of_b("bbb--"), 1000, 1000));
+    assert_false(founding_is_due(view_of_b("-bb--"), 1000, 2000));
+    assert_true(founding_is_due(view_of_b("-bb--"), 1000, 5000));
+    for (size_t i = 0; i < COUNT(never); i++)
+        assert_false(founding_is_due(view_of_b(never[i]), 1000, 99000));
+    founding_make_membership(view_of_b("-bb00"), &m);
+    assert_int_equal(configuration_count_voters(&m), 3);
+    assert_true(identity_is_placeholder(&m.members[0]));
+    assert_int_equal(m.members[2].id, C);
+}
+
+static void a_log_is_left_only_when_its_cluster_is_dead(void **state)
+{
+    static const struct {
+        const char *seen;
+        unsigned voters;
+        bool gives_way;
+    } cases[] = {{"tot--", 3, true},  {"non--", 3, true},  {"to0--", 3, false}, {"to---", 3, false},
+                 {"RoR--", 3, false}, {"nOn--", 3, false}, {"tOt--", 3, false}, {"TOT--", 3, true},
+                 {"TOn--", 3, false}, {"XOX--", 3, false}, {"TOT--", 5, false}, {"TOTT-", 5, true}};
+    struct membership m = FIVE;
+    (void)state;
+    for (size_t i = 0; i < COUNT(cases); i++) {
+        m.count = cases[i].voters;
+        if (founding_must_give_way(view_of_b(cases[i].seen), &m) != cases[i].gives_way)
+            fail_msg("%s of %u voters", cases[i].seen, m.count);
+    }
+}
+
+static void a_leader_takes_in_only_who_belongs(void **state)
+{
+    static const uint8_t cluster_id[CLUSTER_ID_BYTES] = {OURS};
+    static const struct {
+        uint64_t id;
+        unsigned members;
+        char seen;
+        enum repair repair;
+    } cases[] = {{C, 3, 'n', REPAIR_REJOIN}, {C, 3, 'u', REPAIR_REJOIN}, {C, 3, '1', REPAIR_REJOIN},
+                 {C, 3, 'R', REPAIR_REJOIN}, {C, 3, 't', REPAIR_NONE},   {C, 3, 'O', REPAIR_NONE},
+                 {C, 3, '-', REPAIR_NONE},   {C, 2, 'n', REPAIR_JOIN},   {C, 2, 'O', REPAIR_NONE},
+                 {C, 2, 'u', REPAIR_NONE},   {D, 3, 'O', REPAIR_JOIN},   {D, 3, 'T', REPAIR_NONE},
+                 {D, 4, '-', REPAIR_LEAVE}};
+    struct membership m = FIVE;
+    struct sighting seen;
+    struct repair_input in = {.list = &LIST, .membership = &m, .cluster_id = cluster_id, .seen = &seen};
+    (void)state;
+    for (size_t i = 0; i < COUNT(cases); i++) {
+        m.count = cases[i].members;
+        seen = sighting_of(cases[i].seen, cases[i].id);
+        in.name = LIST.members[cases[i].id - A].name;
+        in.auto_rejoin = true;
+        if (repair_choose(&in, REPAIR_LEAVE_MS) != cases[i].repair)
+            fail_msg("%s, seen as %c, of %u members", in.name, cases[i].seen, m.count);
+        in.auto_rejoin = false;
+        assert_int_not_equal(repair_choose(&in, REPAIR_LEAVE_MS), REPAIR_REJOIN);
+    }
+    assert_int_equal(repair_choose(&in, REPAIR_LEAVE_MS - 1), REPAIR_NONE);
+    in.is_connected = true;
+    m.members[3].role = MEMBER_STANDBY;
+    assert_int_equal(repair_choose(&in, REPAIR_LEAVE_MS), REPAIR_NONE);
+    m.members[3].role = MEMBER_SPARE;
+    assert_int_equal(repair_choose(&in, REPAIR_LEAVE_MS), REPAIR_PROMOTE);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_founder_needs_an_empty_majority_and_no_cluster),
+        cmocka_unit_test(a_majority_waits_a_moment_for_the_rest),
+        cmocka_unit_test(a_log_is_left_only_when_its_cluster_is_dead),
+        cmocka_unit_test(a_leader_takes_in_only_who_belongs),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
