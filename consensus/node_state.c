@@ -108,7 +108,9 @@ static uint64_t find_preferred(const struct node *n, uint64_t priority, uint64_t
 void node_take_self_record(struct node *n, const struct msg_self_record *record)
 {
     struct leader_view view;
-    peers_set_record(n->peers, record);
+    struct msg_self_record told = *record;
+    told.acknowledged = leader_view_find_acknowledged(n);
+    peers_set_record(n->peers, &told);
     n->commits.is_idle = !record->paused && !record->sequencing;
     n->commits.is_paused = record->paused != 0;
     n->is_stopped = record->reason == READY_STOPPED;
@@ -131,6 +133,7 @@ void node_tick(struct node *n)
     log_wait_tick(&n->waits, now);
     members_tick(n, now);
     transfer_tick(n, now);
+    export_tick(n, now);
 }
 
 static uint64_t earliest(uint64_t a, uint64_t b)
@@ -142,6 +145,7 @@ uint64_t node_deadline_ms(const struct node *n)
 {
     uint64_t ns = earliest(log_wait_deadline_ns(n->waits), members_deadline_ns(n));
     ns = earliest(ns, transfer_deadline_ns(&n->transfer));
+    ns = earliest(ns, export_deadline_ns(n));
     ns = earliest(ns, n->publisher.page_ns + PAGE_BEAT_MS * UINT64_C(1000000));
     return earliest(driver_deadline_ms(n->driver), (ns + 999999) / 1000000);
 }

@@ -38,7 +38,8 @@ static const char *verb_text(uint32_t verb)
 static void on_result(void *ctx, uint64_t request_id, const struct msg_node_result *r)
 {
     struct healthd *d = ctx;
-    enum log_level level = r->rc == NODE_OK ? LOG_INFO : LOG_WARN;
+    bool is_routine = r->verb == NODE_CMD_FOLLOW && (r->rc == NODE_OK || r->rc == NODE_AHEAD);
+    enum log_level level = is_routine ? LOG_DEBUG : r->rc == NODE_OK ? LOG_INFO : LOG_WARN;
     LOG_AT(level, "op-node command done", LOG_S("command", verb_text(r->verb)), LOG_S("result", rc_text(r->rc)),
            LOG_U("took_us", r->duration_us), LOG_U("posted", r->posted_count), LOG_U("head", r->head.number),
            LOG_HASH("hash", r->head.hash), LOG_S("text", r->text));

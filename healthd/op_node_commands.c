@@ -121,6 +121,8 @@ void commands_submit(struct commands *c, uint64_t request_id, const struct msg_n
         put_stop_first(c, &job, now_ns);
     } else {
         c->queue[c->queued++] = job;
+        if (c->busy && c->job.cmd.verb == NODE_CMD_FOLLOW) /* a take-over must not wait for it */
+            command_finish(c, NODE_REFUSED, NODE_DONT_KNOW, "superseded by another command", now_ns);
     }
 }
 

@@ -126,7 +126,12 @@ static void on_read(void *ctx, const struct rpc_answer *a)
     c->failures = 0;
     if (status.unsafe_head.number != c->head.number)
         c->progress_ns = now_ns;
+    bool went_back = c->posted_count > 0 && status.unsafe_head.number < c->head.number;
     c->head = status.unsafe_head;
+    if (went_back && c->job.cmd.verb == NODE_CMD_FOLLOW) { /* L1 may have lost the blocks: do not post them again */
+        command_finish(c, NODE_LEFT_BLOCKS, NODE_DONT_KNOW, "op-node went back", now_ns);
+        return;
+    }
     if (c->comparison.is_running && is_comparing(c, &status, now_ns))
         return;
     if (c->job.cmd.must_compare != 0 && c->job.cmd.verb != NODE_CMD_ADOPT &&

@@ -146,6 +146,12 @@ static void record_origin_fields(struct layout *l, struct msg_self_record *r)
     bytes(l, r->went_back_from.hash, HASH_SIZE);
 }
 
+static void acknowledged_fields(struct layout *l, struct msg_self_record *r)
+{
+    u64(l, &r->acknowledged.number);
+    bytes(l, r->acknowledged.hash, HASH_SIZE);
+}
+
 static void member_fields(struct layout *l, struct member *m)
 {
     uint32_t role = m->role;
@@ -302,6 +308,7 @@ void frame_put_record(struct frame_out *out, const struct frame_record *record)
     record_origin_fields(&l, &r.record);
     reached_fields(&l, &r);
     u64(&l, &r.record.priority);
+    acknowledged_fields(&l, &r.record);
     finish_small(out, (struct frame_fields){.kind = FRAME_RECORD}, &l);
 }
 
@@ -368,6 +375,8 @@ int frame_get_record(const uint8_t *data, size_t len, struct frame_record *ret)
         reached_fields(&l, ret);
     if (len >= RECORD_BYTES + REACHED_BYTES + sizeof ret->record.priority)
         u64(&l, &ret->record.priority);
+    if (len >= RECORD_BYTES + REACHED_BYTES + sizeof ret->record.priority + sizeof ret->record.acknowledged)
+        acknowledged_fields(&l, &ret->record);
     ret->valid = valid == 1;
     if (ret->record.reason >= READY_REASON_COUNT)
         ret->record.reason = READY_UNKNOWN; /* from a later version: not ready in any case */

@@ -7,6 +7,9 @@
 #include "shared/base/err.h"
 #include "shared/base/fd.h"
 
+/* The loop copies this much in one turn. The whole window could take longer than an election timeout. */
+#define TURN_BYTES ((size_t)2 << 20)
+
 /* Seals a memfd after a write with result rc. Returns the memfd, or closes it and returns a negative code. */
 static int seal(int fd, int rc)
 {
@@ -24,60 +27,106 @@ static void send_error(struct node *n, uint64_t request_id, int rc)
     channels_send_supervisor(n->channels, MSG_EXPORT_RESULT, request_id, &result, -1);
 }
 
-/* The next item to write after item i: first the oldest one, then those from `first` on. */
-static unsigned next_item(unsigned i, unsigned first)
+/* Chooses the records, and makes a memfd if there are any. */
+static int begin_copy(const struct window *w, struct payload_export *job)
 {
-    return i < first ? first : i + 1;
-}
-
-/* Writes the records of item `oldest` and of those from item `first` on, each after its length. Returns a memfd, or a
- * negative code. */
-static int write_records(const struct window *w, unsigned oldest, unsigned first, struct msg_export_result *result)
-{
-    for (unsigned i = oldest; i < window_count(w); i = next_item(i, first)) {
+    const struct msg_export *req = &job->request;
+    struct msg_export_result *result = &job->result;
+    unsigned end = window_count(w);
+    while (req->up_to.number != 0 && end > 0 && !block_id_equal(&window_at(w, end - 1)->block, &req->up_to))
+        end--;
+    result->term = job->wait.term;
+    if (end == 0)
+        return req->up_to.number != 0 ? OC_EUNKNOWN : 0;
+    result->head_valid = 1;
+    result->head = window_at(w, end - 1)->block;
+    unsigned first = end;
+    while (first > 0 && window_at(w, first - 1)->record != NULL &&
+           window_at(w, first - 1)->block.number > req->above_number)
+        first--;
+    unsigned oldest = req->with_oldest != 0 ? 0 : first;
+    while (oldest < first && window_at(w, oldest)->record == NULL)
+        oldest++;
+    if (oldest == end)
+        return 0;
+    for (unsigned i = oldest; i < end; i = i < first ? first : i + 1) {
         result->record_count++;
         result->total_bytes += sizeof(uint64_t) + window_at(w, i)->record_len;
     }
-    int fd = fd_make_memfd("op-conductor-export", result->total_bytes), rc = fd < 0 ? fd : 0;
-    for (unsigned i = oldest; i < window_count(w) && rc == 0; i = next_item(i, first)) {
-        const struct window_item *item = window_at(w, i);
-        uint64_t len = item->record_len;
-        rc = fd_write_all(fd, &len, sizeof len);
-        if (rc == 0)
-            rc = fd_write_all(fd, item->record, item->record_len);
-    }
-    return seal(fd, rc);
+    job->number = window_at(w, oldest)->block.number;
+    job->first_number = job->number + (first - oldest);
+    job->fd = fd_make_memfd("op-conductor-export", result->total_bytes);
+    return job->fd < 0 ? job->fd : 0;
 }
 
-static int send_export(struct node *n, const struct payload_export *job)
+static bool has_more(const struct payload_export *job)
 {
-    struct msg_export_result result = {.term = job->wait.term, .head_valid = window_head(n->window) != NULL};
-    unsigned first = window_count(n->window);
-    int fd = -1;
-    if (result.head_valid)
-        result.head = *window_head(n->window);
-    while (first > 0 && window_at(n->window, first - 1)->record != NULL &&
-           window_at(n->window, first - 1)->block.number > job->above_number)
-        first--;
-    unsigned oldest = job->with_oldest ? 0 : first;
-    while (oldest < first && window_at(n->window, oldest)->record == NULL)
-        oldest++;
-    if (oldest < window_count(n->window)) {
-        fd = write_records(n->window, oldest, first, &result);
-        if (fd < 0)
-            return fd;
-    }
-    channels_send_supervisor(n->channels, MSG_EXPORT_RESULT, job->wait.request_id, &result, fd);
-    fd_close(&fd);
-    return 0;
+    return job->fd >= 0 && job->number <= job->result.head.number;
 }
 
-static void finish(void *ctx, struct log_wait *w, int rc)
+/* Writes the next part of the records, each after its length. */
+static int copy_part(const struct window *w, struct payload_export *job)
+{
+    int rc = 0;
+    for (size_t left = TURN_BYTES; rc == 0 && left > 0 && has_more(job);) {
+        const struct window_item *item = window_find_number(w, job->number);
+        /* The window may change between two turns. While it has the last block, those below are the same ones. */
+        if (item == NULL || item->record == NULL || item->record_len <= job->copied_bytes ||
+            window_find_hash(w, job->result.head.hash) == NULL)
+            return OC_ESTALE;
+        uint64_t len = item->record_len;
+        size_t part = len - job->copied_bytes < left ? len - job->copied_bytes : left;
+        if (job->copied_bytes == 0)
+            rc = fd_write_all(job->fd, &len, sizeof len);
+        if (rc == 0)
+            rc = fd_write_all(job->fd, item->record + job->copied_bytes, part);
+        left -= part;
+        job->copied_bytes += part;
+        if (job->copied_bytes == len) {
+            job->copied_bytes = 0;
+            job->number = job->number < job->first_number ? job->first_number : job->number + 1;
+        }
+    }
+    return rc;
+}
+
+/* Copies a part, and answers after the last one. With an error in rc, it answers at once. */
+static void take_turn(struct node *n, struct payload_export *job, int rc)
 {
     if (rc == 0)
-        rc = send_export(ctx, (struct payload_export *)w);
-    if (rc != 0)
-        send_error(ctx, w->request_id, rc);
+        rc = copy_part(n->window, job);
+    job->next_turn_ns = rc == 0 && has_more(job) ? clock_mono_ns() : 0;
+    if (job->next_turn_ns != 0)
+        return;
+    if (rc == 0 && job->fd >= 0)
+        rc = fd_seal(job->fd, FD_SEALS_FINAL);
+    if (rc == 0)
+        channels_send_supervisor(n->channels, MSG_EXPORT_RESULT, job->wait.request_id, &job->result, job->fd);
+    else
+        send_error(n, job->wait.request_id, rc);
+    fd_close(&job->fd);
+}
+
+static void on_barrier(void *ctx, struct log_wait *w, int rc)
+{
+    struct node *n = ctx;
+    struct payload_export *job = (struct payload_export *)w;
+    take_turn(n, job, rc == 0 ? begin_copy(n->window, job) : rc);
+}
+
+void export_tick(struct node *n, uint64_t now_ns)
+{
+    for (struct payload_export *job = n->exports; job < n->exports + EXPORTS_IN_FLIGHT_MAX; job++)
+        if (job->next_turn_ns != 0)
+            take_turn(n, job, now_ns < job->wait.deadline_ns ? 0 : OC_EDEADLINE);
+}
+
+uint64_t export_deadline_ns(const struct node *n)
+{
+    for (unsigned i = 0; i < EXPORTS_IN_FLIGHT_MAX; i++)
+        if (n->exports[i].next_turn_ns != 0)
+            return n->exports[i].next_turn_ns;
+    return UINT64_MAX;
 }
 
 void export_request(struct node *n, const struct chan_msg *msg)
@@ -85,17 +134,17 @@ void export_request(struct node *n, const struct chan_msg *msg)
     const struct msg_export *req = msg->body;
     struct payload_export *job = n->exports;
     int rc = req->is_local != 0 ? 0 : node_check_leader(n);
-    while (job < n->exports + EXPORTS_IN_FLIGHT_MAX && job->wait.is_waiting)
+    while (job < n->exports + EXPORTS_IN_FLIGHT_MAX && (job->wait.is_waiting || job->next_turn_ns != 0))
         job++;
     if (rc == 0 && job == n->exports + EXPORTS_IN_FLIGHT_MAX)
         rc = OC_EFULL;
     if (rc == 0) {
         *job = (struct payload_export){
-            .wait = {.request_id = msg->request_id, .deadline_ns = req->deadline_mono_ns, .done = finish, .ctx = n},
-            .above_number = req->above_number,
-            .with_oldest = req->with_oldest != 0};
+            .wait = {.request_id = msg->request_id, .deadline_ns = req->deadline_mono_ns, .done = on_barrier, .ctx = n},
+            .request = *req,
+            .fd = -1};
         if (req->is_local != 0) {
-            finish(n, &job->wait, 0);
+            on_barrier(n, &job->wait, 0);
             return;
         }
         /* If the chain went on without consensus, adopt its head. The barrier comes after that in the log. */

@@ -34,7 +34,9 @@ void leader_view_take(const struct node *n, struct leader_view *ret)
         struct member_head *head = &ret->members.of[i];
         struct msg_self_record record;
         uint64_t age;
-        *head = (struct member_head){.is_self = m->id == n->raft_id, .voter = m->role == MEMBER_VOTER, .is_placeholder = identity_is_placeholder(m)};
+        *head = (struct member_head){.is_self = m->id == n->raft_id,
+                                     .voter = m->role == MEMBER_VOTER,
+                                     .is_placeholder = identity_is_placeholder(m)};
         if (peers_get_record(n->peers, m->id, now, &record, &age)) {
             /* A zero hash: that node does not know its op-node's head. A witness has no op-node. */
             head->has_told = memcmp(record.unsafe_head.hash, NONE, HASH_SIZE) != 0 || record.reason == READY_WITNESS;
@@ -47,6 +49,22 @@ void leader_view_take(const struct node *n, struct leader_view *ret)
             head->refuses = record.reason == READY_REFUSES;
         }
     }
+}
+
+struct block_id leader_view_find_acknowledged(const struct node *n)
+{
+    struct driver_view view = node_view(n);
+    struct leader_view v;
+    if (!view.leader_ready)
+        return (struct block_id){0};
+    leader_view_take(n, &v);
+    for (unsigned i = v.chain.count; i-- > 0;) {
+        const struct block_id *block = &v.chain.blocks[i].block;
+        if (acknowledgements_get(&n->commits.acknowledgements, view.term, block->hash) == ACK_YES &&
+            window_find_hash(n->window, block->hash) != NULL)
+            return *block;
+    }
+    return (struct block_id){0};
 }
 
 void leader_view_report(struct node *n, const struct leader_view *v, enum head_event kind, const struct block_id *block)

@@ -15,6 +15,10 @@ struct leader_view {
 
 void leader_view_take(const struct node *n, struct leader_view *ret);
 
+/* The newest committed block that the sequencer can no longer replace. All zero: there is none, or this node does not
+ * lead, and so cannot know. */
+struct block_id leader_view_find_acknowledged(const struct node *n);
+
 /* Tells the supervisor what happens to the head because of `block`. */
 void leader_view_report(struct node *n, const struct leader_view *v, enum head_event kind,
                         const struct block_id *block);

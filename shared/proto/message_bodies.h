@@ -113,6 +113,7 @@ struct msg_transfer_result {
 /* Asks the leader for the head and every payload above `above_number`, after a barrier in the current term. */
 struct msg_export {
     uint64_t above_number;
+    struct block_id up_to; /* end with this block, and fail if the chain does not have it. Number 0: the head */
     uint64_t deadline_mono_ns;
     uint32_t is_local;    /* take what this node has, without a barrier; it need not lead */
     uint32_t with_oldest; /* also the oldest payload: see msg_node_cmd.must_compare */
@@ -221,7 +222,8 @@ struct msg_self_record {
     struct block_id safe_head;
     struct block_id went_back; /* where op-node went back to in the last minute, perhaps because of a reorg of L1 */
     struct block_id went_back_from;
-    uint64_t priority; /* --raft.priority while it can take over at once, else 0 */
+    uint64_t priority;            /* --raft.priority while it can take over at once, else 0 */
+    struct block_id acknowledged; /* consensus fills it in on a leader: see leader_view_find_acknowledged() */
 };
 
 /* ---- op-node ---- */

@@ -148,6 +148,7 @@ static void run(struct conductor *c)
     operator_on_time(c);
     left_on_time(c);
     guide_on_time(c);
+    feed_on_time(c);
     operator_pause_beside_rival(c);
     do {
         decide_gather_input(c, &in, &target);
@@ -193,7 +194,7 @@ int conductor_on_message(struct conductor *c, uint64_t now_ns, struct chan_msg *
         leadership_on_message(c, msg->body);
         break;
     case MSG_EXPORT_RESULT:
-        if (!guide_on_export_result(c, msg))
+        if (!guide_on_export_result(c, msg) && !feed_on_export_result(c, msg))
             start_on_export_result(c, msg);
         break;
     case MSG_HEAD_EVENT:

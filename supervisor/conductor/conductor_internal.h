@@ -13,6 +13,7 @@
 #include "supervisor/conductor/observe/rpcd_health.h"
 #include "supervisor/conductor/record_events.h"
 #include "supervisor/conductor/sequencer/commit_permit.h"
+#include "supervisor/conductor/sequencer/feed_follower.h"
 #include "supervisor/conductor/sequencer/guide_follower.h"
 #include "supervisor/conductor/sequencer/left_blocks.h"
 #include "supervisor/conductor/sequencer/sequencer_states.h"
@@ -140,6 +141,7 @@ struct conductor {
     struct permit permit;
     struct left_blocks left;
     struct guide guide;
+    struct feed feed;
     struct hold_down hold_down;
     struct choose_history choices;
 

@@ -17,6 +17,10 @@ static void check_rewind(struct host *h, const struct proposal *p)
 {
     struct world *w = h->world;
     for (uint64_t number = p->block.number; number <= p->expected.number && number < BLOCKS_MAX; number++) {
+        const struct window_item *old = window_find_number(h->node->window, number);
+        if (old != NULL && w->blocks[block_find(w, old->block.hash)].was_fed &&
+            block_is_good(w, block_find(w, old->block.hash)))
+            world_fail(w, "%s replaces block %" PRIu64 ", which a follower was given", h->options.server_id, number);
         if (w->acked_at[number] == 0)
             continue;
         const struct sim_block *b = &w->blocks[w->acked_at[number]];
@@ -179,6 +183,15 @@ void check_acknowledged(struct host *h, uint32_t block, uint64_t index)
         w->longest_gap_ms = w->now_ms - w->last_acked_ms;
     w->last_acked_ms = w->now_ms;
     w->last_acked = w->last_sent = block;
+}
+
+void check_posted(struct host *h, uint32_t block)
+{
+    if (h->last_verb != NODE_CMD_FOLLOW)
+        return;
+    h->world->blocks[block].was_fed = true;
+    h->world->fed_count++;
+    world_log(h->world, h, "op-node is given block %" PRIu64 " (%u)", h->world->blocks[block].id.number, block);
 }
 
 /* On the consensus head, unless leadership has moved on without this node knowing. */

@@ -57,7 +57,7 @@ void faults_plan(struct world *w)
     plan.loss = (unsigned)dice_below(&w->dice, 10);
     plan.slow = (unsigned)dice_below(&w->dice, 15);
     plan.disk_ms = (unsigned)dice_below(&w->dice, 20);
-    plan.gossip_loss = (unsigned)dice_below(&w->dice, 30);
+    plan.gossip_loss = dice_chance(&w->dice, 20) ? 100 : (unsigned)dice_below(&w->dice, 30);
     w->network.reorders = dice_chance(&w->dice, 30);
     plan.is_gentle = false;
     w->late_duplicates = dice_chance(&w->dice, 50);

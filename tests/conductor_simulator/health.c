@@ -193,6 +193,8 @@ void health_step(struct host *h)
     struct letter *l;
     bool is_news = false;
     while ((l = channel_take(h->world, &h->channels[SUP_TO_HEALTH])) != NULL) {
+        if (l->type == MSG_NODE_CMD && l->fd >= 0)
+            h->last_verb = ((const struct msg_node_cmd *)l->body)->verb;
         healthd_take(d->healthd, l->type, l->request_id, l->body, l->fd);
         letter_free(l);
         is_news = true;

@@ -224,6 +224,7 @@ void opnode_request(struct opnode *o, uint64_t id, const char *body)
         uint32_t block = find_block(o, body, "\"blockHash\":\"0x");
         if (block == 0)
             world_fail(w, "a payload is posted that was never sealed");
+        check_posted(o->host, block);
         opnode_receive(o, block);
         health_answer(o->host, id, "\"result\":null");
     } else if (strstr(body, "admin_startSequencer") != NULL) {

@@ -15,6 +15,8 @@
 #define GENTLE_GAP_MS 3000
 /* So soon after a leader has gone, a node that is ready leads. */
 #define ELECTION_MS 4000
+/* So soon after a block is acknowledged, the followers have it without gossip. */
+#define FED_MS 1000
 #define JOIN_MS 30000
 /* The other node may have to start first, and its health must be checked. A leader that is not ready waits ten seconds
  * for it. */
@@ -288,6 +290,43 @@ static void scenario_useless_leader(struct world *w)
     faults_end(w, false);
 }
 
+/* ---- gossip fails: the conductors give the followers the blocks, but only for that time ---- */
+
+static void scenario_no_gossip(struct world *w)
+{
+    expect_settled(w);
+    w->gossip_loss_percent = 100;
+    run_ms(w, 3000 + w->block_time_ms, false);
+    for (unsigned round = 0; round < 5; round++) {
+        uint32_t block = w->last_acked;
+        run_ms(w, FED_MS, false);
+        for (const struct host *h = w->hosts; h < w->hosts + w->host_count; h++)
+            if (votes(h) && !h->witness && !block_is_ancestor(w, block, h->opnode.head))
+                world_fail(w, "without gossip, the op-node of %s lags", h->options.server_id);
+    }
+    w->gossip_loss_percent = 0;
+    run_ms(w, 35000, false);
+    uint64_t fed_count = w->fed_count;
+    run_ms(w, 5000, false);
+    if (w->fed_count != fed_count)
+        world_fail(w, "blocks are posted although gossip works");
+}
+
+/* The answer to a commit gets lost again and again, so that the sequencer replaces committed blocks. */
+static void scenario_lost_answers(struct world *w)
+{
+    expect_settled(w);
+    w->gossip_loss_percent = 100;
+    for (uint64_t end = w->now_ms + 15000; w->now_ms < end; world_step(w)) {
+        struct host *h = find_leader(w);
+        if (h == NULL || h->opnode.state != OPNODE_COMMIT || h->node->waits == NULL || !dice_chance(&w->dice, 10))
+            continue;
+        rpc_kill(h);
+        h->opnode.commit_deadline_ms = w->now_ms;
+    }
+    faults_end(w, false);
+}
+
 /* ---- an operator takes the chain past consensus ---- */
 
 static void tell_override(struct host *h, bool on)
@@ -421,6 +460,10 @@ void scenarios_run(struct world *w)
             scenario_override(w);
         else if (percent < 33)
             scenario_useless_leader(w);
+        else if (percent < 36)
+            scenario_no_gossip(w);
+        else if (percent < 41)
+            scenario_lost_answers(w);
         else
             scenario_many_faults(w);
     }

@@ -37,6 +37,7 @@ struct sim_block {
     uint64_t slot_ms;  /* wall clock */
     uint64_t built_ms;
     uint64_t acked_ms; /* answered with success; 0: never */
+    bool was_fed;      /* to the op-node of a follower */
 };
 
 /* ---- channels of one host ---- */
@@ -122,6 +123,7 @@ struct host {
     struct conductor *conductor;
     struct page_supervisor sup_page;
     uint64_t sup_wake_ns;
+    uint32_t last_verb; /* of its commands that bring blocks */
     bool leaving, left;
     bool resumed;     /* by an operator, ever */
     bool must_resume; /* as soon as it is up */
@@ -178,7 +180,7 @@ struct world {
     uint64_t acked_count, last_acked_ms, longest_gap_ms;
     uint32_t last_acked;
     uint32_t last_sent; /* to the batcher: acknowledged, or built under an override */
-    uint64_t starts, rewinds, adoptions, longest_resume_ms;
+    uint64_t fed_count, starts, rewinds, adoptions, longest_resume_ms;
 };
 
 /* ---- world.c ---- */
@@ -270,6 +272,8 @@ void check_view(struct host *h);
 void check_members(struct host *h);
 /* Consensus answers a commit with success. */
 void check_acknowledged(struct host *h, uint32_t block, uint64_t index);
+/* A conductor gives its op-node `block`. */
+void check_posted(struct host *h, uint32_t block);
 /* op-node begins to sequence on `block`. */
 void check_started(struct host *h, uint32_t block);
 /* NULL when everybody agrees and one sequences; else what is missing. */

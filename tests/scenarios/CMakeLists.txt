@@ -8,7 +8,7 @@ function(oc_add_scenarios group)
 endfunction()
 
 oc_add_scenarios(behind new_leader_10_blocks_behind behind_by_more_than_the_window duplicate_payload_trap
-                 only_client_back_30_blocks_behind)
+                 only_client_back_30_blocks_behind followers_without_gossip)
 oc_add_scenarios(unhealthy two_unhealthy_and_one_healthy leader_unhealthy_but_alone stop_hangs old_leader_does_not_stop)
 oc_add_scenarios(unsafe_head same_height_rebuild_after_a_commit_timeout stale_sequencer_leads_again
                  re_election_with_the_sequencer_running refused_blocks_are_dropped)

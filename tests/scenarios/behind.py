@@ -18,6 +18,43 @@ def take_over_behind(s, blocks, within_s):
     s.join_gossip(target)
 
 
+@scenario(block_time_ms=500, flags=["--healthcheck.unsafe-interval=3"])
+def followers_without_gossip(s):
+    """Gossip fails. The conductors give each block to the followers, so one of them takes over without catching up.
+    They post nothing while gossip works, or while they are paused."""
+    lead = s.c.wait_sequencer()
+    fed, paused = s.others(lead)
+    before = wall_ms()
+    s.wait_moving(4)
+    assert s.count(fed, "posted", before) == 0, "blocks were posted although gossip works"
+    paused.call("conductor_pause")
+    for n in (fed, paused):
+        s.cut_gossip(n)
+    cl.wait_for(lambda: s.count(fed, "posted", before), 10, "the first posted block")
+    for _ in range(6):
+        s.wait_moving(1)
+        assert s.el_head(lead) - s.el_head(fed) <= 3, f"{fed.name} lags"
+    assert s.count(paused, "posted", before) == 0, "a paused conductor posted blocks"
+    paused.call("conductor_resume")
+    s.wait_caught_up(paused, 5)
+    s.cost("the leader dies", lead.kill_tree, lambda: s.c.wait_sequencer(20, not_this=lead), 5)
+
+
+@scenario(flags=["--healthcheck.unsafe-interval=2", "--raft.heartbeat-timeout=1s"])
+def all_followers_too_old(s):
+    """The leader dies while the heads of all followers are too old. They do not wait two election timeouts for a
+    better candidate."""
+    lead = s.c.wait_sequencer()
+    for n in s.others(lead):
+        n.call("conductor_pause")
+        s.cut_gossip(n)
+    s.wait_moving(15)
+    cl.wait_for(lambda: not any(n.call("conductor_sequencerHealthy") for n in s.others(lead)), 10, "old heads")
+    for n in s.others(lead):
+        n.call("conductor_resume")
+    s.cost("the leader dies", lead.kill_tree, lambda: s.c.wait_sequencer(20, not_this=lead), 1.5)
+
+
 @scenario(block_time_ms=250)
 def new_leader_2_blocks_behind(s):
     """The new leader's op-node is two blocks behind. It gets both and starts to sequence. (With the Go op-conductor it

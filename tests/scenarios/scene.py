@@ -125,7 +125,7 @@ class Scene:
         return self.sim(node)["head"]
 
     def cut_gossip(self, node):
-        """Its op-node gets no blocks from other op-nodes any more. Its conductor gives it what is missing after some time."""
+        """Its op-node gets no blocks from other op-nodes any more. Its conductor gives it what is missing."""
         self.switch(node, gossip_drop_in=100, no_sync=1)
 
     def join_gossip(self, node):
@@ -133,8 +133,9 @@ class Scene:
 
     def fall_behind(self, node, blocks):
         """Cuts the node off until it is at least that many blocks behind. The chain goes on."""
-        self.cut_gossip(node)
         self.switch(node, el_syncing=1)  # so its conductor gives it no blocks
+        self.wait_reason(node, "el_syncing")
+        self.cut_gossip(node)
         start = self.el_head(node)
         timeout = 30 + 3 * blocks * self.c.block_time_ms / 1000
         cl.wait_for(lambda: self.c.head() >= start + blocks, timeout, f"{node.name} to be {blocks} blocks behind")

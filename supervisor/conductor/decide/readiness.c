@@ -2,6 +2,9 @@
 
 #include "supervisor/conductor/conductor_internal.h"
 
+#include <string.h>
+
+#define RECORD_MAX_AGE_MS 1500
 #define VERDICT_KEEP_MIN_NS (3000 * MS_NS)
 #define ELECTION_MIN_NS (1000 * MS_NS)
 /* A block is late after two block times, or after this time if that is longer. */
@@ -41,6 +44,21 @@ static bool whole_chain_stands_still(const struct conductor *c)
            c->node.health.unsafe_head.number + 1 >= c->lead.last.head.number;
 }
 
+/* Whether a leader is needed, op-node only lacks blocks that consensus has, and no ready voter lacks fewer. A node that
+ * is not ready lets the others go first in an election. If all did, they would only lose time. */
+static bool is_as_good_as_any(const struct conductor *c)
+{
+    if (*c->lead.last.leader_id != '\0' || !c->node.health.only_old_head || !c->lead.last.head_valid ||
+        c->node.health.unsafe_head.number == 0 || c->feed.failures > 0)
+        return false;
+    for (const struct page_server *s = NULL; (s = conductor_next_other(c, s)) != NULL;)
+        if (s->suffrage == SUFFRAGE_VOTER && strcmp(s->id, c->lead.leader_id) != 0 &&
+            s->record_age_ms < RECORD_MAX_AGE_MS && s->record.reason == READY_OK &&
+            s->record.unsafe_head.number > c->node.health.unsafe_head.number)
+            return false;
+    return true;
+}
+
 /* Whether nothing is wrong except that the leader's op-node went back, and the chain is being built anew from there. */
 static bool is_rebuilding(const struct conductor *c)
 {
@@ -62,9 +80,10 @@ enum ready_reason readiness_of_node(const struct conductor *c)
         return READY_CONDUCTOR_DISABLED;
     if (c->left.state == LEFT_ALONE || (!leadership_is_ours(c) && c->view.op_node_left != 0))
         return READY_OTHER_BRANCH;
-    if (guide_is_refused(c))
+    if (feed_is_refused(c))
         return READY_REFUSES;
-    if ((!c->node.is_healthy && !whole_chain_stands_still(c) && !is_rebuilding(c)) || readiness_is_stuck(c))
+    if ((!c->node.is_healthy && !whole_chain_stands_still(c) && !is_as_good_as_any(c) && !is_rebuilding(c)) ||
+        readiness_is_stuck(c))
         return h->node_reachable ? READY_UNHEALTHY : READY_NODE_DOWN;
     if (left_asks_others(c))
         return READY_COMPARING;

@@ -51,7 +51,7 @@ void permit_on_head_event(struct conductor *c, const struct msg_head_event *m)
 {
     if (m->kind == HEAD_REWOUND) {
         left_on_rewound(c, m);
-        c->guide.posted_above = (struct block_id){0}; /* another next block may be taken */
+        c->feed.posted_above = (struct block_id){0}; /* another next block may be taken */
         permit_on_event(c, PERMIT_REWOUND, "consensus gave blocks up");
         c->start.not_before_ns = 0;
         if (sequencer_is_starting(c->sequencer.work) && !c->work.is_adoption) /* it would start on the old head */

@@ -2,7 +2,7 @@
  *
  * After an L1 reorg, op-node may be on blocks that consensus gave up. It leaves them only if it compares them with L1.
  * It also compares while the leader asks for that (READY_COMPARING), and when its newest L1 block does not build on the
- * one before. Then it may lack blocks that no peer sends it again, so it gets them from consensus. */
+ * one before. */
 #ifndef OC_SUPERVISOR_CONDUCTOR_SEQUENCER_GUIDE_FOLLOWER_H
 #define OC_SUPERVISOR_CONDUCTOR_SEQUENCER_GUIDE_FOLLOWER_H
 
@@ -16,24 +16,14 @@ struct conductor;
 
 struct guide {
     uint64_t export_id;          /* of the request for blocks; 0: none is under way */
-    bool is_comparing;           /* op-node gets them to compare its blocks with L1, not because it lacks them */
     uint64_t l1_breaks, l1_gaps; /* for which op-node has compared: see msg_health */
     uint64_t next_gap_ns;
     uint64_t next_ns, pause_ns;
-    uint64_t in_step_ns;          /* when op-node last had the newest blocks */
-    struct block_id posted_above; /* op-node's head when it got the blocks above it … */
-    uint64_t posted_ns;           /* … when it first did … */
-    uint64_t posted_l1;           /* … and how far it had read L1 then */
 };
 
 /* Does what is due. Call it at least every 200 ms. */
 void guide_on_time(struct conductor *c);
 /* Takes the blocks that guide_on_time has requested. Returns false if the message is for somebody else. */
 bool guide_on_export_result(struct conductor *c, const struct chan_msg *msg);
-/* op-node's answer to these blocks. */
-void guide_on_result(struct conductor *c, const struct msg_node_result *res);
-/* Whether op-node has got the next block of consensus, and has not taken it although nothing else is wrong. An op-node
- * that stands still refuses nothing, so it must have read a new L1 block since. */
-bool guide_is_refused(const struct conductor *c);
 
 #endif

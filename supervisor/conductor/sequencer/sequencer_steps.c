@@ -133,8 +133,10 @@ void work_on_node_result(struct conductor *c, const struct chan_msg *msg)
     enum sequencer_news news = sequencer_read(res.sequencer_active);
     if (res.verb == NODE_CMD_CHECK || res.verb == NODE_CMD_COMPARE) /* health checks show the result */
         return;
-    if (res.verb == NODE_CMD_FOLLOW)
-        guide_on_result(c, &res);
+    if (res.verb == NODE_CMD_FOLLOW) {
+        feed_on_result(c, &res);
+        return;
+    }
     res.text[TEXT_SIZE - 1] = '\0';
     /* A command without a clear answer may still have taken effect. */
     work_learn(c, news == NEWS_SILENCE && (is_start || is_stop) ? NEWS_UNCLEAR : news);

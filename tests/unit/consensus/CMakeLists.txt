@@ -21,6 +21,7 @@ oc_add_unit_test(consensus_segment_reader SOURCES disk/segment_reader_test.c LIB
 
 # Some objects stand in for the product's, so they come before the libraries.
 oc_add_unit_test(consensus_commit_payload SOURCES requests/commit_payload_test.c head/make_record.c LIBS oc_consensus_node)
+oc_add_unit_test(consensus_export SOURCES requests/export_test.c head/make_record.c LIBS oc_consensus_node)
 oc_add_unit_test(consensus_rewind_head SOURCES requests/rewind_head_test.c head/make_record.c
                  LIBS oc_consensus_node oc_consensus_peers)
 oc_add_unit_test(consensus_members_quorum SOURCES requests/members_quorum_test.c LIBS oc_consensus_node oc_consensus_peers)

@@ -98,12 +98,30 @@ static void test_an_op_node_that_follows(void **state)
     assert_false(commands_may_be_active(b->commands));
 }
 
+static void test_a_take_over_does_not_wait_for_that(void **state)
+{
+    struct bench *b = *state;
+    const struct block_id head = fake_block(102);
+    int fd = fake_export(101, 102);
+    submit(b, 1, NODE_CMD_FOLLOW, &head, fd, 2, 20000);
+    (void)commands_tick(b->commands, clock_mono_ns());
+    submit(b, 2, NODE_CMD_TAKEOVER, &head, fd, 2, 20000);
+    fd_close(&fd);
+    run_until(b, 2);
+    assert_int_equal(last(b)->rc, NODE_OK);
+    assert_int_equal(last(b)->posted_count, 2);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        COMMANDS_TEST(test_compared_blocks_are_kept),       COMMANDS_TEST(test_compared_blocks_are_left),
-        COMMANDS_TEST(test_an_op_node_that_cannot_compare), COMMANDS_TEST(test_a_comparison_that_never_begins),
-        COMMANDS_TEST(test_an_op_node_that_follows),        COMMANDS_TEST(test_a_comparison_alone),
+        COMMANDS_TEST(test_compared_blocks_are_kept),
+        COMMANDS_TEST(test_compared_blocks_are_left),
+        COMMANDS_TEST(test_an_op_node_that_cannot_compare),
+        COMMANDS_TEST(test_a_comparison_that_never_begins),
+        COMMANDS_TEST(test_an_op_node_that_follows),
+        COMMANDS_TEST(test_a_comparison_alone),
+        COMMANDS_TEST(test_a_take_over_does_not_wait_for_that),
     };
     curl_global_init(CURL_GLOBAL_DEFAULT);
     int failed = cmocka_run_group_tests_name("compare with L1", tests, NULL, NULL);

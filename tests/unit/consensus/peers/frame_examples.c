@@ -108,6 +108,7 @@ static const struct frame_record RECORD = {.valid = true,
                                                       .sequencing = 0,
                                                       .health_unknown = 1,
                                                       .unsafe_head = {.number = 1234567, .hash = {0xaa, 0xbb}},
+                                                      .acknowledged = {.number = 1234568, .hash = {0xcc}},
                                                       .wall_ms = 1700000000123}};
 
 static struct wire_msg make_msg(enum example which)

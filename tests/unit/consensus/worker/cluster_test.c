@@ -195,7 +195,7 @@ static void test_export_and_payload(void **state)
     struct payload_view view;
     (void)state;
     for (unsigned i = 0; i < 3; i++)
-        extend(0, 500 + i);
+        extend(0, 900000 + i);
     assert_int_equal(node_export(&cluster, 0, tip.id.number - 3), 0);
     assert_int_equal(n->export_result.record_count, 3);
     assert_memory_equal(&n->export_result.head, &tip.id, sizeof tip.id);

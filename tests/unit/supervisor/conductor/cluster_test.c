@@ -178,7 +178,7 @@ static void run_ms(uint64_t ms)
         if (sim->now_ms % 50 == 0)
             gossip();
         for (int i = 0; i < NODES; i++) {
-            struct fake_sent s;
+            struct fake_sent s = {0};
             int from = serve(i, &s);
 
             if (from != NOBODY)

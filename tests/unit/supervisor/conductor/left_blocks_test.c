@@ -6,7 +6,6 @@
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include <cmocka.h>
 
@@ -408,40 +407,6 @@ static void it_is_on_another_branch(void **state)
     assert_int_equal(f->record.reason, READY_OK);
 }
 
-/* It has left the dead branch, and no peer sends it the newer blocks again. But its execution client finds them
- * invalid.
- */
-static void it_lacks_blocks(void **state)
-{
-    (void)state;
-    fake_heads(f, 7, 7, NODE_NO);
-    fake_run_ms(f, 2500);
-    fake_heads(f, 7, 7, NODE_NO);
-    fake_run_ms(f, 2500);
-    struct fake_sent s = fake_take(f, MSG_EXPORT);
-    assert_int_equal(s.body.export.above_number, 7);
-    assert_int_equal(s.body.export.is_local, 1);
-    const struct msg_export_result found = {.head_valid = 1, .head = f->consensus.head, .record_count = 3};
-    struct chan_msg msg = {.type = MSG_EXPORT_RESULT,
-                           .request_id = s.request_id,
-                           .body = &found,
-                           .body_len = sizeof found,
-                           .fd = STDIN_FILENO};
-    assert_int_equal(conductor_on_message(f->c, f->now_ns, &msg), 0);
-    assert_int_equal(fake_take(f, MSG_NODE_CMD).body.node_cmd.verb, NODE_CMD_FOLLOW);
-    fake_run_ms(f, 1000);
-    fake_heads(f, 7, 7, NODE_NO);
-    assert_int_equal(f->record.reason, READY_OK); /* or it needs a moment */
-    fake_run_ms(f, 1000);
-    fake_heads(f, 7, 7, NODE_NO);
-    assert_int_equal(f->record.reason, READY_OK); /* or it stands still */
-    f->derived_l1++;
-    fake_heads(f, 7, 7, NODE_NO);
-    assert_int_equal(f->record.reason, READY_REFUSES);
-    fake_heads(f, 8, 8, NODE_NO);
-    assert_int_equal(f->record.reason, READY_OK);
-}
-
 /* It becomes the leader after its op-node went back. No sequencer may start on blocks that L1 may have removed. */
 static void a_new_leader_waits_for_consensus(void **state)
 {
@@ -497,7 +462,6 @@ int main(void)
         TF(the_leader_asks),
         TF(l1_has_reorganised),
         TF(it_is_on_another_branch),
-        TF(it_lacks_blocks),
         TF(a_new_leader_waits_for_consensus),
     };
     return cmocka_run_group_tests_name("left blocks", tests, NULL, NULL);

@@ -160,6 +160,7 @@ static void test_an_old_head_of_the_whole_chain(void **state)
     assert_int_equal(readiness_of_node(&in), READY_OK);
     in.lead.last.head.number = 101;
     assert_int_equal(readiness_of_node(&in), READY_OK);
+    in.lead.last.leader_id[0] = 'b';
     in.lead.last.head.number = 102; /* the chain continues, but this op-node does not follow */
     assert_int_equal(readiness_of_node(&in), READY_UNHEALTHY);
     in.lead.last.head.number = 100;

@@ -1,0 +1,128 @@
+/* Exports that take several turns of the loop. The window has the blocks 1 to 4. */
+#include "consensus/dispatch_messages.h"
+#include "consensus/node.h"
+#include "consensus/requests/leader_view.h"
+#include "shared/base/err.h"
+#include "tests/unit/consensus/head/make_record.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include <cmocka.h>
+
+#define TX_BYTES 3000000
+
+static struct node node;
+static struct msg_export_result result;
+static int result_fd;
+
+/* ---- in place of the rest of the worker ---- */
+
+struct driver_view node_view(const struct node *n)
+{
+    (void)n;
+    return (struct driver_view){0};
+}
+
+int node_check_leader(const struct node *n)
+{
+    (void)n;
+    return OC_ENOTLEADER;
+}
+
+void leader_view_take(const struct node *n, struct leader_view *ret)
+{
+    (void)n, (void)ret;
+}
+
+void leader_view_adopt_head(struct node *n, const struct leader_view *v)
+{
+    (void)n, (void)v;
+}
+
+void channels_send_rpcd(struct channels *l, enum msg_type type, uint64_t request_id, const void *body, int fd)
+{
+    (void)l, (void)type, (void)request_id, (void)body, (void)fd;
+}
+
+void channels_send_supervisor(struct channels *l, enum msg_type type, uint64_t request_id, const void *body, int fd)
+{
+    (void)l, (void)type, (void)request_id;
+    result = *(const struct msg_export_result *)body;
+    result_fd = fd >= 0 ? dup(fd) : -1;
+}
+
+/* ---- the tests ---- */
+
+static void apply(enum proposal_kind kind, uint64_t number, uint64_t fork)
+{
+    const struct block_id parent = make_block(number - 1, 1);
+    struct entry *e = make_proposal(kind, window_head(node.window), make_block(number, fork), parent.hash, TX_BYTES);
+    assert_int_equal(window_apply(node.window, number + fork, e), PROPOSAL_ACCEPTED);
+    entry_unref(e);
+}
+
+static void request(uint64_t up_to)
+{
+    const struct msg_export body = {
+        .above_number = 2, .up_to = make_block(up_to, 1), .deadline_mono_ns = 1, .is_local = 1, .with_oldest = 1};
+    export_request(&node, &(struct chan_msg){.body = &body});
+}
+
+static int setup(void **state)
+{
+    (void)state;
+    node.window = window_new(WINDOW_PAYLOADS_DEFAULT, WINDOW_BYTES_DEFAULT);
+    for (uint64_t number = 1; number <= 4; number++)
+        apply(PROPOSAL_EXTEND, number, 1);
+    return 0;
+}
+
+static int teardown(void **state)
+{
+    (void)state;
+    window_free(node.window);
+    return 0;
+}
+
+static void it_copies_in_parts(void **state)
+{
+    size_t len = make_record_len(TX_BYTES);
+    uint8_t *record = malloc(len);
+    (void)state;
+    request(3);
+    for (unsigned turn = 0; turn < 2; turn++) {
+        assert_int_not_equal(export_deadline_ns(&node), UINT64_MAX);
+        export_tick(&node, 0);
+    }
+    assert_int_equal(result.head.number, 3);
+    assert_int_equal(result.record_count, 2);
+    for (size_t i = 0; i < 2; i++) {
+        assert_int_equal(pread(result_fd, record, len, (off_t)(8 + i * (8 + len))), len);
+        assert_memory_equal(record, window_find_number(node.window, 1 + 2 * i)->record, len);
+    }
+    free(record);
+    close(result_fd);
+}
+
+static void a_replaced_block_is_not_exported(void **state)
+{
+    (void)state;
+    request(4);
+    apply(PROPOSAL_REPLACE, 4, 2);
+    export_tick(&node, 0);
+    assert_int_equal(result.rc, OC_ESTALE);
+    request(4);
+    assert_int_equal(result.rc, OC_EUNKNOWN);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(it_copies_in_parts, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_replaced_block_is_not_exported, setup, teardown),
+    };
+    return cmocka_run_group_tests_name("export", tests, NULL, NULL);
+}

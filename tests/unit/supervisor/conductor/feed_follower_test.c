@@ -1,0 +1,157 @@
+/* The follower "a" lacks blocks. "b" leads: it has committed block 11, and acknowledged block 10. */
+#include "fixture.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <unistd.h>
+
+#include <cmocka.h>
+
+static struct page_server *leader;
+
+static void acknowledge(uint64_t number)
+{
+    fake_set_head(f, number);
+    leader->record.unsafe_head = leader->record.acknowledged = f->consensus.head;
+    fake_set_head(f, number + 1);
+    fake_run_ms(f, 200);
+}
+
+static int setup_follower(void **state)
+{
+    (void)setup(state);
+    fake_workers_up(f);
+    leader = fake_add_server(f, "b", READY_OK);
+    fake_leadership(f, 1, false, "b");
+    fake_heads(f, 7, 7, NODE_NO);
+    acknowledge(10);
+    f->sent_count = 0;
+    return 0;
+}
+
+static void check_after(uint64_t ms, uint64_t head)
+{
+    fake_publish(f);
+    fake_run_ms(f, ms);
+    fake_heads(f, head, head, NODE_NO);
+}
+
+static void answer_export(uint64_t above, uint64_t up_to)
+{
+    struct fake_sent s = fake_take(f, MSG_EXPORT);
+    const struct msg_export_result found = {
+        .head_valid = 1, .head = s.body.export.up_to, .record_count = up_to - above};
+    struct chan_msg msg = {.type = MSG_EXPORT_RESULT,
+                           .request_id = s.request_id,
+                           .body = &found,
+                           .body_len = sizeof found,
+                           .fd = STDIN_FILENO};
+    assert_int_equal(s.body.export.above_number, above);
+    assert_int_equal(s.body.export.up_to.number, up_to);
+    assert_int_equal(conductor_on_message(f->c, f->now_ns, &msg), 0);
+}
+
+static void expect_feeding(uint64_t above, uint64_t up_to, uint32_t posted_count)
+{
+    answer_export(above, up_to);
+    assert_int_equal(fake_take(f, MSG_NODE_CMD).body.node_cmd.verb, NODE_CMD_FOLLOW);
+    check_after(10, up_to);
+    fake_say(f, MSG_NODE_RESULT, &(struct msg_node_result){.verb = NODE_CMD_FOLLOW, .posted_count = posted_count});
+    fake_expect_none(f, MSG_EXPORT);
+}
+
+static void gossip_goes_first_while_it_works(void **state)
+{
+    (void)state;
+    check_after(300, 7);
+    fake_run_ms(f, 1000);
+    fake_expect_none(f, MSG_EXPORT);
+    check_after(0, 7);
+    expect_feeding(7, 10, 3);
+    acknowledge(11);
+    expect_feeding(10, 11, 1);
+    check_after(30000, 11);
+    acknowledge(12);
+    fake_expect_none(f, MSG_EXPORT);
+    fake_run_ms(f, 1000);
+    expect_feeding(11, 12, 0);
+    acknowledge(13);
+    fake_run_ms(f, 1000);
+    fake_expect_none(f, MSG_EXPORT);
+}
+
+static void not_after_a_pause(void **state)
+{
+    (void)state;
+    check_after(1000, 7);
+    fake_admin(f, 1, ADMIN_PAUSE, "");
+    answer_export(7, 10);
+    check_after(2000, 7);
+    fake_expect_none(f, MSG_NODE_CMD);
+    fake_expect_none(f, MSG_EXPORT);
+}
+
+static void not_what_the_leader_left(void **state)
+{
+    (void)state;
+    leader->record.went_back.number = 7;
+    check_after(1000, 7);
+    fake_expect_none(f, MSG_EXPORT);
+}
+
+static void not_what_it_left_itself(void **state)
+{
+    (void)state;
+    fake_say(f, MSG_HEALTH, &(struct msg_health){.left_count = 1, .left_head.number = 10, .left_for.number = 7});
+    for (unsigned i = 0; i < 3; i++)
+        check_after(1000, 7);
+    fake_expect_none(f, MSG_EXPORT);
+}
+
+static void it_refuses_them(void **state)
+{
+    (void)state;
+    check_after(1000, 7);
+    answer_export(7, 10);
+    f->derived_l1++;
+    check_after(3000, 7);
+    assert_int_equal(f->record.reason, READY_OK); /* it may need a moment */
+    f->derived_l1--;
+    check_after(3000, 7);
+    assert_int_equal(f->record.reason, READY_OK); /* or it stands still */
+    f->derived_l1++;
+    check_after(0, 7);
+    assert_int_equal(f->record.reason, READY_REFUSES);
+    check_after(0, 8);
+    assert_int_equal(f->record.reason, READY_OK);
+}
+
+static void too_old_but_as_good_as_any(void **state)
+{
+    const struct msg_health old = {.reason = HEALTH_UNSAFE_LAG,
+                                   .only_old_head = 1,
+                                   .is_full_check = 1,
+                                   .node_reachable = 1,
+                                   .conductor_enabled = NODE_YES,
+                                   .unsafe_head.number = 7};
+    (void)state;
+    fake_say(f, MSG_HEALTH, &old);
+    assert_int_equal(f->record.reason, READY_UNHEALTHY);
+    fake_leadership(f, 1, false, "");
+    assert_int_equal(f->record.reason, READY_OK);
+    fake_add_server(f, "c", READY_OK)->record.unsafe_head.number = 10;
+    fake_publish(f);
+    fake_run_ms(f, 200);
+    assert_int_equal(f->record.reason, READY_UNHEALTHY);
+}
+
+#define TF(name) cmocka_unit_test_setup_teardown(name, setup_follower, teardown)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TF(gossip_goes_first_while_it_works), TF(not_after_a_pause), TF(not_what_the_leader_left),
+        TF(not_what_it_left_itself),          TF(it_refuses_them),   TF(too_old_but_as_good_as_any),
+    };
+    return cmocka_run_group_tests_name("feed follower", tests, NULL, NULL);
+}
