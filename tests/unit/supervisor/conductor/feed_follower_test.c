@@ -80,6 +80,16 @@ static void gossip_goes_first_while_it_works(void **state)
     fake_expect_none(f, MSG_EXPORT);
 }
 
+static void from_the_genesis_block_on(void **state)
+{
+    struct msg_health m = {.node_reachable = 1, .sequencer_active = NODE_NO, .unsafe_head.hash = {1}};
+    (void)state;
+    fake_run_ms(f, 1000);
+    m.checked_mono_ns = f->now_ns;
+    fake_say(f, MSG_HEALTH, &m);
+    expect_feeding(0, 10, 10);
+}
+
 static void not_after_a_pause(void **state)
 {
     (void)state;
@@ -150,8 +160,9 @@ static void too_old_but_as_good_as_any(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TF(gossip_goes_first_while_it_works), TF(not_after_a_pause), TF(not_what_the_leader_left),
-        TF(not_what_it_left_itself),          TF(it_refuses_them),   TF(too_old_but_as_good_as_any),
+        TF(gossip_goes_first_while_it_works), TF(from_the_genesis_block_on), TF(not_after_a_pause),
+        TF(not_what_the_leader_left),         TF(not_what_it_left_itself),   TF(it_refuses_them),
+        TF(too_old_but_as_good_as_any),
     };
     return cmocka_run_group_tests_name("feed follower", tests, NULL, NULL);
 }
