@@ -416,6 +416,8 @@ int node_run(void)
     int code = worker_open(&n->worker, ROLE_CONSENSUS, &n->config, sizeof n->config, sizeof(struct page_consensus));
     if (code)
         return code;
+    /* Half of these threads look up names. Names that get no answer must not hold up the others. */
+    (void)setenv("UV_THREADPOOL_SIZE", "16", 1);
     int reserve_fd = loop_open_reserve();
     enter_sandbox(&n->config);
     if (loop_init(&n->loop, reserve_fd)) {

@@ -4,6 +4,7 @@
 #include "consensus/dispatch_messages.h"
 #include "consensus/formation/founding.h"
 #include "consensus/node.h"
+#include "consensus/requests/leader_view.h"
 #include "shared/base/clock.h"
 #include "shared/base/log.h"
 
@@ -31,19 +32,30 @@ void formation_on_probed(void *node, const struct frame_hello *hello)
         n->formation.probed_ms[listed - n->config.listed.members] = clock_mono_ms();
 }
 
-static void give_way(struct node *n, uint64_t now_ms)
+static void give_way(struct node *n)
 {
     int rc = storage_set_aside(n->storage);
-    if (rc != 0) {
-        LOG_ERROR("This server's cluster is gone, but its storage cannot be renamed: empty the directory",
-                  LOG_S("dir", n->config.storage_dir), LOG_E(rc));
-        n->formation.led_ms = now_ms; /* waits before the next try */
-        return;
-    }
-    formation_report(n, n->config.common.server_id,
-                     "starts anew, because the others have left its cluster. Its old storage directory now ends "
-                     "in " STORAGE_ASIDE_SUFFIX);
-    node_exit(n, WORKER_EXIT_TRY_LATER);
+    if (rc != 0)
+        LOG_CRIT("The other members are not in this server's cluster, and its storage cannot be renamed: empty the "
+                 "directory",
+                 LOG_S("dir", n->config.storage_dir), LOG_E(rc));
+    else
+        formation_report(n, n->config.common.server_id,
+                         "starts anew, because the other members are not in its cluster. Its old storage directory now "
+                         "ends in " STORAGE_ASIDE_SUFFIX);
+    node_exit(n, rc != 0 ? WORKER_EXIT_CONFIG : WORKER_EXIT_TRY_LATER);
+}
+
+/* The height that another cluster must have reached to replace this log. Without a leader, the log is not applied. If
+ * op-node has fewer blocks, the log may be that of an earlier chain. */
+static uint64_t find_height_to_keep(const struct node *n)
+{
+    struct leader_view view;
+    leader_view_take(n, &view);
+    const struct block_id *head = chain_head(&view.chain);
+    if (head == NULL)
+        return node_has_blocks(n);
+    return 1 + (n->self_high > 0 && n->self_high < head->number ? n->self_high : head->number);
 }
 
 /* Returns the founder that this empty server supports, as founding_choose does. */
@@ -78,9 +90,11 @@ static void seek_cluster(struct node *n, uint64_t now_ms, char ret_why[TEXT_SIZE
         v.seen[i] = is_self ? &self : survey_look(&f->survey, n->peers, who, now_ms);
     }
     if (!is_empty) {
-        if (now_ms >= f->led_ms + GIVE_WAY_AFTER_MS && (n->config.auto_rejoin || !node_has_blocks(n)) &&
-            founding_must_give_way(&v, node_membership(n)))
-            give_way(n, now_ms);
+        self.told.height = find_height_to_keep(n);
+        bool is_dead = now_ms >= f->led_ms + GIVE_WAY_AFTER_MS && (n->config.auto_rejoin || !node_has_blocks(n)) &&
+                       founding_must_give_way(&v, node_membership(n));
+        if (is_dead || founding_was_needless(&v))
+            give_way(n);
         return;
     }
     self.told.founder_id = choose_founder(n, &v, ret_why);
@@ -147,9 +161,9 @@ void formation_tick(struct node *n, uint64_t now_ms)
     if (view.leader_id != 0) {
         f->led_ms = now_ms;
         f->told.founder_id = 0;
-    } else if (n->config.listed.count > 0 && (view.membership->count == 0 || now_ms >= f->led_ms + SEEK_AFTER_MS)) {
-        seek_cluster(n, now_ms, seeking);
     }
+    if (n->config.listed.count > 0 && (!node_has_blocks(n) || now_ms >= f->led_ms + SEEK_AFTER_MS))
+        seek_cluster(n, now_ms, seeking);
     tell_peers(n);
     const char *why = find_why_outside(n, now_ms, seeking);
     if (why[0] != '\0' && strcmp(why, f->outside) != 0)

@@ -1,6 +1,6 @@
-/* Forms a cluster and keeps it whole, without an operator. A server without a leader looks for the listed ones
- * (founding.h). A leader takes in the servers that belong to its cluster (repair.h). Both believe only what they hear
- * at an address from their own list or configuration (survey.h). */
+/* Forms a cluster and keeps it whole, without an operator. A server without a leader or a block looks for the listed
+ * ones (founding.h). A leader takes in the servers that belong to its cluster (repair.h). Both believe only what they
+ * hear at an address from their own list or configuration (survey.h). */
 #ifndef OC_CONSENSUS_FORMATION_FORMATION_H
 #define OC_CONSENSUS_FORMATION_FORMATION_H
 

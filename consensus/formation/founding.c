@@ -107,18 +107,31 @@ static bool has_lost_majority(const struct founding_view *v, const struct member
     return left <= voters / 2;
 }
 
-/* Whether a majority of the initial members builds the chain in one other cluster. */
+/* Whether a majority of the initial members builds the chain in one other cluster, and is not behind this server. */
 static bool is_superseded(const struct founding_view *v)
 {
     for (unsigned i = 0; i < v->list->initial_count; i++) {
         unsigned count = 0;
         for (unsigned k = 0; k < v->list->initial_count; k++)
             count += is_in_cluster_of(v->seen[k], v->seen[i]) && v->seen[k]->is_growing &&
+                     v->seen[k]->told.height >= v->self->told.height &&
                      v->seen[k]->told.list_id == v->self->told.list_id;
         if (is_majority(v, count) && !is_in_cluster_of(v->seen[i], v->self))
             return true;
     }
     return false;
+}
+
+bool founding_was_needless(const struct founding_view *v)
+{
+    bool has_elder = false;
+    for (unsigned i = 0; i < v->list->count; i++) {
+        const struct sighting *s = v->seen[i];
+        if (s->kind == SIGHTING_UNASKED || (s->told.height > 0 && is_in_cluster_of(s, v->self)))
+            return false;
+        has_elder |= s->kind == SIGHTING_MEMBER && s->told.height > 0;
+    }
+    return has_elder;
 }
 
 /* A log with blocks may hold the newest acknowledged one. It stays for an operator, until the chain has gone on. */

@@ -25,6 +25,8 @@ uint64_t founding_choose(const struct founding_view *v, char ret_why[TEXT_SIZE])
 bool founding_is_due(const struct founding_view *v, uint64_t chosen_ms, uint64_t now_ms);
 void founding_make_membership(const struct founding_view *v, struct membership *ret);
 
+/* Whether this server's cluster has no block yet, and a listed server has turned up with a cluster that has. */
+bool founding_was_needless(const struct founding_view *v);
 /* For a server whose cluster has these members and no leader: whether it should start again without its log. */
 bool founding_must_give_way(const struct founding_view *v, const struct membership *m);
 

@@ -23,6 +23,7 @@ struct repair_input {
     bool auto_rejoin;
     const char *name;            /* of a member, or a listed server */
     bool is_connected;           /* as a member */
+    bool has_stopped;            /* that is the last thing it reported */
     uint64_t heard_ms;           /* when the member was last heard, or this leader began */
     const struct sighting *seen; /* at its address; NULL: there was no reason to ask */
 };

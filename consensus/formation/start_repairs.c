@@ -42,6 +42,9 @@ static bool repair_server(struct node *n, const struct listed_member *who, bool 
                               .name = who->name,
                               .is_connected = peers_is_connected(n->peers, known_id),
                               .heard_ms = heard_ms > n->formation.followed_ms ? heard_ms : n->formation.followed_ms};
+    struct msg_self_record record;
+    uint64_t age_ms;
+    in.has_stopped = peers_get_record(n->peers, known_id, now_ms, &record, &age_ms) && record.reason == READY_STOPPED;
     if (may_answer && !in.is_connected)
         in.seen = survey_look(&n->formation.survey, n->peers, who, now_ms);
     const enum repair repair = repair_choose(&in, now_ms);
@@ -55,6 +58,9 @@ static bool repair_server(struct node *n, const struct listed_member *who, bool 
     memcpy(op.addr, who->address, sizeof op.addr);
     if (m != NULL && in.is_connected) /* then its address is right, whatever the list says */
         (void)identity_parse_address(m->address, NULL, op.addr);
+    const struct listed_member *listed = member_list_find(in.list, who->name);
+    if (listed != NULL) /* it has to ask again, or a server that has just stopped would be added */
+        n->formation.probed_ms[listed - in.list->members] = 0;
     formation_report(n, who->name, texts[repair]);
     members_repair(n, &op, in.seen != NULL ? in.seen->raft_id : known_id);
     return true;

@@ -191,7 +191,8 @@ static int run(struct force *f, bool is_yes)
     record_event(f);
     printf(
         "%s is the only member of a new cluster. Start it, resume it (conductorctl resume), empty the storage of the "
-        "other members, and add them (conductorctl add-voter).\n",
+        "other members, and start them. Unless they are in --raft.initial-members, add them (conductorctl "
+        "add-voter).\n",
         f->identity->name);
     return EXIT_DONE;
 }

@@ -182,9 +182,10 @@ static void dial_addr(struct dialer *d)
     d->deadline_ms = clock_mono_ms() + HELLO_TIMEOUT_MS;
 }
 
-static void on_lookup(void *ctx, int rc, const struct sockaddr *addr)
+static void on_lookup(void *ctx, int rc, const struct sockaddr *addr, unsigned count)
 {
     struct dialer *d = ctx;
+    (void)count;
     d->lookup = NULL;
     if (rc != 0 && d->addr.ss_family == AF_UNSPEC) {
         dial_failed(d, rc);

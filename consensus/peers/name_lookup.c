@@ -4,25 +4,43 @@
 #include <netinet/in.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 struct name_lookup {
     uv_getaddrinfo_t req;
     name_lookup_fn done; /* NULL: cancelled */
     void *ctx;
     unsigned attempt;
+    char host[SERVER_ADDR_SIZE];
+    uint16_t port;
+    struct name_lookup *next;
 };
+
+/* Cancelled, but still running. They are taken up again, or a name that gets no answer would soon occupy all threads.
+ */
+static struct name_lookup *abandoned;
+
+static void unlist(const struct name_lookup *l)
+{
+    for (struct name_lookup **link = &abandoned; *link != NULL; link = &(*link)->next)
+        if (*link == l) {
+            *link = l->next;
+            return;
+        }
+}
 
 static void on_resolved(uv_getaddrinfo_t *req, int status, struct addrinfo *list)
 {
     struct name_lookup *l = req->data;
     const struct addrinfo *ai = list;
     unsigned count = 0;
+    unlist(l);
     if (l->done != NULL) {
         for (const struct addrinfo *p = list; p != NULL; p = p->ai_next)
             count++;
         for (unsigned i = 0; count && i < l->attempt % count; i++)
             ai = ai->ai_next;
-        l->done(l->ctx, count ? 0 : (status ? status : UV_EAI_NONAME), count ? ai->ai_addr : NULL);
+        l->done(l->ctx, count ? 0 : (status ? status : UV_EAI_NONAME), count ? ai->ai_addr : NULL, count);
     }
     uv_freeaddrinfo(list);
     free(l);
@@ -37,9 +55,17 @@ struct name_lookup *name_lookup_start(uv_loop_t *loop, const char *host, uint16_
         struct sockaddr_in6 v6;
     } addr;
     if (uv_ip4_addr(host, port, &addr.v4) == 0 || uv_ip6_addr(host, port, &addr.v6) == 0) {
-        done(ctx, 0, &addr.any);
+        done(ctx, 0, &addr.any, 1);
         return NULL;
     }
+    for (struct name_lookup *running = abandoned; running != NULL; running = running->next)
+        if (running->port == port && strcmp(running->host, host) == 0) {
+            unlist(running);
+            running->done = done;
+            running->ctx = ctx;
+            running->attempt = attempt;
+            return running;
+        }
     struct name_lookup *l = calloc(1, sizeof *l);
     int rc = UV_ENOMEM;
     if (l != NULL) {
@@ -49,12 +75,14 @@ struct name_lookup *name_lookup_start(uv_loop_t *loop, const char *host, uint16_
         l->done = done;
         l->ctx = ctx;
         l->attempt = attempt;
+        snprintf(l->host, sizeof l->host, "%s", host);
+        l->port = port;
         l->req.data = l;
         rc = uv_getaddrinfo(loop, &l->req, on_resolved, host, service, &hints);
     }
     if (rc != 0) {
         free(l);
-        done(ctx, rc, NULL);
+        done(ctx, rc, NULL, 0);
         return NULL;
     }
     return l;
@@ -65,5 +93,8 @@ void name_lookup_cancel(struct name_lookup *l)
     if (l == NULL)
         return;
     l->done = NULL;
-    uv_cancel((uv_req_t *)&l->req);
+    if (uv_cancel((uv_req_t *)&l->req) != 0) {
+        l->next = abandoned;
+        abandoned = l;
+    }
 }

@@ -212,8 +212,8 @@ void conn_write(struct conn *c, const void *head, size_t head_len, const void *p
 size_t conn_queued_bytes(const struct conn *c);
 
 /* ---- name_lookup.c ---- */
-/* `addr` is NULL when rc is not 0. */
-typedef void (*name_lookup_fn)(void *ctx, int rc, const struct sockaddr *addr);
+/* `addr` is NULL when rc is not 0. `count`: how many addresses the name has. */
+typedef void (*name_lookup_fn)(void *ctx, int rc, const struct sockaddr *addr, unsigned count);
 /* `attempt` selects one of the name's addresses. Returns a handle to cancel, or NULL if `done` was called already. */
 struct name_lookup *name_lookup_start(uv_loop_t *loop, const char *host, uint16_t port, unsigned attempt,
                                       name_lookup_fn done, void *ctx);

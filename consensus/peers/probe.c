@@ -24,6 +24,7 @@ struct peer_probe {
     uint64_t timeout_ms;
     uint64_t begun_ms;
     struct sockaddr_storage addr;
+    unsigned attempt, address_count; /* which of the addresses of its name is tried */
     struct name_lookup *lookup;
     struct conn *conn;
     bool is_plain;  /* dial without TLS */
@@ -75,23 +76,31 @@ static void on_retry(uv_timer_t *timer)
     dial(timer->data);
 }
 
-/* The name did not lead to the server. Returns whether the probe goes on at another address. */
-static bool follow_hint(struct peer_probe *b)
+static void on_start(uv_timer_t *timer);
+
+/* The server was not at this address. Returns whether the probe goes on: at the name's next one, or at a hint. */
+static bool try_elsewhere(struct peer_probe *b)
 {
-    if (b->is_hinted || !hint_find(b->peers, b->host_port, &b->addr, clock_mono_ms(), &b->addr))
+    if (b->attempt + 1 < b->address_count)
+        b->attempt++;
+    else if (!b->is_hinted && hint_find(b->peers, b->host_port, &b->addr, clock_mono_ms(), &b->addr))
+        b->is_hinted = true;
+    else
         return false;
     if (b->conn != NULL)
         conn_close(b->conn);
     b->conn = NULL;
-    b->is_hinted = true;
-    uv_timer_start(&b->timer, on_retry, 0, 0);
+    uv_timer_start(&b->timer, b->is_hinted ? on_retry : on_start, 0, 0);
     return true;
 }
 
 static void on_up(struct conn *c)
 {
+    struct peer_probe *b = c->owner;
     struct frame_hello hello = c->hello;
-    answer(c->owner, 0, &hello, "");
+    bool is_other_server = hello.formation.list_id != 0 && strcmp(hello.address, b->host_port) != 0;
+    if (!is_other_server || !try_elsewhere(b))
+        answer(b, 0, &hello, "");
 }
 
 /* The texts match those of Go's dialer, which operators and their tools know. */
@@ -100,7 +109,7 @@ static void on_down(struct conn *c, int rc, const char *refusal)
     struct peer_probe *b = c->owner;
     b->conn = NULL;
     b->is_plain = conn_lacks_tls(c);
-    if (!c->has_tcp && follow_hint(b))
+    if (!c->has_tcp && try_elsewhere(b))
         return;
     if ((rc == UV_ECONNREFUSED || b->is_plain) && age_ms(b) < REFUSED_PATIENCE_MS &&
         age_ms(b) + REFUSED_RETRY_MS < b->timeout_ms) {
@@ -118,7 +127,10 @@ static void on_down(struct conn *c, int rc, const char *refusal)
 static void on_deadline(uv_timer_t *timer)
 {
     struct peer_probe *b = timer->data;
-    refuse(b, OC_EDEADLINE, "dial tcp %.200s: i/o timeout", b->host_port);
+    if (b->lookup != NULL)
+        refuse(b, OC_EDEADLINE, "dial tcp: lookup %.200s: i/o timeout", b->host);
+    else
+        refuse(b, OC_EDEADLINE, "dial tcp %.200s: i/o timeout", b->host_port);
 }
 
 static uint64_t left_ms(const struct peer_probe *b)
@@ -130,7 +142,7 @@ static uint64_t left_ms(const struct peer_probe *b)
 static void on_slow(uv_timer_t *timer)
 {
     struct peer_probe *b = timer->data;
-    if (b->conn->has_tcp || !follow_hint(b))
+    if (b->conn->has_tcp || !try_elsewhere(b))
         uv_timer_start(&b->timer, on_deadline, left_ms(b), 0);
 }
 
@@ -142,12 +154,13 @@ static void dial(struct peer_probe *b)
         refuse(b, -ENOMEM, "%s", err_text(-ENOMEM));
 }
 
-static void on_lookup(void *ctx, int rc, const struct sockaddr *addr)
+static void on_lookup(void *ctx, int rc, const struct sockaddr *addr, unsigned count)
 {
     struct peer_probe *b = ctx;
+    b->address_count = count;
     b->lookup = NULL;
     if (rc != 0) {
-        if (!follow_hint(b))
+        if (!try_elsewhere(b))
             refuse(b, rc, "dial tcp: lookup %.128s: no such host", b->host);
         return;
     }
@@ -159,14 +172,14 @@ static void on_start(uv_timer_t *timer)
 {
     struct peer_probe *b = timer->data;
     uint16_t port;
-    uv_timer_start(&b->timer, on_deadline, b->timeout_ms, 0);
+    uv_timer_start(&b->timer, on_deadline, left_ms(b), 0);
     const char *reason = host_port_split(b->host_port, b->host, sizeof b->host, &port);
     if (reason != NULL) {
         refuse(b, OC_ESYNTAX, "dial tcp: address %.150s: %s", b->host_port, reason);
         return;
     }
     /* This may call on_lookup, which may end the probe. Its memory stays valid until its timer is closed. */
-    struct name_lookup *l = name_lookup_start(b->peers->loop, b->host, port, 0, on_lookup, b);
+    struct name_lookup *l = name_lookup_start(b->peers->loop, b->host, port, b->attempt, on_lookup, b);
     if (l != NULL)
         b->lookup = l;
 }

@@ -152,8 +152,12 @@ static int decide(struct node *n)
         return decide_add(n, view.membership);
     if (known == NULL && job->op.verb == MEMBER_DEMOTE)
         return fail(n, OC_EUNKNOWN, "no server %.100s in the configuration", job->op.id);
-    if (known == NULL || (job->op.verb == MEMBER_DEMOTE && known->role != MEMBER_VOTER))
+    if (known == NULL || (job->op.verb == MEMBER_DEMOTE && known->role == MEMBER_STANDBY))
         return JOB_DONE;
+    if (job->op.verb == MEMBER_REMOVE && member_list_is_optional(&n->config.listed, job->op.id) &&
+        (known->id == n->raft_id || peers_is_connected(n->peers, known->id)))
+        return fail(n, OC_ECONFLICT, "%.100s is in --raft.optional-members, and would join again: stop it instead",
+                    job->op.id);
     job->target_id = known->id;
     job->step = job->op.verb == MEMBER_REMOVE ? STEP_REMOVE : STEP_DEMOTE;
     return 0;

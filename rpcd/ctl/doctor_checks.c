@@ -281,12 +281,15 @@ static void judge_member(struct doctor_report *r, const struct cluster_counts *c
     char state[64];
     ctl_describe_member(status, server, state, sizeof state);
     if (!is_in_contact(status, server)) {
-        doctor_add(
-            r, DOCTOR_ERROR, "contact",
-            "check that op-conductor runs there, and that the consensus ports are open in both directions. If its "
-            "address has changed, run conductorctl add-voter with the new one. If its storage was emptied, run "
-            "conductorctl remove, then add-voter. If this is about TLS, run conductorctl invite",
-            "%s at %s is not in contact: %s", id, field_text(server, "addr"), refusal[0] != '\0' ? refusal : state);
+        doctor_add(r, DOCTOR_ERROR, "contact",
+                   strstr(refusal, "different clusters") != NULL
+                       ? "compare conductorctl status on both nodes. Empty the storage of the one whose cluster does "
+                         "not have the chain's newest blocks"
+                       : "check that op-conductor runs there, and that the consensus ports are open in both "
+                         "directions. If its address has changed, or its storage was emptied and it does not return, "
+                         "run conductorctl add-voter. If this is about TLS, run conductorctl invite",
+                   "%s at %s is not in contact: %s", id, field_text(server, "addr"),
+                   refusal[0] != '\0' ? refusal : state);
         return;
     }
     if (refusal[0] != '\0')

@@ -4,6 +4,7 @@
 
 #include "shared/proto/message_bodies.h"
 
+#include <stdbool.h>
 #include <string.h>
 
 struct listed_member {
@@ -24,6 +25,12 @@ static inline const struct listed_member *member_list_find(const struct member_l
         if (strcmp(list->members[i].name, name) == 0)
             return &list->members[i];
     return NULL;
+}
+
+static inline bool member_list_is_optional(const struct member_list *list, const char *name)
+{
+    const struct listed_member *listed = member_list_find(list, name);
+    return listed != NULL && listed >= list->members + list->initial_count;
 }
 
 #endif

@@ -35,7 +35,7 @@ const struct flag flag_table[] = {
     {"raft.initial-members", FLAG_STRING, GROUP_RAFT, NEED_NO, "NAME=HOST:PORT,...", "",
      "These nodes form a cluster by themselves; use the same list on every node.", NOWHERE},
     {"raft.optional-members", FLAG_STRING, GROUP_RAFT, NEED_NO, "NAME=HOST:PORT,...", "",
-     "These nodes become voters when they run, and leave 30 s after they stop.", NOWHERE},
+     "These nodes become voters when they run, and leave when they stop or are silent for 30 s.", NOWHERE},
     {"raft.start-active", FLAG_BOOL, GROUP_RAFT, NEED_NO, NULL, "false",
      "No chain runs yet: the initial members start it without waiting for a resume.", FIELD(start_active)},
     {"raft.auto-rejoin", FLAG_BOOL, GROUP_RAFT, NEED_NO, NULL, "true",

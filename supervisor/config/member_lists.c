@@ -78,6 +78,12 @@ int options_read_members(struct options *opts, const struct given *given, char *
                  list->count > 0 ? "raft.optional-members" : "raft.start-active");
         return OC_ESYNTAX;
     }
+    if (list->count > 0 && list->initial_count <= list->count / 2) {
+        snprintf(err, err_size,
+                 "invalid config: --raft.optional-members must list fewer nodes than --raft.initial-members, or the "
+                 "chain would stop when they stop");
+        return OC_ESYNTAX;
+    }
     if (list->count > 0 && opts->raft_bootstrap) {
         opts->raft_bootstrap = false;
         options_warn(opts, "", "--raft.bootstrap has no effect beside --raft.initial-members");

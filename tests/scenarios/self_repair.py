@@ -190,9 +190,29 @@ def three_to_five_to_three(s):
     begin(s, *three)
     s.cost("two more start", lambda: start(s, *more), lambda: wait_one_cluster(*s.c.nodes), 15)
     s.cost("they stop", lambda: [n.stop() for n in more],
-           lambda: cl.wait_for(lambda: len(three[0].status()["servers"]) == 3, 40, "three members"), 40)
+           lambda: cl.wait_for(lambda: len(three[0].status()["servers"]) == 3, 5, "three members"), 10)
     s.cost("they return", lambda: start(s, *more), lambda: wait_one_cluster(*s.c.nodes), 15)
     assert all(cost["gap_ms"] < 2000 for cost in s.costs)
+
+
+@scenario(form=False, nodes=5, flags=ACTIVE)
+def a_minority_forms_a_needless_cluster(s):
+    """Two of five voters lose their disks, and start while the others are away. They are a majority of the initial members,
+    and form a cluster. It stays paused, and dissolves when the others are back."""
+    two, rest = s.c.nodes[:2], s.c.nodes[2:]
+    s.flags += [listed(s.c.nodes[:3]), listed(s.c.nodes[3:], "optional")]
+    begin(s)
+    for n in s.c.nodes:
+        n.kill_tree()
+    for n in two:
+        shutil.rmtree(n.dir / "node")
+        replace(s, n)
+    wait_one_cluster(*two)
+    time.sleep(1)
+    assert all(n.call("conductor_paused") for n in two)
+    start(s, *rest)
+    wait_one_cluster(*s.c.nodes)
+    s.wait_moving()
 
 
 @scenario(form=False, flags=ACTIVE)

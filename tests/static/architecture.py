@@ -41,7 +41,7 @@ MAY_KNOW = {
     "consensus/tls": set(),
     "consensus/peers": {"consensus/entries", "consensus/raft", "consensus/tls"},
     "consensus/requests": {"consensus/entries", "consensus/raft", "consensus/head"},
-    "consensus/formation": {"consensus/entries", "consensus/disk", "consensus/peers"},
+    "consensus/formation": {"consensus/entries", "consensus/disk", "consensus/peers", "consensus/requests"},
     "consensus/offline": {"consensus/entries", "consensus/head", "consensus/disk"},
     "supervisor/config": set(),
     "supervisor/output": set(),

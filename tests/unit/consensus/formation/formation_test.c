@@ -1,5 +1,5 @@
-/* The decisions of consensus/formation/. Servers a, b and c are initial members, d and e optional ones. A case gives one
- * letter for each, which says how it is seen. */
+/* The decisions of consensus/formation/. Servers a, b and c are initial members, d and e optional ones. A case gives
+ * one letter for each, which says how it is seen. */
 #include "consensus/formation/founding.h"
 #include "consensus/formation/repair.h"
 
@@ -38,6 +38,7 @@ static struct sighting sighting_of(char letter, uint64_t id)
         ['R'] = {.kind = SIGHTING_MEMBER, .cluster_id = {OURS}, .raft_id = NEW_ID, .told = {LIST_ID, 0, 5}},
         ['t'] = {.kind = SIGHTING_MEMBER, .cluster_id = {THEIRS}, .raft_id = NEW_ID, .told = {LIST_ID, 0, 0}},
         ['T'] = {.kind = SIGHTING_MEMBER, .cluster_id = {THEIRS}, .told = {LIST_ID, 0, 5}, .is_growing = true},
+        ['S'] = {.kind = SIGHTING_MEMBER, .cluster_id = {THEIRS}, .told = {LIST_ID, 0, 4}, .is_growing = true},
         ['X'] = {.kind = SIGHTING_MEMBER, .cluster_id = {THEIRS}, .told = {LIST_ID + 1, 0, 5}, .is_growing = true},
     };
     struct sighting s = table[(unsigned char)letter];
@@ -61,8 +62,8 @@ static void a_founder_needs_an_empty_majority_and_no_cluster(void **state)
     static const struct {
         const char *seen;
         uint64_t founder_id;
-    } cases[] = {{"a00--", A}, {"000--", B}, {"-0b--", B}, {"-0---", 0}, {"-0-00", 0}, {"x0x--", 0}, {"a0?--", 0},
-                 {"a0t--", 0}, {"a01--", 0}, {"a0~--", 0}, {"a0a-T", 0}, {"a0a?-", 0}};
+    } cases[] = {{"a00--", A}, {"000--", B}, {"-0b--", B}, {"-0---", 0}, {"-0-00", 0}, {"x0x--", 0},
+                 {"a0?--", 0}, {"a0t--", 0}, {"a01--", 0}, {"a0~--", 0}, {"a0a-T", 0}, {"a0a?-", 0}};
     char why[TEXT_SIZE];
     (void)state;
     for (size_t i = 0; i < COUNT(cases); i++)
@@ -94,7 +95,8 @@ static void a_log_is_left_only_when_its_cluster_is_dead(void **state)
         bool gives_way;
     } cases[] = {{"tot--", 3, true},  {"non--", 3, true},  {"to0--", 3, false}, {"to---", 3, false},
                  {"RoR--", 3, false}, {"nOn--", 3, false}, {"tOt--", 3, false}, {"TOT--", 3, true},
-                 {"TOn--", 3, false}, {"XOX--", 3, false}, {"TOT--", 5, false}, {"TOTT-", 5, true}};
+                 {"TOn--", 3, false}, {"XOX--", 3, false}, {"TOT--", 5, false}, {"TOTT-", 5, true},
+                 {"SOS--", 3, false}};
     struct membership m = FIVE;
     (void)state;
     for (size_t i = 0; i < COUNT(cases); i++) {
@@ -102,6 +104,11 @@ static void a_log_is_left_only_when_its_cluster_is_dead(void **state)
         if (founding_must_give_way(view_of_b(cases[i].seen), &m) != cases[i].gives_way)
             fail_msg("%s of %u voters", cases[i].seen, m.count);
     }
+    assert_true(founding_was_needless(view_of_b("ooT--")));
+    assert_false(founding_was_needless(view_of_b("oot--")));
+    assert_false(founding_was_needless(view_of_b("OoT--")));
+    assert_false(founding_was_needless(view_of_b("?oT--")));
+    assert_false(founding_was_needless(view_of_b("oOT--")));
 }
 
 static void a_leader_takes_in_only_who_belongs(void **state)
@@ -132,9 +139,11 @@ static void a_leader_takes_in_only_who_belongs(void **state)
         assert_int_not_equal(repair_choose(&in, REPAIR_LEAVE_MS), REPAIR_REJOIN);
     }
     assert_int_equal(repair_choose(&in, REPAIR_LEAVE_MS - 1), REPAIR_NONE);
-    in.is_connected = true;
+    in.has_stopped = true;
+    assert_int_equal(repair_choose(&in, 0), REPAIR_LEAVE);
     m.members[3].role = MEMBER_STANDBY;
     assert_int_equal(repair_choose(&in, REPAIR_LEAVE_MS), REPAIR_NONE);
+    in.is_connected = true;
     m.members[3].role = MEMBER_SPARE;
     assert_int_equal(repair_choose(&in, REPAIR_LEAVE_MS), REPAIR_PROMOTE);
 }

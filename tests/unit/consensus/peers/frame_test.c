@@ -120,7 +120,7 @@ static void test_hostile_headers_are_refused(void **state)
         {"entry of a later term", EX_APPEND, OC_EPROTO, 48, 8},
         {"entry of 4 GiB", EX_APPEND, OC_EPROTO, 11, 0xff},
         {"entry above the cap", EX_APPEND, OC_EPROTO, 11, 0x03},
-        {"hello too short", EX_HELLO, OC_EPROTO, 8, 1},
+        {"hello too short", EX_HELLO, OC_EPROTO, 9, 0},
         {"hello of 16 MiB", EX_HELLO, OC_EPROTO, 11, 1},
         {"snapshot at index 0", EX_SNAPSHOT, OC_EPROTO, 24, 0},
         {"snapshot of 2^56 bytes", EX_SNAPSHOT, OC_EPROTO, 55, 1},
@@ -199,7 +199,7 @@ static void test_a_hello_may_end_before_its_token(void **state)
     struct frame f;
     (void)state;
     frame_encode(EX_HELLO, &wire);
-    wire.len -= sizeof(struct frame_token);
+    wire.len -= sizeof(struct frame_token) + sizeof(struct frame_formation);
     seal_payload(wire.data, wire.len);
     assert_int_equal(frame_decode_one(&wire, SIZE_MAX, &f), 1);
     assert_string_equal(f.hello.version, "v1.2.3");

@@ -36,7 +36,7 @@ int uv_getaddrinfo(uv_loop_t *l, uv_getaddrinfo_t *req, uv_getaddrinfo_cb done, 
     if (node != NULL && strcmp(node, NAME) == 0) {
         if (lives_at == NULL)
             return UV_EAI_AGAIN;
-        node = lives_at;
+        node = lives_at[0] != '\0' ? lives_at : NULL;
     }
     return real(l, req, done, node, service, hints);
 }
@@ -165,12 +165,34 @@ static void a_member_is_found_again_without_a_name_server(void **state)
     }
 }
 
+static void on_probe(void *ctx, int rc, const struct frame_hello *hello, const char *text)
+{
+    (void)hello, (void)text;
+    *(int *)ctx = rc;
+}
+
+static void a_probe_tries_every_address_of_a_name(void **state)
+{
+    char host_port[SERVER_ADDR_SIZE];
+    int rc = 1;
+    (void)state;
+    lives_at = ""; /* ::1, then 127.0.0.1 */
+    side_open(&a, "a", "127.0.0.1", 0);
+    side_open(&b, "b", "127.0.0.1", 0);
+    snprintf(host_port, sizeof host_port, NAME ":%u", (unsigned)b.port);
+    assert_non_null(peer_probe_start(a.peers, host_port, WAIT_MS, on_probe, &rc));
+    while (rc == 1)
+        uv_run(&loop, UV_RUN_ONCE);
+    assert_int_equal(rc, 0);
+}
+
 int main(void)
 {
     (void)signal(SIGPIPE, SIG_IGN); /* as every worker does */
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_member_that_moved_is_looked_up_again, setup, teardown),
         cmocka_unit_test_setup_teardown(a_member_is_found_again_without_a_name_server, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_probe_tries_every_address_of_a_name, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -117,6 +117,7 @@ static const struct error_case error_cases[] = {
     {REQUIRED "--raft.initial-members=a=h", "", OPTIONS_CONFIG_ERROR, {"missing port"}},
     {REQUIRED "--raft.initial-members=a=http://h:1", "", OPTIONS_CONFIG_ERROR, {"a character"}},
     {REQUIRED "--raft.initial-members=a=h:1 --raft.optional-members=b=h:1", "", OPTIONS_CONFIG_ERROR, {"same name or"}},
+    {REQUIRED "--raft.initial-members=a=h:1 --raft.optional-members=b=h:2", "", OPTIONS_CONFIG_ERROR, {"fewer nodes"}},
     {REQUIRED "--raft.start-active", "", OPTIONS_CONFIG_ERROR, {"needs --raft.initial-members"}},
     {REQUIRED "--raft.witness -- b", "", OPTIONS_CONFIG_ERROR, {"--raft.witness"}},
     {REQUIRED "-- op-node --sequencer.stopped=false", "", OPTIONS_CONFIG_ERROR, {"--sequencer.stopped=false"}},
