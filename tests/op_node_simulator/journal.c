@@ -19,6 +19,8 @@ static int drop_half_line(int fd)
 {
     char end[LINE_MAX_BYTES];
     off_t size = lseek(fd, 0, SEEK_END), from = size > LINE_MAX_BYTES ? size - LINE_MAX_BYTES : 0;
+    if (size < 0)
+        return errno == ESPIPE ? 0 : -errno; /* a pipe, such as the log of a container */
     ssize_t n = pread(fd, end, sizeof end, from);
     while (n > 0 && end[n - 1] != '\n')
         n--;
