@@ -1,31 +1,7 @@
-# op-conductor on Kubernetes: one pod for each sequencer, with the conductor, op-node and the execution client.
-# Copy this example and fill in your image, your two containers and the storage class.
-#
-# The first pod forms a cluster of one. Add the others once:
-#
-#   kubectl exec op-conductor-0 -c op-conductor -- conductorctl bootstrap \
-#       op-conductor-0=op-conductor-0.op-conductor:50050@http://op-conductor-0.op-conductor:8547 \
-#       op-conductor-1=op-conductor-1.op-conductor:50050@http://op-conductor-1.op-conductor:8547 \
-#       op-conductor-2=op-conductor-2.op-conductor:50050@http://op-conductor-2.op-conductor:8547
-#
-# If a pod has lost its volume, run conductorctl remove NAME on the leader, then repeat the command above. If it is
-# op-conductor-0, first set OP_CONDUCTOR_RAFT_BOOTSTRAP to "false", or it forms a new, paused cluster of its own.
-apiVersion: v1
-kind: Service
-metadata:
-  name: op-conductor
-  labels: {app: op-conductor}
-spec:
-  clusterIP: None
-  # Members must reach each other before they are ready.
-  publishNotReadyAddresses: true
-  selector: {app: op-conductor}
-  ports:
-    - {name: consensus, port: 50050}
-    - {name: rpc, port: 8547}
-    - {name: metrics, port: 7300}
+# op-conductor on Kubernetes (docs/containers.md). packaging/helm/render writes this file.
+# Copy it. Fill in your images, and add the flags and volumes of your chain.
 ---
-# Two of three are the majority, so never stop two at once.
+# Source: op-conductor/templates/policies.yaml
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -33,104 +9,237 @@ metadata:
 spec:
   maxUnavailable: 1
   selector:
-    matchLabels: {app: op-conductor}
+    matchLabels: {app.kubernetes.io/name: op-conductor, app.kubernetes.io/instance: op-conductor}
 ---
+# Source: op-conductor/templates/services.yaml
+apiVersion: v1
+kind: Service
+metadata:
+  name: op-conductor
+  labels: {app.kubernetes.io/name: op-conductor, app.kubernetes.io/instance: op-conductor}
+spec:
+  clusterIP: None
+  publishNotReadyAddresses: true
+  selector: {app.kubernetes.io/name: op-conductor, app.kubernetes.io/instance: op-conductor}
+  ports: [{name: metrics, port: 7300}]
+---
+# Source: op-conductor/templates/services.yaml
+# Each possible pod has an address that exists before the pod and never changes. With the pods' own names, a DNS cache
+# would keep members apart for 30 s after they start together. They must reach each other before they are ready.
+apiVersion: v1
+kind: Service
+metadata:
+  name: op-conductor-0
+  labels: {app.kubernetes.io/name: op-conductor, app.kubernetes.io/instance: op-conductor}
+spec:
+  publishNotReadyAddresses: true
+  selector: {statefulset.kubernetes.io/pod-name: op-conductor-0}
+  ports:
+    - {name: consensus, port: 50050}
+    - {name: rpc, port: 8547}
+    - name: gossip
+      port: 9222
+---
+# Source: op-conductor/templates/services.yaml
+apiVersion: v1
+kind: Service
+metadata:
+  name: op-conductor-1
+  labels: {app.kubernetes.io/name: op-conductor, app.kubernetes.io/instance: op-conductor}
+spec:
+  publishNotReadyAddresses: true
+  selector: {statefulset.kubernetes.io/pod-name: op-conductor-1}
+  ports:
+    - {name: consensus, port: 50050}
+    - {name: rpc, port: 8547}
+    - name: gossip
+      port: 9222
+---
+# Source: op-conductor/templates/services.yaml
+apiVersion: v1
+kind: Service
+metadata:
+  name: op-conductor-2
+  labels: {app.kubernetes.io/name: op-conductor, app.kubernetes.io/instance: op-conductor}
+spec:
+  publishNotReadyAddresses: true
+  selector: {statefulset.kubernetes.io/pod-name: op-conductor-2}
+  ports:
+    - {name: consensus, port: 50050}
+    - {name: rpc, port: 8547}
+    - name: gossip
+      port: 9222
+---
+# Source: op-conductor/templates/services.yaml
+apiVersion: v1
+kind: Service
+metadata:
+  name: op-conductor-3
+  labels: {app.kubernetes.io/name: op-conductor, app.kubernetes.io/instance: op-conductor}
+spec:
+  publishNotReadyAddresses: true
+  selector: {statefulset.kubernetes.io/pod-name: op-conductor-3}
+  ports:
+    - {name: consensus, port: 50050}
+    - {name: rpc, port: 8547}
+    - name: gossip
+      port: 9222
+---
+# Source: op-conductor/templates/services.yaml
+apiVersion: v1
+kind: Service
+metadata:
+  name: op-conductor-4
+  labels: {app.kubernetes.io/name: op-conductor, app.kubernetes.io/instance: op-conductor}
+spec:
+  publishNotReadyAddresses: true
+  selector: {statefulset.kubernetes.io/pod-name: op-conductor-4}
+  ports:
+    - {name: consensus, port: 50050}
+    - {name: rpc, port: 8547}
+    - name: gossip
+      port: 9222
+---
+# Source: op-conductor/templates/statefulset.yaml
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: op-conductor
+  labels: {app.kubernetes.io/name: op-conductor, app.kubernetes.io/instance: op-conductor}
 spec:
   serviceName: op-conductor
   replicas: 3
+  minReadySeconds: 5
   # Starts all pods at once, because one pod alone has no majority and never gets ready. Updates still go one by one.
   podManagementPolicy: Parallel
   selector:
-    matchLabels: {app: op-conductor}
+    matchLabels: {app.kubernetes.io/name: op-conductor, app.kubernetes.io/instance: op-conductor}
   template:
     metadata:
-      labels: {app: op-conductor}
+      labels: {app.kubernetes.io/name: op-conductor, app.kubernetes.io/instance: op-conductor}
       annotations:
-        # Checks whether this pod leads. Do not use it as a probe: followers would never be ready, and updates would hang.
-        op-conductor/leading: '["conductorctl", "wait-ready", "--leading", "--timeout", "0"]'
+        kubectl.kubernetes.io/default-container: op-conductor
     spec:
-      # On SIGTERM the conductor hands leadership over and waits until the other node sequences. That takes seconds.
+      # The variables of a Service named op-conductor-0 would look like options.
+      enableServiceLinks: false
+      automountServiceAccountToken: false
       terminationGracePeriodSeconds: 90
       securityContext:
         runAsNonRoot: true
         runAsUser: 10547
         runAsGroup: 10547
         fsGroup: 10547
+        fsGroupChangePolicy: OnRootMismatch
         seccompProfile: {type: RuntimeDefault}
       affinity:
         podAntiAffinity:
           requiredDuringSchedulingIgnoredDuringExecution:
             - topologyKey: kubernetes.io/hostname
               labelSelector:
-                matchLabels: {app: op-conductor}
+                matchLabels: {app.kubernetes.io/name: op-conductor, app.kubernetes.io/instance: op-conductor}
+      # Sidecars stop after the conductor, so op-node keeps sequencing until the conductor has handed over.
+      initContainers:
+        - name: execution
+          restartPolicy: Always
+          args:
+          - --datadir=/data
+          - --http
+          - --http.api=eth,net,miner
+          command:
+          - geth
+          image: op-geth
+          volumeMounts:
+          - mountPath: /data
+            name: chain
+          env:
+            - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+            - {name: POD_INDEX, valueFrom: {fieldRef: {fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']"}}}
+        - name: op-node
+          restartPolicy: Always
+          args:
+          - --rpc.addr=127.0.0.1
+          - --rpc.port=9545
+          - --l2=http://127.0.0.1:8551
+          command:
+          - op-node
+          image: op-node
+          volumeMounts:
+          - mountPath: /data
+            name: chain
+          workingDir: /data
+          env:
+            - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+            - {name: POD_INDEX, valueFrom: {fieldRef: {fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']"}}}
+            - {name: OP_NODE_CONDUCTOR_RPC, value: "http://127.0.0.1:8547"}
+            - {name: OP_NODE_CONDUCTOR_ENABLED, value: "true"}
+            - {name: OP_NODE_SEQUENCER_ENABLED, value: "true"}
+            - {name: OP_NODE_SEQUENCER_STOPPED, value: "true"}
+            - {name: OP_NODE_RPC_ENABLE_ADMIN, value: "true"}
       containers:
         - name: op-conductor
-          image: op-conductor
-          # The shell lets only the first pod bootstrap. exec makes op-conductor process 1.
-          command: ["/bin/sh", "-c"]
+          image: "op-conductor"
+          imagePullPolicy: IfNotPresent
+          command: [op-conductor]
           args:
-            - |
-              [ "$POD_NAME" = op-conductor-0 ] || unset OP_CONDUCTOR_RAFT_BOOTSTRAP
-              exec /usr/bin/op-conductor
+            - "--consensus.addr=0.0.0.0"
+            - "--consensus.port=50050"
+            - "--execution.rpc=http://127.0.0.1:8545"
+            - "--healthcheck.interval=1"
+            - "--healthcheck.min-peer-count=1"
+            - "--healthcheck.unsafe-interval=10"
+            - "--metrics.enabled=true"
+            - "--node.rpc=http://127.0.0.1:9545"
+            - "--raft.initial-members=op-conductor-0=op-conductor-0:50050,op-conductor-1=op-conductor-1:50050,op-conductor-2=op-conductor-2:50050"
+            - "--raft.optional-members=op-conductor-3=op-conductor-3:50050,op-conductor-4=op-conductor-4:50050"
+            - "--raft.server.id=$(POD_NAME)"
+            - "--raft.start-active=false"
+            - "--raft.storage.dir=/var/lib/op-conductor"
           env:
-            - name: POD_NAME
-              valueFrom: {fieldRef: {fieldPath: metadata.name}}
-            - {name: OP_CONDUCTOR_RAFT_SERVER_ID, value: $(POD_NAME)}
-            - {name: OP_CONDUCTOR_RAFT_BOOTSTRAP, value: "true"}
-            - {name: OP_CONDUCTOR_RAFT_STORAGE_DIR, value: /var/lib/op-conductor}
-            - {name: OP_CONDUCTOR_CONSENSUS_ADDR, value: 0.0.0.0}
-            - {name: OP_CONDUCTOR_CONSENSUS_PORT, value: "50050"}
-            - {name: OP_CONDUCTOR_CONSENSUS_ADVERTISED, value: "$(POD_NAME).op-conductor:50050"}
+            - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+            - {name: POD_INDEX, valueFrom: {fieldRef: {fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']"}}}
+            # Not a flag, because conductorctl reads it too.
             - {name: OP_CONDUCTOR_RPC_PORT, value: "8547"}
-            - {name: OP_CONDUCTOR_METRICS_ENABLED, value: "true"}
-            - {name: OP_CONDUCTOR_NODE_RPC, value: "http://127.0.0.1:9545"}
-            - {name: OP_CONDUCTOR_EXECUTION_RPC, value: "http://127.0.0.1:8545"}
-            - {name: OP_CONDUCTOR_HEALTHCHECK_INTERVAL, value: "1"}
-            - {name: OP_CONDUCTOR_HEALTHCHECK_UNSAFE_INTERVAL, value: "10"}
-            - {name: OP_CONDUCTOR_HEALTHCHECK_MIN_PEER_COUNT, value: "1"}
           ports:
             - {name: consensus, containerPort: 50050}
             - {name: rpc, containerPort: 8547}
             - {name: metrics, containerPort: 7300}
           # Live means that the conductor answers. A broken op-node does not count: restarting the conductor would not help.
-          startupProbe:
-            httpGet: {path: /healthz, port: rpc}
-            periodSeconds: 2
-            failureThreshold: 60
           livenessProbe:
-            httpGet: {path: /healthz, port: rpc}
+            httpGet: {path: /healthz, port: 8547}
+            initialDelaySeconds: 90
             periodSeconds: 5
             timeoutSeconds: 3
             failureThreshold: 6
-          # Ready means that this node can take over. A rolling update waits for it.
+          # Ready means that this node can take over. Updates and drains wait for it.
           readinessProbe:
-            exec:
-              command: ["conductorctl", "wait-ready", "--timeout", "0"]
-            periodSeconds: 5
-            timeoutSeconds: 5
+            httpGet: {path: /ready, port: 8547}
+            periodSeconds: 1
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
-            capabilities: {drop: ["ALL"]}
+            capabilities: {drop: [ALL]}
           resources:
-            requests: {cpu: 500m, memory: 256Mi}
-            limits: {memory: 1Gi}
+            limits:
+              memory: 1Gi
+            requests:
+              cpu: 500m
+              memory: 256Mi
           volumeMounts:
             - {name: raft, mountPath: /var/lib/op-conductor}
             - {name: run, mountPath: /run/op-conductor}
-        # Put your containers of op-node and the execution client here. op-node needs these flags: --conductor.enabled
-        # --conductor.rpc=http://127.0.0.1:8547 --sequencer.enabled --sequencer.stopped --rpc.enable-admin
       volumes:
-        - name: run
-          emptyDir: {medium: Memory}
+        - {name: run, emptyDir: {medium: Memory}}
   volumeClaimTemplates:
-    - metadata:
-        name: raft
+    # Each block is written here before it is acknowledged. Use a fast class, not a network file system.
+    - metadata: {name: raft}
       spec:
-        accessModes: ["ReadWriteOnce"]
-        # Each block is written to this volume before it is acknowledged. Use a fast local class, not a network file system.
+        accessModes: [ReadWriteOnce]
         resources: {requests: {storage: 10Gi}}
+    - metadata:
+        name: chain
+      spec:
+        accessModes:
+        - ReadWriteOnce
+        resources:
+          requests:
+            storage: 500Gi

@@ -5,7 +5,8 @@ import subprocess
 import time
 
 import roots
-from local import cl, yaml
+import yaml
+from local import cl
 
 NETWORK, SUBNET = "op-conductor-test", "10.56.0"
 BLOCK_MS = 1000

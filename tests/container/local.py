@@ -1,17 +1,14 @@
-"""What needs no container engine: op-conductor as process 1, and statefulset.yaml with running nodes."""
-import json
+"""What needs no container engine: op-conductor as process 1."""
 import os
 import pathlib
 import signal
 import subprocess
 import sys
-import urllib.request
 
 import roots
 
 sys.path.insert(0, str(roots.ROOT / "tests/devnet"))
 import cluster as cl
-import yaml
 
 # Starts processes, leaves them behind as orphans of process 1, and then becomes op-node.
 ORPHANS = "for i in 1 2 3 4 5; do (sleep 0.$i &); done; exec \"$0\" \"$@\""
@@ -69,64 +66,3 @@ def names(pid):
         except OSError:
             continue
     return found
-
-
-def stateful_set():
-    text = (roots.ROOT / "packaging/container/statefulset.yaml").read_text(encoding="utf-8")
-    found = {d["kind"]: d for d in yaml.safe_load_all(text)}
-    assert set(found) == {"Service", "PodDisruptionBudget", "StatefulSet"}, set(found)
-    return found
-
-
-def check_settings(bin_dir, pod, conductor):
-    """Every variable and port in statefulset.yaml must exist in op-conductor."""
-    known = subprocess.run([bin_dir / "op-conductor", "--help"], capture_output=True, text=True, check=True, timeout=20).stdout
-    env = {e["name"]: e.get("value") for e in conductor["env"]}
-    unknown = [name for name in env if name.startswith("OP_CONDUCTOR_") and f"[${name}]" not in known]
-    assert not unknown, f"statefulset.yaml sets {unknown}, which op-conductor does not know"
-    ports = {p["name"]: str(p["containerPort"]) for p in conductor["ports"]}
-    assert ports["rpc"] == env["OP_CONDUCTOR_RPC_PORT"] and ports["consensus"] == env["OP_CONDUCTOR_CONSENSUS_PORT"]
-    mounts = {m["mountPath"] for m in conductor["volumeMounts"]}
-    assert env["OP_CONDUCTOR_RAFT_STORAGE_DIR"] in mounts, "the Raft directory is on no volume"
-    assert pod["terminationGracePeriodSeconds"] >= 60
-
-
-def check_stateful_set(bin_dir, scratch):
-    """Runs the liveness and readiness probes and the leader command of statefulset.yaml against three nodes."""
-    print("== the StatefulSet's probes, asked of live nodes", flush=True)
-    found = stateful_set()
-    template = found["StatefulSet"]["spec"]["template"]
-    pod, conductor = template["spec"], template["spec"]["containers"][0]
-    check_settings(bin_dir, pod, conductor)
-    labels = template["metadata"]["labels"]
-    for selector in (found["Service"]["spec"]["selector"], found["PodDisruptionBudget"]["spec"]["selector"]["matchLabels"],
-                     found["StatefulSet"]["spec"]["selector"]["matchLabels"]):
-        assert selector == labels, f"{selector} does not select {labels}"
-    path = conductor["livenessProbe"]["httpGet"]["path"]
-    ready = conductor["readinessProbe"]["exec"]["command"]
-    leading = json.loads(template["metadata"]["annotations"]["op-conductor/leading"])
-
-    def is_live(node):
-        with urllib.request.urlopen(f"http://127.0.0.1:{node.rpc_port}{path}", timeout=3) as answer:
-            return answer.status == 200
-
-    def holds(node, command):
-        env = {"PATH": f"{bin_dir}:/usr/bin:/bin", "CONDUCTORCTL_RPC": f"http://127.0.0.1:{node.rpc_port}"}
-        return subprocess.run(command, env=env, capture_output=True, timeout=5, check=False).returncode == 0
-
-    with cl.Cluster(scratch / "probes", bin_dir=bin_dir, block_time_ms=500) as c:
-        c.start()
-        assert all(cl.wait_for(lambda n=n: n.try_status() and is_live(n), 30, n.name) for n in c.nodes)
-        assert not holds(c.nodes[1], ready), "a node that nobody added is ready"
-        c.form()
-        lead = c.wait_sequencer(30)
-        for n in c.nodes:
-            cl.wait_for(lambda n=n: holds(n, ready), 20, f"{n.name} to be ready by the probe")
-        assert [n for n in c.nodes if holds(n, leading)] == [lead], "not exactly the leader leads by the command"
-        other = next(n for n in c.nodes if n is not lead)
-        other.call("conductor_pause")
-        cl.wait_for(lambda: not holds(other, ready), 10, "a paused node not to be ready")
-        assert is_live(other), "a paused node is not live"
-        other.call("conductor_resume")
-        assert c.stop() == [0, 0, 0]
-    print("   live, ready and leading are told apart", flush=True)

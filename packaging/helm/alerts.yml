@@ -1,0 +1,1 @@
+../prometheus/op-conductor-alerts.yml
