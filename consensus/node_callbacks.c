@@ -93,7 +93,8 @@ static enum proposal_result apply_proposal(struct node *n, uint64_t index, struc
     note_blocks(n, window_count(n->window) - 1);
     n->head_changed_ms = clock_mono_ms();
     n->is_set_back = window_head(n->window)->number < before; /* then op-nodes may still have the newer blocks */
-    if (is_rewind && index > n->logged_index)
+    /* What happened before this server was added is no news either. */
+    if (is_rewind && index > n->logged_index && identity_find_id(node_view(n).committed_membership, n->raft_id) != NULL)
         rewind_report(n, &rewind);
     return result;
 }

@@ -3,6 +3,9 @@
 #include "shared/proto/ready_reason.h"
 
 #include <stdio.h>
+#include <string.h>
+
+#define SUPERVISOR_SILENT_MS 1500
 
 static void answer(struct http_request *req, bool is_yes, const char *line)
 {
@@ -20,6 +23,15 @@ void probes_serve_leader(const struct status *s, struct http_request *req)
         answer(req, false, status_answers_leader(s) ? "not the leader: its lease has ended\n" : "not the leader\n");
 }
 
+/* The page of a supervisor that hangs goes on saying "ready". Its reports to consensus end. */
+static bool is_supervisor_silent(const struct status *s, const struct page_consensus *consensus)
+{
+    for (unsigned i = 0; i < consensus->server_count; i++)
+        if (strcmp(consensus->servers[i].id, s->config->server_id) == 0)
+            return consensus->servers[i].record_age_ms > SUPERVISOR_SILENT_MS;
+    return false;
+}
+
 void probes_serve_ready(const struct status *s, struct http_request *req)
 {
     struct page_supervisor supervisor;
@@ -28,6 +40,8 @@ void probes_serve_ready(const struct status *s, struct http_request *req)
     uint32_t reason = status_read_supervisor(s, &supervisor) ? supervisor.ready_reason : READY_UNKNOWN;
     bool knows_leader =
         status_read_consensus(s, &consensus) && consensus.server_count > 0 && consensus.leader_id[0] != '\0';
+    if (knows_leader && is_supervisor_silent(s, &consensus))
+        reason = READY_UNKNOWN;
     const char *obstacle = ready_find_obstacle(ready_reason_words(reason)->name, knows_leader);
     if (obstacle != NULL)
         snprintf(line, sizeof line, "not ready: %s\n", obstacle);

@@ -14,6 +14,8 @@
 /* After this time without a leader, a member looks for the listed servers. An election takes less. */
 #define SEEK_AFTER_MS 2000
 #define GIVE_WAY_AFTER_MS 5000
+#define DELETING_MS 1000 /* a start would take a storage that is half deleted for a damaged one */
+#define WANTED_TEXT "a cluster expects it at this address, but the leader has not added its new storage yet"
 
 void formation_report(struct node *n, const char *name, const char *text)
 {
@@ -59,7 +61,8 @@ static uint64_t find_height_to_keep(const struct node *n)
 }
 
 /* Returns the founder that this empty server supports, as founding_choose does. */
-static uint64_t choose_founder(const struct node *n, const struct founding_view *v, char ret_why[TEXT_SIZE])
+static uint64_t choose_founder(const struct node *n, const struct founding_view *v, uint64_t now_ms,
+                               char ret_why[TEXT_SIZE])
 {
     const struct listed_member *own = member_list_find(v->list, n->config.common.server_id);
     uint64_t founder_id = founding_choose(v, ret_why);
@@ -70,9 +73,20 @@ static uint64_t choose_founder(const struct node *n, const struct founding_view 
         snprintf(ret_why, TEXT_SIZE,
                  "its storage is empty, but it was in a cluster. If that is gone for good, delete %.140s%s and restart",
                  n->config.storage_dir, MEMBER_MARK_SUFFIX);
+    else if (founder_id != 0 && peers_is_wanted(n->peers, now_ms))
+        snprintf(ret_why, TEXT_SIZE, WANTED_TEXT);
     else
         return founder_id;
     return 0;
+}
+
+static bool may_belong_elsewhere(const struct node *n, uint64_t now_ms)
+{
+    const struct membership *m = node_membership(n);
+    for (unsigned i = 0; i < m->count; i++)
+        if (identity_is_placeholder(&m->members[i]))
+            return true;
+    return !node_has_blocks(n) || now_ms >= n->formation.led_ms + SEEK_AFTER_MS;
 }
 
 /* The probes also tell a leader that this server wants in. ret_why is set only for an empty server. */
@@ -93,11 +107,11 @@ static void seek_cluster(struct node *n, uint64_t now_ms, char ret_why[TEXT_SIZE
         self.told.height = find_height_to_keep(n);
         bool is_dead = now_ms >= f->led_ms + GIVE_WAY_AFTER_MS && (n->config.auto_rejoin || !node_has_blocks(n)) &&
                        founding_must_give_way(&v, node_membership(n));
-        if (is_dead || founding_was_needless(&v))
+        if (is_dead || founding_was_needless(&v) || founding_has_forked(&v, node_membership(n)))
             give_way(n);
         return;
     }
-    self.told.founder_id = choose_founder(n, &v, ret_why);
+    self.told.founder_id = choose_founder(n, &v, now_ms, ret_why);
     if (self.told.founder_id != f->told.founder_id)
         f->chosen_ms = now_ms;
     f->told = self.told;
@@ -118,7 +132,7 @@ static const char *find_why_outside(const struct node *n, uint64_t now_ms, const
     if (view.membership->count == 0 && seeking[0] != '\0')
         return seeking;
     if (!node_cluster_counts(n) && peers_is_wanted(n->peers, now_ms))
-        return "a cluster expects it at this address, but the leader has not added its new storage yet";
+        return WANTED_TEXT;
     if (view.membership->count > 0 && (self == NULL || self->role == MEMBER_SPARE))
         return self != NULL || view.leader_id != 0 ? "it is catching up with the log" : "it was removed";
     const char *refusal = view.leader_id == 0 ? peers_why_shut_out(n->peers) : NULL;
@@ -147,7 +161,9 @@ void formation_tick(struct node *n, uint64_t now_ms)
     if (now_ms < f->next_ms && !(n->is_dirty && f->outside[0] != '\0')) /* a server that was added says so at once */
         return;
     f->next_ms = now_ms + PERIOD_MS;
-    if (storage_is_deleted(n->storage)) {
+    if (!storage_is_deleted(n->storage))
+        f->stored_ms = now_ms;
+    if (now_ms > f->stored_ms + DELETING_MS) {
         LOG_CRIT("The raft storage was deleted: consensus starts anew", LOG_S("dir", n->config.storage_dir));
         node_exit(n, WORKER_EXIT_TRY_LATER);
         return;
@@ -162,7 +178,7 @@ void formation_tick(struct node *n, uint64_t now_ms)
         f->led_ms = now_ms;
         f->told.founder_id = 0;
     }
-    if (n->config.listed.count > 0 && (!node_has_blocks(n) || now_ms >= f->led_ms + SEEK_AFTER_MS))
+    if (n->config.listed.count > 0 && may_belong_elsewhere(n, now_ms))
         seek_cluster(n, now_ms, seeking);
     tell_peers(n);
     const char *why = find_why_outside(n, now_ms, seeking);

@@ -4,7 +4,8 @@
 
 #include <stdio.h>
 
-/* How long a majority waits for the other initial members. They may be about to start, and know of a cluster. */
+/* How long a majority waits for the other initial members. They may be about to start, and know of a cluster.
+ * A server that lists only itself waits as long for a cluster that wants it. */
 #define LATECOMERS_MS 3000
 
 uint64_t founding_list_id(const struct member_list *list)
@@ -36,7 +37,10 @@ static bool may_have_cluster(const struct founding_view *v, char ret_why[TEXT_SI
         const struct sighting *s = v->seen[i];
         is_open |= s->kind == SIGHTING_UNASKED;
         if (s->kind == SIGHTING_MEMBER || s->kind == SIGHTING_ALONE || s->told.height > 0) {
-            snprintf(ret_why, TEXT_SIZE, "it waits until the leader of %s's cluster adds it", v->list->members[i].name);
+            snprintf(ret_why, TEXT_SIZE,
+                     "it waits until the leader of %.60s's cluster adds it. If that has lost its majority, run "
+                     "force-new-cluster there. If it is a leftover, empty that node's storage",
+                     v->list->members[i].name);
             return true;
         }
     }
@@ -72,7 +76,7 @@ bool founding_is_due(const struct founding_view *v, uint64_t chosen_ms, uint64_t
     for (unsigned i = 0; i < v->list->initial_count; i++)
         supporters += is_willing(v, v->seen[i]) && v->seen[i]->told.founder_id == v->self->raft_id;
     return v->self->told.founder_id == v->self->raft_id &&
-           (supporters == v->list->initial_count ||
+           ((supporters == v->list->initial_count && supporters > 1) ||
             (is_majority(v, supporters) && now_ms >= chosen_ms + LATECOMERS_MS));
 }
 
@@ -107,16 +111,21 @@ static bool has_lost_majority(const struct founding_view *v, const struct member
     return left <= voters / 2;
 }
 
-/* Whether a majority of the initial members builds the chain in one other cluster, and is not behind this server. */
+/* Whether the server is in another cluster of the same list, which commits blocks and is not behind this server. */
+static bool builds_chain_elsewhere(const struct founding_view *v, const struct sighting *s)
+{
+    return s->kind == SIGHTING_MEMBER && !is_in_cluster_of(s, v->self) && s->told.list_id == v->self->told.list_id &&
+           s->is_growing && s->told.height >= v->self->told.height;
+}
+
+/* Whether a majority of the initial members builds the chain in one other cluster. */
 static bool is_superseded(const struct founding_view *v)
 {
     for (unsigned i = 0; i < v->list->initial_count; i++) {
         unsigned count = 0;
         for (unsigned k = 0; k < v->list->initial_count; k++)
-            count += is_in_cluster_of(v->seen[k], v->seen[i]) && v->seen[k]->is_growing &&
-                     v->seen[k]->told.height >= v->self->told.height &&
-                     v->seen[k]->told.list_id == v->self->told.list_id;
-        if (is_majority(v, count) && !is_in_cluster_of(v->seen[i], v->self))
+            count += builds_chain_elsewhere(v, v->seen[k]) && is_in_cluster_of(v->seen[k], v->seen[i]);
+        if (is_majority(v, count))
             return true;
     }
     return false;
@@ -132,6 +141,16 @@ bool founding_was_needless(const struct founding_view *v)
         has_elder |= s->kind == SIGHTING_MEMBER && s->told.height > 0;
     }
     return has_elder;
+}
+
+bool founding_has_forked(const struct founding_view *v, const struct membership *m)
+{
+    for (unsigned i = 0; m->index == 1 && i < v->list->initial_count; i++) {
+        const struct member *named = identity_find_name(m, v->list->members[i].name);
+        if (named != NULL && identity_is_placeholder(named) && builds_chain_elsewhere(v, v->seen[i]))
+            return true;
+    }
+    return false;
 }
 
 /* A log with blocks may hold the newest acknowledged one. It stays for an operator, until the chain has gone on. */

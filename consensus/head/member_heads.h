@@ -9,9 +9,9 @@ struct member_head {
     bool is_self;
     bool voter;
     bool is_placeholder; /* an initial member that has never started */
-    bool has_told; /* its head is known, however old the report is */
-    bool reported; /* and the report is recent */
-    bool is_down;  /* its op-node does not answer */
+    bool has_told;       /* its head is known, however old the report is */
+    bool reported;       /* and the report is recent */
+    bool is_down;        /* its op-node does not answer */
     struct block_id head;
     bool refuses;              /* its op-node does not take the next block */
     struct block_id went_back; /* see msg_self_record; all zero: it did not */

@@ -55,7 +55,7 @@ void hint_note_caller(const struct conn *c)
 {
     struct peers *p = c->peers;
     const struct peer *peer = peers_find(p, c->hello.raft_id);
-    bool knows_key = peer != NULL && memcmp(p->cluster_id, c->hello.cluster_id, CLUSTER_ID_BYTES) == 0;
+    bool knows_key = memcmp(p->cluster_id, c->hello.cluster_id, CLUSTER_ID_BYTES) == 0;
     if (!c->dialed && (c->tls != NULL || knows_key || !identity_has_cluster(p->cluster_id)))
         note(p, peer != NULL ? peer->host_port : c->hello.address, &c->ip, c->heard_ms);
 }

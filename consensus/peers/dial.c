@@ -138,7 +138,8 @@ static void on_up(struct conn *c)
     bool is_known = conn_check_hello(p, &c->hello, text, sizeof text);
     if (!is_known || c->hello.raft_id != d->peer->id) {
         if (is_known)
-            snprintf(text, sizeof text, "server %s uses this address", c->hello.name);
+            snprintf(text, sizeof text, "server %s %s", c->hello.name,
+                     strcmp(c->hello.name, d->peer->name) == 0 ? "has another storage" : "uses this address");
         hang_up(d);
         refused(d, text);
         return;

@@ -86,7 +86,8 @@ static void add_new(struct peers *p)
 {
     for (unsigned i = 0; i < p->membership.count; i++) {
         const struct member *m = &p->membership.members[i];
-        if (m->id == p->self.raft_id || peers_find(p, m->id) != NULL)
+        /* By name, because old configurations have this server with its old storage. */
+        if (m == identity_find_name(&p->membership, p->self.name) || peers_find(p, m->id) != NULL)
             continue;
         struct peer *peer = calloc(1, sizeof *peer);
         if (peer == NULL)

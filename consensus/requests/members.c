@@ -22,6 +22,7 @@
 #define POLL_NS UINT64_C(5000000)                       /* how often a job that waits is checked */
 /* How long to wait for silent voters before a change is refused: they may just have been restarted. */
 #define QUORUM_WAIT_MS 2000
+#define REPAIR_REACH_MS 3000 /* other repairs wait meanwhile */
 
 /* A server that was heard from within this time still runs, with its old disk. */
 #define ALIVE_MS 5000
@@ -116,6 +117,8 @@ static int decide_add(struct node *n, const struct membership *conf)
         return OC_ERANGE;
     if (same != NULL && same != named)
         return fail(n, OC_ECONFLICT, "found duplicate ID in configuration: %.100s", job->op.id);
+    if (named == NULL && there != NULL && identity_is_placeholder(there))
+        named = there; /* the list had a wrong name */
     if (there != NULL && there != named)
         return fail(n, OC_ECONFLICT, "found duplicate address in configuration: %.200s", job->op.addr);
     if (same != NULL)
@@ -317,6 +320,10 @@ static int take_step(struct node *n)
     }
     if (view.state != RAFT_ROLE_LEADER || view.term != job->term)
         return view.state == RAFT_ROLE_STOPPED ? OC_ESHUTDOWN : OC_ELOST;
+    if (job->step < STEP_REACH || job->step > STEP_CATCH_UP || peers_is_connected(n->peers, job->target_id))
+        job->reached_ms = clock_mono_ms();
+    if (job->is_repair && clock_mono_ms() > job->reached_ms + REPAIR_REACH_MS)
+        return fail(n, OC_EDEADLINE, "the server is gone again");
     if (job->step == STEP_CATCH_UP)
         return catch_up(n);
     if (job->step != STEP_REACH)

@@ -33,6 +33,7 @@ struct member_job {
     uint64_t target_id; /* raft ids */
     uint64_t old_id;
     struct member added;
+    uint64_t reached_ms;      /* when the job last did not wait for a connection to the server */
     uint64_t quorum_check_ms; /* when check_quorum began to wait; 0: it does not */
 };
 

@@ -133,7 +133,8 @@ static void judge_switches(struct doctor_report *r, const cJSON *s)
 {
     if (field_is(s, "stopped"))
         doctor_add(r, DOCTOR_ERROR, "stopped", "restart op-conductor", "this conductor was stopped (conductor_stop)");
-    else if (field_is(s, "paused") && strcmp(field_text(s, "ready_reason"), "another_sequencer") != 0)
+    else if (field_is(s, "paused") && field_text(s, "outside")[0] == '\0' &&
+             strcmp(field_text(s, "ready_reason"), "another_sequencer") != 0)
         doctor_add(r, DOCTOR_WARNING, "paused", "to end the pause, run conductorctl resume",
                    "this conductor is paused: it neither starts nor stops the sequencer");
     if (field_is(s, "overridden"))

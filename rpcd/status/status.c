@@ -71,6 +71,7 @@ static bool read_consensus(const struct page_reader *page, struct page_consensus
     bool is_there = read_page(page, ret, sizeof *ret);
     END(ret->leader_id);
     END(ret->leader_addr);
+    END(ret->outside);
     if (ret->server_count > CLUSTER_SERVERS_MAX)
         ret->server_count = CLUSTER_SERVERS_MAX;
     for (uint64_t i = 0; i < ret->server_count; i++) {

@@ -136,7 +136,7 @@ static bool may_start_with_cluster(const struct conductor *c)
     bool is_resumed = c->lead.last.is_unstarted == 0;
     for (const struct page_server *s = NULL; (s = conductor_next_other(c, s)) != NULL;) {
         bool is_heard = s->record_age_ms != UINT64_MAX;
-        is_resumed |= is_heard && !s->record.paused;
+        is_resumed |= is_heard && !s->record.paused && member_list_find(&c->opts->listed, s->id) != NULL;
         is_new_chain &= is_heard ? is_all_safe(&s->record.unsafe_head, &s->record.safe_head) : !needs_all;
     }
     return c->lead.last.leader_id[0] != '\0' && (is_resumed || (c->opts->start_active && is_new_chain)) &&

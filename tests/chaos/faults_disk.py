@@ -13,7 +13,7 @@ DISK_MB = 640  # four segments of 64 MiB, two snapshots of up to 64 MiB, and roo
 FIFREEZE, FITHAW = 0xC0045877, 0xC0045878
 EXT4_IOC_SHUTDOWN = 0x8004587D
 SHUTDOWN_NO_FLUSH = 2
-WAY_BACK = "remove it from the cluster, empty the directory"
+WAY_BACK = "empty the directory and start it"
 
 
 class SmallDisk:
@@ -254,7 +254,7 @@ def try_add(ch, node):
 
 
 def start_empty(ch, node):
-    """Replaces a node without its data, as documented: remove it, empty its directory, add it again."""
+    """Replaces a node without its data by hand: remove it, empty its directory, add it again."""
     lead = ch.leader()
     lead.call("conductor_removeServer", node.name, 0)
     shutil.rmtree(node.raft_dir / node.name)

@@ -315,7 +315,7 @@ def forcing_a_new_cluster(c):
 
 def start(node, bootstrap=False):
     node.admin = node.dir / "admin.sock"
-    node.start(bootstrap=bootstrap, extra=[f"--rpc.admin-socket={node.admin}"])
+    node.start(bootstrap=bootstrap, extra=[f"--rpc.admin-socket={node.admin}", "--raft.auto-rejoin=false"])
 
 
 @contextlib.contextmanager

@@ -133,6 +133,25 @@ def the_list_has_a_wrong_entry(s):
     s.wait_moving()
 
 
+@scenario(form=False, nodes=4)
+def the_list_has_a_wrong_name(s):
+    """The node takes the place of the wrong entry when the lists are right. A standby without a list is not paused, but that
+    does not start the cluster."""
+    *three, standby = s.c.nodes
+    s.flags.append(listed(three).replace(three[0].name, "wrong"))
+    start(s, *three)
+    wait_outside(three[0], "has no entry")
+    wait_one_cluster(*three[1:])
+    s.c.stop()
+    s.flags[-1] = listed(three)
+    start(s, *three)
+    standby.start()
+    wait_one_cluster(*three)
+    s.c.wait_leader().ctl("add-nonvoter", standby.name, standby.consensus_addr)
+    time.sleep(1)
+    assert all(n.call("conductor_paused") and len(voters(n.status())) == 3 for n in three)
+
+
 @scenario(form=False, flags=ACTIVE)
 def old_disks_of_another_cluster(s):
     """A chain gets a new cluster, which --raft.start-active does not start. Then two nodes start with their disks of the

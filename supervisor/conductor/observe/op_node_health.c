@@ -76,7 +76,7 @@ static void note_left_blocks(struct conductor *c, const struct msg_health *h)
 {
     bool is_in_step = c->lead.last.head_valid && block_id_equal(&h->left_for, &c->lead.last.head);
     /* If consensus did not have the blocks that op-node left, it only follows consensus. */
-    if (is_in_step || c->left.was_given_up)
+    if (is_in_step || c->left.was_given_up || left_follows_rewind(c, &h->left_for))
         left_on_event(c, LEFT_SETTLED);
     else
         left_note_back(c, &h->left_head, &h->left_for, true);

@@ -79,6 +79,7 @@ void left_note_back(struct conductor *c, const struct block_id *had, const struc
 void left_on_rewound(struct conductor *c, const struct msg_head_event *m)
 {
     const struct block_id *has = &c->node.health.unsafe_head;
+    c->left.rewound_to = m->block;
     if (m->reason != REWIND_INVALID || has->number <= m->block.number) {
         left_on_event(c, LEFT_SETTLED);
         return;
@@ -86,6 +87,12 @@ void left_on_rewound(struct conductor *c, const struct msg_head_event *m)
     c->left.is_sure = false;
     c->left.stands = *has;
     left_on_event(c, LEFT_OUTVOTED);
+}
+
+bool left_follows_rewind(const struct conductor *c, const struct block_id *stands)
+{
+    return !leadership_is_ours(c) && c->now_ns < c->left.settled_ns + OLD_NEWS_NS &&
+           block_id_equal(stands, &c->left.rewound_to);
 }
 
 void left_on_unclear(struct conductor *c, const struct msg_left_blocks *m)

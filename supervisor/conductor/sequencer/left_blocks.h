@@ -44,21 +44,22 @@ enum left_event {
 struct left_blocks {
     enum left_state state;
     uint64_t since_ns;
-    struct block_id had;       /* the newest block that op-node had before it went back */
-    struct block_id stands;    /* where op-node went back to */
-    bool is_sure;              /* it did so on purpose: its client had not lost the blocks */
-    bool has_them_again;       /* then it can compare them again */
-    bool was_given_up;         /* consensus had given the blocks up before op-node left them */
-    uint64_t unclear_until_ns; /* op-node went back, and healthd asks its client whether it lost blocks */
-    uint64_t next_compare_ns;  /* not before this time, if op-node did not go back */
-    uint64_t l1_breaks;        /* see msg_health */
-    struct block_id heard;     /* where another member's op-node went back to, when that last made this one compare */
-    uint64_t settled_ns;       /* when consensus last gave blocks up, or op-node became another process */
-    uint64_t excused_ns;       /* until then, an old head is no reason to hand over: the chain is being rebuilt */
-    uint64_t old_head_age_s;   /* at the last health check */
-    uint64_t old_timestamp;    /* of op-node's head at the last check; 0: it had none */
-    struct block_id origin;    /* the L1 origin of op-node's head … */
-    uint64_t origin_distance;  /* … and how many L1 blocks were above it when it last changed */
+    struct block_id had;        /* the newest block that op-node had before it went back */
+    struct block_id stands;     /* where op-node went back to */
+    bool is_sure;               /* it did so on purpose: its client had not lost the blocks */
+    bool has_them_again;        /* then it can compare them again */
+    struct block_id rewound_to; /* the head after consensus last gave blocks up */
+    bool was_given_up;          /* consensus had given the blocks up before op-node left them */
+    uint64_t unclear_until_ns;  /* op-node went back, and healthd asks its client whether it lost blocks */
+    uint64_t next_compare_ns;   /* not before this time, if op-node did not go back */
+    uint64_t l1_breaks;         /* see msg_health */
+    struct block_id heard;      /* where another member's op-node went back to, when that last made this one compare */
+    uint64_t settled_ns;        /* when consensus last gave blocks up, or op-node became another process */
+    uint64_t excused_ns;        /* until then, an old head is no reason to hand over: the chain is being rebuilt */
+    uint64_t old_head_age_s;    /* at the last health check */
+    uint64_t old_timestamp;     /* of op-node's head at the last check; 0: it had none */
+    struct block_id origin;     /* the L1 origin of op-node's head … */
+    uint64_t origin_distance;   /* … and how many L1 blocks were above it when it last changed */
 };
 
 enum left_state left_next(enum left_state state, enum left_event event);
@@ -70,6 +71,8 @@ void left_note_lower_head(struct conductor *c);
 void left_note_back(struct conductor *c, const struct block_id *had, const struct block_id *stands, bool is_sure);
 /* Consensus gave blocks up. */
 void left_on_rewound(struct conductor *c, const struct msg_head_event *m);
+/* Whether a follower's op-node went back to where consensus has just gone. The leader may have built on since. */
+bool left_follows_rewind(const struct conductor *c, const struct block_id *stands);
 void left_on_unclear(struct conductor *c, const struct msg_left_blocks *m);
 /* The result of a start or an adoption that made op-node compare. */
 void left_on_compared(struct conductor *c, const struct msg_node_result *res);

@@ -70,6 +70,7 @@ static void every_kind_has_its_sentence(void **state)
          "from 10)"},
         {FROM(CONTACT, .subject = "b", .code = 0), "lost contact with b"},
         {FROM(CONTACT, .subject = "b", .code = 1), "regained contact with b"},
+        {FROM(REPAIR, .subject = "b", .text = "has lost its storage"), "b has lost its storage"},
         {FROM(HEAD, .subject = "news"), "an event that this version does not know (news)"},
         {{.kind = 1000}, "an event that this version does not know (1000)"},
     };

@@ -340,7 +340,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_clock_offset, setup, teardown),
         cmocka_unit_test_setup_teardown(test_clock_majority, setup, teardown),
         cmocka_unit_test(test_clock_trust_does_not_flicker),
-        cmocka_unit_test(test_priority_counts_until_it_fails),
+        cmocka_unit_test_setup_teardown(test_priority_counts_until_it_fails, setup, teardown),
     };
     return cmocka_run_group_tests_name("choose", tests, NULL, NULL);
 }
