@@ -14,7 +14,6 @@
 /* After this time without a leader, a member looks for the listed servers. An election takes less. */
 #define SEEK_AFTER_MS 2000
 #define GIVE_WAY_AFTER_MS 5000
-#define DELETING_MS 1000 /* a start would take a storage that is half deleted for a damaged one */
 #define WANTED_TEXT "a cluster expects it at this address, but the leader has not added its new storage yet"
 
 void formation_report(struct node *n, const char *name, const char *text)
@@ -80,15 +79,6 @@ static uint64_t choose_founder(const struct node *n, const struct founding_view 
     return 0;
 }
 
-static bool may_belong_elsewhere(const struct node *n, uint64_t now_ms)
-{
-    const struct membership *m = node_membership(n);
-    for (unsigned i = 0; i < m->count; i++)
-        if (identity_is_placeholder(&m->members[i]))
-            return true;
-    return !node_has_blocks(n) || now_ms >= n->formation.led_ms + SEEK_AFTER_MS;
-}
-
 /* The probes also tell a leader that this server wants in. ret_why is set only for an empty server. */
 static void seek_cluster(struct node *n, uint64_t now_ms, char ret_why[TEXT_SIZE])
 {
@@ -107,7 +97,7 @@ static void seek_cluster(struct node *n, uint64_t now_ms, char ret_why[TEXT_SIZE
         self.told.height = find_height_to_keep(n);
         bool is_dead = now_ms >= f->led_ms + GIVE_WAY_AFTER_MS && (n->config.auto_rejoin || !node_has_blocks(n)) &&
                        founding_must_give_way(&v, node_membership(n));
-        if (is_dead || founding_was_needless(&v) || founding_has_forked(&v, node_membership(n)))
+        if (is_dead || founding_was_needless(&v))
             give_way(n);
         return;
     }
@@ -161,9 +151,7 @@ void formation_tick(struct node *n, uint64_t now_ms)
     if (now_ms < f->next_ms && !(n->is_dirty && f->outside[0] != '\0')) /* a server that was added says so at once */
         return;
     f->next_ms = now_ms + PERIOD_MS;
-    if (!storage_is_deleted(n->storage))
-        f->stored_ms = now_ms;
-    if (now_ms > f->stored_ms + DELETING_MS) {
+    if (storage_is_deleted(n->storage)) {
         LOG_CRIT("The raft storage was deleted: consensus starts anew", LOG_S("dir", n->config.storage_dir));
         node_exit(n, WORKER_EXIT_TRY_LATER);
         return;
@@ -178,7 +166,7 @@ void formation_tick(struct node *n, uint64_t now_ms)
         f->led_ms = now_ms;
         f->told.founder_id = 0;
     }
-    if (n->config.listed.count > 0 && may_belong_elsewhere(n, now_ms))
+    if (n->config.listed.count > 0 && (!node_has_blocks(n) || now_ms >= f->led_ms + SEEK_AFTER_MS))
         seek_cluster(n, now_ms, seeking);
     tell_peers(n);
     const char *why = find_why_outside(n, now_ms, seeking);

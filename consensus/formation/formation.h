@@ -13,7 +13,6 @@ struct formation {
     struct frame_formation told; /* in this server's hello */
     bool was_member;             /* of a cluster with blocks: this server never helps to form another one */
     uint64_t next_ms;
-    uint64_t stored_ms;                      /* when the storage was last seen to exist */
     uint64_t led_ms;                         /* when a leader was last known, or the start */
     uint64_t followed_ms;                    /* when this server last did not lead */
     uint64_t chosen_ms;                      /* when told.founder_id last changed */

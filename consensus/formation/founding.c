@@ -143,16 +143,6 @@ bool founding_was_needless(const struct founding_view *v)
     return has_elder;
 }
 
-bool founding_has_forked(const struct founding_view *v, const struct membership *m)
-{
-    for (unsigned i = 0; m->index == 1 && i < v->list->initial_count; i++) {
-        const struct member *named = identity_find_name(m, v->list->members[i].name);
-        if (named != NULL && identity_is_placeholder(named) && builds_chain_elsewhere(v, v->seen[i]))
-            return true;
-    }
-    return false;
-}
-
 /* A log with blocks may hold the newest acknowledged one. It stays for an operator, until the chain has gone on. */
 bool founding_must_give_way(const struct founding_view *v, const struct membership *m)
 {

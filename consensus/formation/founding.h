@@ -27,9 +27,6 @@ void founding_make_membership(const struct founding_view *v, struct membership *
 
 /* Whether this server's cluster has no block yet, and a listed server has turned up with a cluster that has. */
 bool founding_was_needless(const struct founding_view *v);
-/* Whether this cluster was formed without a server that builds the chain in an older one. That one kept its majority
- * through voters that are not listed. */
-bool founding_has_forked(const struct founding_view *v, const struct membership *m);
 /* For a server whose cluster has these members and no leader: whether it should start again without its log. */
 bool founding_must_give_way(const struct founding_view *v, const struct membership *m);
 

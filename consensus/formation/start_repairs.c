@@ -72,7 +72,9 @@ void formation_start_repair(struct node *n, uint64_t now_ms)
     const uint64_t version = node_membership(n)->index;
     const unsigned count = node_membership(n)->count + n->config.listed.count;
     const bool has_just_failed = version == f->repaired_version && now_ms < f->repaired_ms + RETRY_MS;
-    if (n->members.count > 0 || n->is_stopped || node_check_leader(n) != 0 || has_just_failed)
+    /* A forced cluster, or one beside another sequencer, is paused. It must not take the servers of the real one. */
+    const bool is_held = storage_identity(n->storage)->fresh_bootstrap || (n->commits.is_paused && node_has_blocks(n));
+    if (n->members.count > 0 || n->is_stopped || is_held || node_check_leader(n) != 0 || has_just_failed)
         return;
     for (unsigned i = 0; i < count; i++) {
         struct listed_member who = {"", ""};

@@ -12,6 +12,7 @@
 /* A conductor answers a moment after its start. Without --timeout, one that is silent for so long has not started or
  * has exited. */
 #define SILENCE_MAX_MS 5000
+#define SETTLE_MS 2000
 #define POLL_PERIOD_MS 200
 #define STATUS_TIMEOUT_MS 2000
 
@@ -294,7 +295,11 @@ static int resume_one(const struct bootstrap *b, const char *name, const char *r
         return code;
     printf("resuming %s\n", name);
     (void)fflush(stdout);
-    code = ctl_call(stderr, rpc, "conductor_resume", "[]", &result);
+    if (ctl_call(NULL, rpc, "conductor_resume", "[]", &result) != CTL_OK) {
+        /* For a moment, a node that was just added takes the cluster's blocks for another sequencer's. */
+        ctl_pause_ms(SETTLE_MS);
+        code = ctl_call(stderr, rpc, "conductor_resume", "[]", &result);
+    }
     cJSON_Delete(result);
     return code;
 }

@@ -281,6 +281,11 @@ static void judge_member(struct doctor_report *r, const struct cluster_counts *c
     const char *refusal = field_text(server, "refusal");
     char state[64];
     ctl_describe_member(status, server, state, sizeof state);
+    if (field_is(status, "sequencer_active") && !cJSON_IsObject(field_get(status, "unsafe_head")) &&
+        !cJSON_IsObject(field_get(server, "record")))
+        doctor_add(r, DOCTOR_ERROR, "first-block",
+                   "start that node. If it cannot have newer blocks, give op-node's head to conductorctl adopt-head",
+                   "the first block waits until %s has reported its head", id);
     if (!is_in_contact(status, server)) {
         doctor_add(r, DOCTOR_ERROR, "contact",
                    strstr(refusal, "different clusters") != NULL

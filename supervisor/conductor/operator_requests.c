@@ -121,7 +121,8 @@ static void resume_conductor(struct conductor *c)
 
 static bool is_all_safe(const struct block_id *unsafe_head, const struct block_id *safe_head)
 {
-    return unsafe_head->number <= safe_head->number;
+    bool is_known = !block_id_equal(unsafe_head, &(struct block_id){0}); /* not while op-node starts */
+    return is_known && unsafe_head->number <= safe_head->number;
 }
 
 /* Initial members start together: when the cluster has blocks, when an operator has resumed one of them, or by
@@ -137,7 +138,8 @@ static bool may_start_with_cluster(const struct conductor *c)
     for (const struct page_server *s = NULL; (s = conductor_next_other(c, s)) != NULL;) {
         bool is_heard = s->record_age_ms != UINT64_MAX;
         is_resumed |= is_heard && !s->record.paused && member_list_find(&c->opts->listed, s->id) != NULL;
-        is_new_chain &= is_heard ? is_all_safe(&s->record.unsafe_head, &s->record.safe_head) : !needs_all;
+        if (s->record.reason != READY_WITNESS)
+            is_new_chain &= is_heard ? is_all_safe(&s->record.unsafe_head, &s->record.safe_head) : !needs_all;
     }
     return c->lead.last.leader_id[0] != '\0' && (is_resumed || (c->opts->start_active && is_new_chain)) &&
            find_obstacle(c) == NULL;

@@ -5,6 +5,7 @@ import time
 from scene import OutsideNode, cl, scenario, wall_ms
 
 OUTSIDE = {i: OutsideNode for i in range(3)}
+BY_HAND = ["--raft.auto-rejoin=false"]
 
 
 def own_dir(node):
@@ -172,7 +173,7 @@ def conductors_restarted_beside_a_live_sequencer(s):
     assert s.sequencing_nodes() == [s.c.leader()] and s.c.leader() is not lead
 
 
-@scenario()
+@scenario(flags=BY_HAND)
 def bootstrap_flag_left_on_an_empty_disk(s):
     """The first node comes back with an empty disk and --raft.bootstrap still set. It forms a paused cluster of its
     own, which disturbs nobody. Removed and added again, it is a member as before."""
@@ -227,7 +228,7 @@ def joining_with_an_old_disk(s):
            lambda: (s.wait_caught_up(gone), s.wait_ready(gone)), 20)
 
 
-@scenario()
+@scenario(flags=BY_HAND)
 def joining_with_an_empty_disk(s):
     """A node comes back with an empty disk. It has no vote until it was removed, added and has caught up."""
     lead = s.c.wait_sequencer()

@@ -195,8 +195,11 @@ def two_of_three_lose_their_disks(s):
         wait_outside(n, f"{survivor.name}'s cluster")
     survivor.ctl("--yes", "force-new-cluster", str(own_dir(survivor)))
     s.start(survivor)
-    wait_one_cluster(*s.c.nodes)
+    survivor.wait_leading()
+    time.sleep(3)
+    assert voters(survivor.status()) == {survivor.name}, "it took members before it was resumed"
     survivor.call("conductor_resume")
+    wait_one_cluster(*s.c.nodes)
     s.wait_moving()
     s.wait_ready(*s.c.nodes)
 

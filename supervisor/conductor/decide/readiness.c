@@ -101,6 +101,8 @@ enum ready_reason readiness_for_peers(const struct conductor *c)
     if (rival_is_heard(c))
         return READY_RIVAL;
     enum ready_reason own = readiness_of_node(c);
+    if (own == READY_WITNESS && c->operators.pause == PAUSE_UNSTARTED) /* the others must not wait for its head */
+        return own;
     /* The members compare their blocks for a paused leader, too. */
     return c->operators.pause != PAUSE_NONE && own != READY_COMPARING ? READY_PAUSED : own;
 }

@@ -109,13 +109,6 @@ static void a_log_is_left_only_when_its_cluster_is_dead(void **state)
     assert_false(founding_was_needless(view_of_b("OoT--")));
     assert_false(founding_was_needless(view_of_b("?oT--")));
     assert_false(founding_was_needless(view_of_b("oOT--")));
-    founding_make_membership(view_of_b("bb---"), &m);
-    m.index = 1;
-    assert_true(founding_has_forked(view_of_b("OOT--"), &m));
-    assert_false(founding_has_forked(view_of_b("OOS--"), &m));
-    assert_false(founding_has_forked(view_of_b("TO---"), &m));
-    m.index = 9;
-    assert_false(founding_has_forked(view_of_b("OOT--"), &m));
 }
 
 static void a_leader_takes_in_only_who_belongs(void **state)

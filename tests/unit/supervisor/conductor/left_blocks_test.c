@@ -439,6 +439,18 @@ static void others_refuse_its_blocks(void **state)
     assert_int_equal(f->record.reason, READY_OTHER_BRANCH);
 }
 
+static void it_goes_back_just_after_consensus(void **state)
+{
+    const struct msg_head_event m = {
+        .term = 1, .from_number = 8, .kind = HEAD_REWOUND, .reason = REWIND_L1_REORG, .block = block(7)};
+    (void)state;
+    say_health(10, 50, 52, 0);
+    fake_say(f, MSG_HEAD_EVENT, &m);
+    fake_set_head(f, 8); /* the leader has built on */
+    say_health(7, 49, 52, 1);
+    assert_int_equal(f->record.went_back.number, 0);
+}
+
 #define TL(name) cmocka_unit_test_setup_teardown(name, setup_leader, teardown)
 #define TF(name) cmocka_unit_test_setup_teardown(name, setup_follower, teardown)
 
@@ -459,6 +471,7 @@ int main(void)
         TL(a_health_check_shows_it),
         TL(its_blocks_do_not_follow_l1),
         TL(others_refuse_its_blocks),
+        TF(it_goes_back_just_after_consensus),
         TF(the_leader_asks),
         TF(l1_has_reorganised),
         TF(it_is_on_another_branch),
