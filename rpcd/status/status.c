@@ -160,5 +160,10 @@ uint64_t status_leading_term(const struct status *s, uint64_t previous)
 bool status_answers_leader(const struct status *s)
 {
     struct page_consensus consensus;
-    return is_overridden(s, false) || (status_read_leadership(s, &consensus) && consensus.leader_ready != 0);
+    struct page_supervisor supervisor;
+    bool is_known = read_page(s->pages[ROLE_SUPERVISOR], &supervisor, offsetof(struct page_supervisor, leader));
+    if (is_known && supervisor.shutting_down != 0)
+        return false;
+    return (is_known && supervisor.overridden != 0) ||
+           (status_read_leadership(s, &consensus) && consensus.leader_ready != 0);
 }

@@ -82,7 +82,9 @@ bool status_read_usage(const struct status *s, enum proc_role owner, uint32_t in
  * is held up in the middle of a write. The answer is then `previous`, until the page is stale. */
 #define STATUS_OVERRIDDEN UINT64_MAX
 uint64_t status_leading_term(const struct status *s, uint64_t previous);
-/* What conductor_leader answers. */
+/* What conductor_leader answers. It is false from the moment that op-conductor begins to shut down. An op-node that
+ * stops before it has built its first block asks this once. If it leads, it waits for that block without a deadline,
+ * even after SIGTERM, and nobody may be left to commit it. */
 bool status_answers_leader(const struct status *s);
 
 /* The JSON of conductor_status. */

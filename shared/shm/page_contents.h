@@ -120,6 +120,7 @@ struct page_supervisor {
     uint32_t stopped;
     uint32_t overridden;
     uint32_t node_managed;
+    uint64_t shutting_down;
     uint32_t leader; /* as the control loop sees it */
     uint32_t healthy;
     uint32_t active;               /* enum node_tristate */

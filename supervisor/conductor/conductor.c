@@ -303,6 +303,7 @@ void conductor_begin_shutdown(struct conductor *c, uint64_t now_ns)
     }
     LOG_INFO("stopping OpConductor", LOG_S("server", c->opts->server_id), LOG_B("leader", leadership_is_ours(c)));
     c->is_shutting_down = true;
+    report_page(c); /* before op-node is told to stop: see status_answers_leader() */
     if (c->operators.pause != PAUSE_NONE || c->operators.stopped) {
         work_on_event(c, EVENT_CANCEL);
         c->io.stop_finished(c->io.ctx);

@@ -39,6 +39,7 @@ void report_page(struct conductor *c)
     s->stopped = c->operators.stopped;
     s->overridden = c->operators.overridden;
     s->node_managed = conductor_manages_node(c);
+    s->shutting_down = c->is_shutting_down;
     s->leader = leadership_is_ours(c);
     /* Like in the Go op-conductor, op-node counts as healthy before its first check, but not after it has exited. */
     s->healthy =

@@ -177,3 +177,15 @@ def removed_leader_is_added_again(s):
     s.cost("the follower that knew the old one comes back", lambda: s.start(away), lambda: s.wait_caught_up(away, 8), 10)
     assert s.c.leader() is first
     cl.wait_for(lambda: away.status()["leader"]["id"] == first.name, 5, f"{away.name} to know its leader")
+
+
+@scenario(nodes=1)
+def not_the_leader_while_shutting_down(s):
+    """A conductor that shuts down does not tell op-node that it leads. A real op-node that has just begun to sequence
+    would ignore SIGTERM, and wait for ever for its first block."""
+    only = s.c.wait_sequencer()
+    s.switch(only, stop_delay_ms=2000)
+    only.process.terminate()
+    cl.wait_for(lambda: not only.sequencing(), 10, "the sequencer to stop")
+    assert not only.call("conductor_leader"), "it still says that it leads"
+    assert only.wait_stopped() == 0
