@@ -7,7 +7,7 @@
 #   docker-compose logs --follow --tail 20
 #   docker-compose down --volumes                             # removes everything
 #
-# The service "form" forms the cluster and exits. To build on Debian 13, put BASE=debian:trixie-slim before the first command.
+# To build on Debian 13, put BASE=debian:trixie-slim before the first command.
 
 x-sequencer: &sequencer
   image: op-conductor-sim
@@ -22,6 +22,9 @@ x-sequencer: &sequencer
     start_period: 10s
 
 x-conductor: &conductor
+  OP_CONDUCTOR_RAFT_INITIAL_MEMBERS: sequencer-1=sequencer-1:50050,sequencer-2=sequencer-2:50050,sequencer-3=sequencer-3:50050
+  # Only for a new chain. Without it, the new cluster waits for conductorctl resume.
+  OP_CONDUCTOR_RAFT_START_ACTIVE: "true"
   OP_CONDUCTOR_CONSENSUS_ADDR: 0.0.0.0
   OP_CONDUCTOR_CONSENSUS_PORT: "50050"
   OP_CONDUCTOR_RPC_PORT: "8547"
@@ -45,8 +48,6 @@ services:
     environment:
       <<: *conductor
       OP_CONDUCTOR_RAFT_SERVER_ID: sequencer-1
-      OP_CONDUCTOR_CONSENSUS_ADVERTISED: sequencer-1:50050
-      OP_CONDUCTOR_RAFT_BOOTSTRAP: "true"
     command: ["op-conductor", "--", "op-node-sim", "--name=sequencer-1", "--data-dir=op-node", "--rpc.addr=0.0.0.0", "--rpc.port=9545",
               "--el.port=8545", "--genesis-time=1750000000", "--peer=http://sequencer-2:9545", "--peer=http://sequencer-3:9545"]
     volumes: ["sequencer-1:/var/lib/op-conductor"]
@@ -58,7 +59,6 @@ services:
     environment:
       <<: *conductor
       OP_CONDUCTOR_RAFT_SERVER_ID: sequencer-2
-      OP_CONDUCTOR_CONSENSUS_ADVERTISED: sequencer-2:50050
     command: ["op-conductor", "--", "op-node-sim", "--name=sequencer-2", "--data-dir=op-node", "--rpc.addr=0.0.0.0", "--rpc.port=9545",
               "--el.port=8545", "--genesis-time=1750000000", "--peer=http://sequencer-1:9545", "--peer=http://sequencer-3:9545"]
     volumes: ["sequencer-2:/var/lib/op-conductor"]
@@ -69,19 +69,9 @@ services:
     environment:
       <<: *conductor
       OP_CONDUCTOR_RAFT_SERVER_ID: sequencer-3
-      OP_CONDUCTOR_CONSENSUS_ADVERTISED: sequencer-3:50050
     command: ["op-conductor", "--", "op-node-sim", "--name=sequencer-3", "--data-dir=op-node", "--rpc.addr=0.0.0.0", "--rpc.port=9545",
               "--el.port=8545", "--genesis-time=1750000000", "--peer=http://sequencer-1:9545", "--peer=http://sequencer-2:9545"]
     volumes: ["sequencer-3:/var/lib/op-conductor"]
-
-  form:
-    image: op-conductor-sim
-    depends_on: [sequencer-1, sequencer-2, sequencer-3]
-    restart: on-failure
-    entrypoint: ["conductorctl", "--rpc", "http://sequencer-1:8547", "bootstrap",
-                 "sequencer-1=sequencer-1:50050@http://sequencer-1:8547",
-                 "sequencer-2=sequencer-2:50050@http://sequencer-2:8547",
-                 "sequencer-3=sequencer-3:50050@http://sequencer-3:8547"]
 
 volumes:
   sequencer-1:

@@ -25,11 +25,6 @@ class Compose:
         return containers.Container(engine, name, self.run("ps", "--all", "--quiet", name).strip())
 
 
-def wait_formed(engine, form):
-    cl.wait_for(lambda: engine.inspect(form.reference, "{{.State.Status}}") == "exited", 60, "'form' to end")
-    form.assert_ended()
-
-
 def check_port():
     """Asks the port that compose.yaml publishes on this machine."""
     with urllib.request.urlopen("http://127.0.0.1:8547/healthz", timeout=5) as answer:
@@ -54,9 +49,8 @@ def play(compose, engine):
     print(f"== compose.yaml by {' '.join(compose.command[:-4])}", flush=True)
     start = time.monotonic()
     compose.run("up", "--build", "--detach", timeout_s=900)
-    names = [n for n in containers.services() if n != "form"]
+    names = list(containers.services())
     nodes = [compose.container(engine, n) for n in names]
-    wait_formed(engine, compose.container(engine, "form"))
     containers.wait_whole(nodes)
     print(f"   up and formed in {time.monotonic() - start:.0f} s", flush=True)
     lead = containers.wait_leader(nodes)
@@ -81,7 +75,6 @@ def play(compose, engine):
     print(f"   stop of all in {time.monotonic() - start:.1f} s, exit codes 0", flush=True)
     compose.run("up", "--detach")
     nodes = [compose.container(engine, n) for n in names]
-    wait_formed(engine, compose.container(engine, "form"))
     containers.wait_whole(nodes)
     containers.cost(nodes, "up again, with what is in the volumes", lambda: None, 2 * containers.BLOCK_MS)
 

@@ -1,6 +1,7 @@
 """The services of compose.yaml in containers on a private network, with as few rights as the StatefulSet gives."""
 import json
 import pathlib
+import shutil
 import subprocess
 import time
 
@@ -23,6 +24,7 @@ class Container:
 
     def __init__(self, engine, name, reference):
         self.engine, self.name, self.reference = engine, name, reference
+        self.lost_journal = None  # a copy from a deleted volume, because the check needs all blocks
 
     def exec(self, *command):
         return self.engine.run("exec", self.reference, *command, check=False)
@@ -70,7 +72,7 @@ def cost(nodes, what, act, limit_ms):
     target = head(nodes) + 3
     cl.wait_for(lambda: head(nodes) >= target, 30, f"block {target}")
     out = subprocess.run([roots.ROOT / "tests/op_node_simulator/journal-check", "--json", "--block-time-ms", str(BLOCK_MS), "--between", str(before),
-                          str(int(time.time() * 1000)), *(str(n.journal()) for n in nodes)],
+                          str(int(time.time() * 1000)), *(j for n in nodes for j in (n.lost_journal, n.journal()) if j)],
                          capture_output=True, text=True, timeout=60, check=False)
     assert out.returncode == 0, f"journal check failed:\n{out.stdout}{out.stderr}"
     gap = round(json.loads(out.stdout)["longest_gap_ms"])
@@ -101,25 +103,34 @@ def kill_leader(engine, nodes):
     wait_whole(nodes)
 
 
-def start(engine, name, addresses, *options):
+def start(engine, name, addresses):
     """Starts the service of that name as compose.yaml describes it."""
     service = services()[name]
-    entry, *first = service.get("entrypoint", [None])
-    engine.run("run", "--name", name, "--hostname", name, "--network", NETWORK, "--ip", addresses[name], "--read-only",
+    engine.run("run", "--detach", "--name", name, "--hostname", name, "--network", NETWORK, "--ip", addresses[name], "--read-only",
                "--tmpfs=/run/op-conductor:mode=1777", "--cap-drop=all", "--security-opt=no-new-privileges", *engine.limits,
-               f"--workdir={service.get('working_dir', '/')}", *(f"--add-host={n}:{a}" for n, a in addresses.items()),
-               *(f"--env={k}={v}" for k, v in service.get("environment", {}).items()),
-               *(f"--volume={v}" for v in service.get("volumes", ())),
-               *([f"--entrypoint={entry}"] if entry else []), *options, service["image"], *first, *service.get("command", ()))
+               f"--workdir={service['working_dir']}", *(f"--add-host={n}:{a}" for n, a in addresses.items()),
+               *(f"--env={k}={v}" for k, v in service["environment"].items()),
+               *(f"--volume={v}" for v in service["volumes"]), service["image"], *service["command"])
+
+
+def lose_volume(engine, nodes, node, addresses):
+    """Replaces the container of a node and its volume. The node must get its vote back by itself."""
+    def replace():
+        engine.run("kill", node.name)
+        node.lost_journal = shutil.copy(node.journal(), engine.work / f"{node.name}.jsonl")
+        engine.run("rm", node.name)
+        engine.run("volume", "rm", node.name)
+        start(engine, node.name, addresses)
+        wait_whole(nodes)
+        engine.run("exec", node.name, "conductorctl", "wait-ready", "--timeout", 40)
+
+    cost(nodes, f"{node.name} loses its volume and returns", replace, 4000)
 
 
 def play(engine, nodes, addresses):
     print("== the services of compose.yaml", flush=True)
     for n in nodes:
-        start(engine, n.name, addresses, "--detach")
-    for n in nodes:
-        cl.wait_for(n.status, 30, f"{n.name} to answer")
-    start(engine, "form", addresses, "--rm")
+        start(engine, n.name, addresses)
     wait_whole(nodes)
     lead = wait_leader(nodes)
     cost(nodes, f"a cluster of three, {lead.name} leads", lambda: None, 2 * BLOCK_MS)
@@ -140,12 +151,15 @@ def play(engine, nodes, addresses):
     lead.assert_ended()
     engine.run("start", lead.name)
     wait_whole(nodes)
+    # Each step needs the vote of the node that returned in the step before.
+    for n in nodes:
+        lose_volume(engine, nodes, n, addresses)
     kill_leader(engine, nodes)
 
 
 def check(engine):
-    names = [n for n in services() if n != "form"]
-    addresses = {n: f"{SUBNET}.{i + 11}" for i, n in enumerate([*names, "form"])}
+    names = list(services())
+    addresses = {n: f"{SUBNET}.{i + 11}" for i, n in enumerate(names)}
     nodes = [Container(engine, n, n) for n in names]
     engine.remove(addresses, names, NETWORK)
     engine.run("network", "create", "--internal", *engine.isolation, "--subnet", f"{SUBNET}.0/24", NETWORK)
