@@ -129,7 +129,8 @@ static int fail_storage(struct node *n, const char *what, int rc, const char *te
         is_damaged ? ". Without its old data this server must not vote: empty the directory and start it. The leader "
                      "then adds it again"
         : rc == -EACCES || rc == -EPERM
-            ? ". All of it must belong to the user of this process. For the package's service, that is op-conductor"
+            ? ". All of it must belong to the user of this process. For the package's service, that is op-conductor. "
+              "In a container, set fsGroup, or run it as the owner of the volume"
         : rc == -EROFS ? ". If a service runs this, add the directory to its ReadWritePaths="
                        : "";
     snprintf(reason, sizeof reason, "%s%s", *text ? text : err_text(rc), fix);
