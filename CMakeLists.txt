@@ -22,6 +22,10 @@ else()
   add_compile_options(-fstack-protector-strong -fPIE)
   add_link_options(-pie -Wl,-z,relro,-z,now)
 endif()
+# Keeps the directory out of the executables, so that builds are reproducible. It must come before the first target.
+if(NOT CMAKE_BUILD_TYPE STREQUAL "Debug")
+  add_compile_options(-ffile-prefix-map=${CMAKE_SOURCE_DIR}=. -ffile-prefix-map=${CMAKE_BINARY_DIR}=.)
+endif()
 if(OC_FUZZ)
   add_compile_options(-fsanitize=fuzzer-no-link) # lets libFuzzer see which code an input reaches
 endif()
@@ -60,7 +64,7 @@ if(NOT WSLAY_LIBRARY)
 endif()
 
 # One id for all executables of a build: a supervisor refuses workers of another build (HELLO). It is a hash of the
-# sources and settings as they are when cmake configures. Neither it nor the executables depend on the time or the directory.
+# sources and settings as they are when cmake configures.
 file(GLOB_RECURSE inputs shared/* supervisor/* consensus/* healthd/* rpcd/*)
 list(FILTER inputs INCLUDE REGEX "/[^./][^/]*\\.(c|h|def|txt|cmake|html|css|js)$")
 set(recipe ${CMAKE_C_COMPILER_ID} ${CMAKE_C_COMPILER_VERSION} ${CMAKE_SYSTEM_PROCESSOR} ${CMAKE_BUILD_TYPE} ${CMAKE_C_FLAGS}
@@ -71,9 +75,6 @@ foreach(input ${CMAKE_CURRENT_LIST_FILE} ${inputs})
 endforeach()
 string(SHA256 hash "${recipe}")
 string(SUBSTRING ${hash} 0 14 OC_BUILD_STAMP)
-if(NOT CMAKE_BUILD_TYPE STREQUAL "Debug")
-  add_compile_options(-ffile-prefix-map=${CMAKE_SOURCE_DIR}=. -ffile-prefix-map=${CMAKE_BINARY_DIR}=.)
-endif()
 
 foreach(dir shared supervisor consensus healthd rpcd packaging)
   if(EXISTS ${CMAKE_SOURCE_DIR}/${dir}/CMakeLists.txt)
