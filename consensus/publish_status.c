@@ -23,6 +23,7 @@ static void fill_server(const struct node *n, const struct member *m, uint64_t n
     if (m->id != n->raft_id)
         s->contact_age_ms = !heard ? UINT64_MAX : now_ms > heard ? now_ms - heard : 0;
     s->queued_bytes = peers_queued_bytes(n->peers, m->id);
+    s->is_placeholder = identity_is_placeholder(m);
     s->awaited = driver_awaits_log_end_of(n->driver, m->id);
     snprintf(s->version, sizeof s->version, "%s", peers_version(n->peers, m->id));
     snprintf(s->refusal, sizeof s->refusal, "%s", peers_refusal(n->peers, m->id));

@@ -37,10 +37,7 @@ static bool may_have_cluster(const struct founding_view *v, char ret_why[TEXT_SI
         const struct sighting *s = v->seen[i];
         is_open |= s->kind == SIGHTING_UNASKED;
         if (s->kind == SIGHTING_MEMBER || s->kind == SIGHTING_ALONE || s->told.height > 0) {
-            snprintf(ret_why, TEXT_SIZE,
-                     "it waits until the leader of %.60s's cluster adds it. If that has lost its majority, run "
-                     "force-new-cluster there. If it is a leftover, empty that node's storage",
-                     v->list->members[i].name);
+            snprintf(ret_why, TEXT_SIZE, "it waits until the leader of %s's cluster adds it", v->list->members[i].name);
             return true;
         }
     }

@@ -404,8 +404,9 @@ void doctor_judge_cluster(struct doctor_report *r, const cJSON *status)
     }
     if (field_text(status, "outside")[0] != '\0') {
         doctor_add(r, DOCTOR_ERROR, "member",
-                   "if this lasts, run conductorctl doctor on the other nodes, and compare their "
-                   "--raft.initial-members. conductorctl add-voter on the leader adds a node by hand",
+                   "if this lasts, look at conductorctl status on the other nodes. If their leader is paused, resume "
+                   "it. If it has a wrong address for this node, or none, run conductorctl add-voter there. If they "
+                   "have no leader, see 'A majority is lost for good' in operations.md",
                    "this node is not a member: %s", field_text(status, "outside"));
         return;
     }

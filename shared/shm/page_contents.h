@@ -21,6 +21,7 @@ struct page_server {
     uint64_t suffrage;
     uint64_t contact_age_ms; /* since its last message to this node; UINT64_MAX = never */
     uint64_t queued_bytes;   /* that wait to be sent to it */
+    uint64_t is_placeholder; /* an initial member that has never started */
     uint64_t awaited;        /* it may have the entries that this node lost: see lost_index */
     uint64_t record_age_ms;  /* of `record`; UINT64_MAX = there is none */
     struct msg_self_record record;

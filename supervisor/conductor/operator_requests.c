@@ -132,14 +132,16 @@ static bool is_all_safe(const struct block_id *unsafe_head, const struct block_i
 static bool may_start_with_cluster(const struct conductor *c)
 {
     const struct msg_health *h = &c->node.health;
-    bool is_new_chain = c->node.is_checked && h->node_reachable && is_all_safe(&h->unsafe_head, &h->safe_head);
+    bool is_new_chain = c->view.server_count > 0 && c->node.is_checked && h->node_reachable &&
+                        is_all_safe(&h->unsafe_head, &h->safe_head);
     bool needs_all = c->opts->listed.count > c->opts->listed.initial_count;
     bool is_resumed = c->lead.last.is_unstarted == 0;
     for (const struct page_server *s = NULL; (s = conductor_next_other(c, s)) != NULL;) {
         bool is_heard = s->record_age_ms != UINT64_MAX;
         is_resumed |= is_heard && !s->record.paused && member_list_find(&c->opts->listed, s->id) != NULL;
         if (s->record.reason != READY_WITNESS)
-            is_new_chain &= is_heard ? is_all_safe(&s->record.unsafe_head, &s->record.safe_head) : !needs_all;
+            is_new_chain &=
+                is_heard ? is_all_safe(&s->record.unsafe_head, &s->record.safe_head) : s->is_placeholder && !needs_all;
     }
     return c->lead.last.leader_id[0] != '\0' && (is_resumed || (c->opts->start_active && is_new_chain)) &&
            find_obstacle(c) == NULL;

@@ -2,10 +2,9 @@
 import shutil
 import time
 
-from scene import OutsideNode, cl, scenario, wall_ms
+from scene import BY_HAND, OutsideNode, cl, scenario, wall_ms
 
 OUTSIDE = {i: OutsideNode for i in range(3)}
-BY_HAND = ["--raft.auto-rejoin=false"]
 
 
 def own_dir(node):

@@ -6,7 +6,7 @@ import shutil
 import subprocess
 import time
 
-from scene import OutsideNode, cl, scenario, wall_ms
+from scene import BY_HAND, OutsideNode, cl, scenario, wall_ms
 
 
 def ctl(node, *words, refused=False):
@@ -250,24 +250,21 @@ def damaged_files_where_the_cluster_was_formed(s):
     flip_a_bit(first)
     s.start(first, bootstrap=True)
     cl.wait_for(lambda: not first.running(), 10, "the damaged files to be refused")
-    assert "remove it from the cluster, empty the directory" in first.log_text()
+    assert "empty the directory and start it" in first.log_text()
 
     def repair():
-        ctl(lead, "remove", first.name)
         shutil.rmtree(first.raft_dir / first.name)
         s.start(first, bootstrap=True)
         first.wait_rpc()
         ctl(first, "resume")  # too early: it does no harm
-        ctl(lead, "add-voter", first.name, first.consensus_addr)
-        ctl(first, "resume")
         ctl(first, "wait-ready")
 
-    s.cost("it is removed, emptied, started and added", repair, s.c.wait_sequencer, 20)
+    s.cost("it is emptied and started", repair, s.c.wait_sequencer, 20)
     assert s.costs[-1]["gap_ms"] < 1500 and len(members(lead)) == 3 and s.sequencing_nodes() == [lead]
     s.cost("the next machine is gone: the repaired one has a vote", s.others(first, lead)[0].kill_tree, s.c.wait_sequencer, 10)
 
 
-@scenario(nodes=4, form=False)
+@scenario(nodes=4, form=False, flags=BY_HAND)
 def a_needless_bootstrap(s):
     """A replaced machine still has --raft.bootstrap and forms a cluster of its own. An operator gives it many wrong
     commands. It never sequences, and adding it to the right cluster repairs all."""

@@ -17,6 +17,7 @@ from support import check_logs, cl, show_logs, wall_ms
 import preload
 from outside import OutsideNode
 
+BY_HAND = ["--raft.auto-rejoin=false"]  # for scenarios in which an emptied node has to stay out
 SCENARIOS = {}  # name -> Scenario, in the order of their files
 
 

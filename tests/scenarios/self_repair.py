@@ -3,7 +3,7 @@ import shutil
 import time
 
 from forming import empty_disk, own_dir
-from scene import WitnessNode, cl, scenario
+from scene import BY_HAND, WitnessNode, cl, scenario
 import certificates
 
 ACTIVE = ["--raft.start-active"]
@@ -105,7 +105,7 @@ def every_storage_is_lost_in_turn(s):
     assert lead.status()["cluster_id"] == cluster_id
 
 
-@scenario(form=False, flags=[*ACTIVE, "--raft.auto-rejoin=false"])
+@scenario(form=False, flags=ACTIVE + BY_HAND)
 def a_member_starts_late(s):
     """One node alone forms nothing. Two of three start the chain, and the third joins when it starts."""
     late, second, third = s.c.nodes
@@ -271,7 +271,7 @@ def only_its_certificate_brings_a_member_back(s):
     assert node.name not in voters(lead.status())
 
 
-@scenario(flags=["--raft.auto-rejoin=false"])
+@scenario(flags=BY_HAND)
 def a_node_outside_says_so(s):
     """With --raft.auto-rejoin=false, an emptied node stays out and does not call itself healthy. Nor does a removed one."""
     lead = s.c.wait_sequencer()

@@ -5,7 +5,7 @@ import threading
 import time
 
 from runbooks import ctl, force_new_cluster, form
-from scene import OutsideNode, cl, scenario
+from scene import BY_HAND, OutsideNode, cl, scenario
 
 
 def sequences_alone(s, node, seconds):
@@ -191,7 +191,7 @@ def a_new_cluster_in_a_standstill(s):
     sequences_alone(s, new, 25)
 
 
-@scenario(nodes=4, form=False, block_time_ms=500)
+@scenario(nodes=4, form=False, block_time_ms=500, flags=BY_HAND)
 def leadership_of_a_needless_cluster(s):
     """The first node loses its disk and forms a cluster of its own. A new machine is added there by mistake and gets
     leadership. It does not sequence."""
@@ -209,7 +209,7 @@ def leadership_of_a_needless_cluster(s):
     sequences_alone(s, lead, 12)
 
 
-@scenario(nodes=4, form=False, kinds={i: OutsideNode for i in range(4)}, block_time_ms=500)
+@scenario(nodes=4, form=False, kinds={i: OutsideNode for i in range(4)}, block_time_ms=500, flags=BY_HAND)
 def a_needless_cluster_led_by_a_paused_node(s):
     """The leader's conductor loses its disk and is paused, while its op-node keeps sequencing. It is added to a needless
     cluster by mistake and gets leadership there. No block is acknowledged beside the old cluster."""
@@ -231,7 +231,7 @@ def a_needless_cluster_led_by_a_paused_node(s):
     assert lost.status()["unsafe_head"] is None
 
 
-@scenario(kinds={i: OutsideNode for i in range(3)}, form=False, block_time_ms=500)
+@scenario(kinds={i: OutsideNode for i in range(3)}, form=False, block_time_ms=500, flags=BY_HAND)
 def a_lost_disk_is_resumed_at_once(s):
     """The leader's conductor loses its disk and comes back at another address with --raft.bootstrap, while its op-node
     keeps sequencing. It refuses to be resumed, because the old cluster lives."""

@@ -533,11 +533,37 @@ static void test_the_hold_ends_with_its_cluster(void **state)
     assert_int_equal(f->page.paused, 0);
 }
 
+static void test_start_active_needs_a_new_chain(void **state)
+{
+    const struct msg_leadership formed = {.term = 2, .leader_id = "b", .is_unstarted = 1};
+    const struct block_id genesis = {.hash = {1}};
+    struct msg_health health = {.healthy = 1, .node_reachable = 1, .is_full_check = 1, .unsafe_head = genesis};
+    const struct {
+        uint64_t age_ms;
+        struct block_id head;
+        bool stays_paused;
+    } reports[] = {{UINT64_MAX, {0}, true}, {0, {0}, true}, {0, {.number = 5}, true}, {0, genesis, false}};
+    (void)state;
+    f->opts.start_active = true;
+    fake_workers_up(f);
+    struct page_server *b = fake_add_server(f, "b", READY_PAUSED);
+    for (size_t i = 0; i < sizeof reports / sizeof *reports; i++) {
+        b->record_age_ms = reports[i].age_ms;
+        b->record.unsafe_head = reports[i].head;
+        fake_publish(f);
+        fake_say(f, MSG_LEADERSHIP, &formed);
+        health.checked_mono_ns = f->now_ns;
+        fake_say(f, MSG_HEALTH, &health);
+        assert_int_equal(f->page.paused, reports[i].stays_paused);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         T(test_failed_transfer_resumes_here),
         T(test_transfer_answers),
+        T(test_start_active_needs_a_new_chain),
         T(test_stop_that_hangs_does_not_hold_a_transfer_up),
         T(test_op_node_found_silent_while_it_is_stopped),
         T(test_paused_does_nothing_by_itself),
