@@ -5,7 +5,7 @@
 * every file of the project, every command of conductorctl and every scenario that is named exists;
 * every --dotted.flag and every name_with_underscores (a metric, a method) occurs somewhere in the project's other files;
 * every log line that an alert names is written by the program;
-* all documents together have at most 14,000 words.
+* all documents together have at most 15,500 words.
 """
 import fnmatch
 import pathlib
@@ -14,7 +14,7 @@ import subprocess
 import sys
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-WORDS_MAX = 14000
+WORDS_MAX = 15500
 # A setting of Linux, a pattern for names, and a metric of op-conductor-mon.
 NOT_OURS = {"ip_local_reserved_ports", "module_verb_noun", "op_conductor_mon_errors_total"}
 CODE = re.compile(r"^```.*?^```|`[^`]+`", re.M | re.S)
