@@ -32,10 +32,16 @@ def form(r, **values):
         require_prompt_start(r)
 
 
-def roll(r):
+def resume(r):
+    """Without all its members, a new cluster starts the chain only on command."""
+    r.wait(lambda: require(r.leader(), "nobody leads"))
+    r.ctl(PODS[0], "resume")
+
+
+def roll(r, count=3):
     with r.step("rolling restart"):
         r.kubectl("rollout", "restart", SET)
-        r.wait_whole()
+        r.wait_whole(count)
 
 
 def delete(r, pods, volumes=()):
@@ -87,11 +93,17 @@ def restarts(r):
 
 
 def lost_volumes(r):
-    """each pod loses its Raft log, then one loses its chain too"""
+    """each pod loses its Raft log, one its chain too, and one while it runs"""
     form(r)
     for pod in PODS[:3]:
         replace(r, pod, "raft")
     replace(r, PODS[0], "raft", "chain")
+    with r.step("delete the files of a running follower"):
+        lead(r, PODS[0])
+        version = r.status(PODS[0])["membership_version"]
+        r.kubectl("exec", PODS[1], "--", "rm", "-r", f"/var/lib/op-conductor/{PODS[1]}")
+        r.wait(lambda: require(r.status(PODS[0])["membership_version"] > version, "the leader has not replaced the member"))
+        r.wait_whole()
 
 
 def scaling(r):
@@ -102,6 +114,7 @@ def scaling(r):
             r.install(replicas=count)
             r.wait_whole(count)
             lead(r, PODS[count - 1])
+    roll(r, 5)
 
 
 def stale_names(r):
@@ -120,6 +133,7 @@ def late_pod(r):
         r.values["options"] = {"raft.window-payloads": 8, "raft.snapshot-threshold": 8, "raft.trailing-logs": 4,
                                "raft.snapshot-interval": "5s"}
         r.kubectl("apply", "--filename=-", stdin=r.helm("template", "--validate").replace("replicas: 3", "replicas: 2"))
+        resume(r)
         r.wait_whole(2, absent=PODS[2:3])
     with r.step("start the third"):
         time.sleep(20)
@@ -129,11 +143,13 @@ def late_pod(r):
 
 
 def wrong_entry(r):
-    """the list has a wrong address, which an upgrade corrects"""
+    """the list has a wrong address, which an operator corrects"""
     with r.step("install"):
         r.install(options={"raft.initial-members": f"{members(PODS[:2])},{PODS[2]}={PODS[2]}:50051"})
+        resume(r)
         r.wait_block()
     with r.step("correct the list"):
+        r.ctl(r.leader(), "add-voter", PODS[2], f"{PODS[2]}:50050")
         r.install(options={})
         r.wait_whole()
 
