@@ -78,6 +78,7 @@ struct retry {
 };
 
 struct work {
+    bool compares;       /* the start or adoption makes op-node compare its blocks with L1 */
     bool is_adoption;    /* a start that finds the sequencer already running */
     bool has_target;     /* a handover: when the sequencer has stopped, leadership goes to `target` */
     uint64_t request_id; /* of the command whose answer is awaited */

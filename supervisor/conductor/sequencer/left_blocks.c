@@ -116,8 +116,9 @@ static bool most_went_back(const struct conductor *c)
 void left_on_compared(struct conductor *c, const struct msg_node_result *res)
 {
     /* If only this op-node keeps the blocks, its L1 endpoint is probably the bad one. */
-    if (res->rc == NODE_OK || res->rc == NODE_ALREADY)
-        left_on_event(c, c->left.state != LEFT_NOTHING && most_went_back(c) ? LEFT_OUTVOTED : LEFT_COMPARED_KEPT);
+    enum left_event kept = c->left.state != LEFT_NOTHING && most_went_back(c) ? LEFT_OUTVOTED : LEFT_COMPARED_KEPT;
+    if (res->rc == NODE_OK || res->rc == NODE_ALREADY) /* a doubt that came up during the command is still open */
+        left_on_event(c, c->work.compares ? kept : LEFT_UNCLEAR);
     if (res->rc != NODE_LEFT_BLOCKS)
         return;
     if (c->node.health.reason == HEALTH_EL_LOST || c->node.health.el_useless != 0) { /* L1 need not be the cause */
@@ -243,6 +244,7 @@ void left_on_time(struct conductor *c)
         require_comparison(c, "no other node has taken over");
     } else {
         suspect_by_others(c);
+        require_comparison(c, "L1 may have reorganised while the sequencer started");
     }
 }
 

@@ -61,6 +61,7 @@ void start_on_export_result(struct conductor *c, const struct chan_msg *msg)
     if (!work_is_waiting(c, WORK_EXPORT, msg->request_id))
         return;
     c->work.head = res->head;
+    c->work.compares = r.start.must_compare != 0;
     work_handle(c, rc == 0 ? EVENT_DONE : EVENT_FAILED, &r);
 }
 

@@ -451,6 +451,23 @@ static void it_goes_back_just_after_consensus(void **state)
     assert_int_equal(f->record.went_back.number, 0);
 }
 
+/* That start has not compared anything, so its success does not end the suspicion. */
+static void l1_reorganises_during_a_start(void **state)
+{
+    struct msg_health m = {
+        .node_reachable = 1, .conductor_enabled = NODE_YES, .unsafe_head = block(10), .l1_breaks = 1};
+    (void)state;
+    f->consensus.term = 2;
+    fake_leadership(f, 2, true, "a");
+    fake_export_result(f, fake_take(f, MSG_EXPORT).request_id, 0);
+    struct fake_sent start = fake_take(f, MSG_NODE_CMD);
+    assert_false(start.body.node_cmd.must_compare);
+    fake_say(f, MSG_HEALTH, &m);
+    fake_node_result(f, &start, NODE_OK, NODE_YES);
+    fake_run_ms(f, 200);
+    answer_adopt(true, NODE_OK, 10);
+}
+
 #define TL(name) cmocka_unit_test_setup_teardown(name, setup_leader, teardown)
 #define TF(name) cmocka_unit_test_setup_teardown(name, setup_follower, teardown)
 
@@ -472,6 +489,7 @@ int main(void)
         TL(its_blocks_do_not_follow_l1),
         TL(others_refuse_its_blocks),
         TF(it_goes_back_just_after_consensus),
+        TF(l1_reorganises_during_a_start),
         TF(the_leader_asks),
         TF(l1_has_reorganised),
         TF(it_is_on_another_branch),
