@@ -34,7 +34,7 @@ def simulator(image):
             "args": ["--name=$(POD_NAME)", "--data-dir=/data", "--journal=/dev/stdout", "--rpc.addr=0.0.0.0", "--rpc.port=9545",
                      "--el.port=8545", "--block-time-ms=1000", f"--genesis-time={int(time.time())}",
                      *(f"--peer=http://{pod}:9545" for pod in PODS)],
-            "resources": {"requests": {"cpu": "300m"}},
+            "resources": {"requests": {"cpu": "100m"}},
             "securityContext": {"allowPrivilegeEscalation": False, "capabilities": {"drop": ["ALL"]}},
             "volumeMounts": [{"name": "chain", "mountPath": "/data"}]}
 
@@ -47,7 +47,7 @@ class Release:
         self.cluster_id = None
         self.values = {
             "image": image, "startActive": True, "spreadBy": "", "storage": {"size": "1Gi"},
-            "networkPolicy": {"enabled": True}, "monitoring": {"dashboard": True},
+            "networkPolicy": {"enabled": True}, "monitoring": {"dashboard": True}, "resources": {"requests": {"cpu": "100m"}},
             "opNode": {"container": simulator(image)}, "execution": {"url": "http://$(POD_NAME):8545"},
             "ports": [{"name": "gossip", "port": 9545}],
             "volumeClaimTemplates": [{"metadata": {"name": "chain"}, "spec": {
