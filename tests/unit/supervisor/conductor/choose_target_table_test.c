@@ -205,10 +205,12 @@ static void check_ready(unsigned code)
     h->el_useless = take(&code, 2);
     bool is_late = take(&code, 2);
     in.progress_ns = is_late ? 0 : NOW;
+    bool has_leader = take(&code, 2) || leads;
+    in.lead.last.leader_id[0] = has_leader ? 'a' : '\0';
 
     enum ready_reason reason = readiness_of_node(&in);
     bool is_lagging = in.lead.last.head_valid && behind == 3;
-    bool stands_still = !leads && h->only_old_head != 0 && in.lead.last.head_valid && behind <= 1;
+    bool stands_still = !leads && h->only_old_head != 0 && in.lead.last.head_valid && (behind <= 1 || !has_leader);
     bool is_stuck = leads && is_late && (h->el_useless != 0 || h->node_reachable == 0);
     bool is_known = node_up && in.node.is_checked && !is_old;
     bool is_good = is_known && (in.node.is_healthy || stands_still) && !is_stuck && h->conductor_enabled != NODE_NO &&
@@ -226,7 +228,7 @@ static void check_ready(unsigned code)
 
 static void test_every_readiness(void **state)
 {
-    unsigned combinations = (1u << 10) * 4 * 3 * 3 * 2 * 4;
+    unsigned combinations = (1u << 11) * 4 * 3 * 3 * 2 * 4;
     (void)state;
     for (unsigned code = 0; code < combinations; code++)
         check_ready(code);
