@@ -3,8 +3,6 @@
 #include "consensus/node.h"
 #include "shared/base/log.h"
 
-/* A supervisor reports five times a second. Its peers expect the same (supervisor/conductor/decide/choose_target.c). */
-#define SUPERVISOR_SILENT_MS 1500
 /* While blocks arrive, the sequencer needs no supervisor. After this long without one, it counts as stopped. */
 #define STILL_MS 10000
 
@@ -12,8 +10,8 @@ static bool is_ready(const struct node *n, uint64_t id, uint64_t now_ms)
 {
     struct msg_self_record record;
     uint64_t age_ms;
-    return peers_get_record(n->peers, id, now_ms, &record, &age_ms) && age_ms < SUPERVISOR_SILENT_MS &&
-           !record.paused && record.reason == READY_OK;
+    return peers_get_record(n->peers, id, now_ms, &record, &age_ms) && age_ms < RECORD_MAX_AGE_MS && !record.paused &&
+           record.reason == READY_OK;
 }
 
 /* Returns 0 if no voter can take over. The search starts at another member every second, in case one fails to. */
@@ -34,7 +32,7 @@ void silent_supervisor_tick(struct node *n, uint64_t now_ms)
     struct driver_view view = node_view(n);
     struct msg_self_record own;
     uint64_t age_ms;
-    if (!peers_get_record(n->peers, n->raft_id, now_ms, &own, &age_ms) || age_ms < SUPERVISOR_SILENT_MS)
+    if (!peers_get_record(n->peers, n->raft_id, now_ms, &own, &age_ms) || age_ms < RECORD_MAX_AGE_MS)
         return;
     driver_set_turn(n->driver, now_ms, DRIVER_TURN_LAST);
     if (!view.leader_ready || view.transferring || (own.sequencing && now_ms < n->head_changed_ms + STILL_MS))

@@ -5,8 +5,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#define SUPERVISOR_SILENT_MS 1500
-
 static void answer(struct http_request *req, bool is_yes, const char *line)
 {
     http_request_add_header(req, "Cache-Control: no-store\r\n");
@@ -28,7 +26,7 @@ static bool is_supervisor_silent(const struct status *s, const struct page_conse
 {
     for (unsigned i = 0; i < consensus->server_count; i++)
         if (strcmp(consensus->servers[i].id, s->config->server_id) == 0)
-            return consensus->servers[i].record_age_ms > SUPERVISOR_SILENT_MS;
+            return consensus->servers[i].record_age_ms > RECORD_MAX_AGE_MS;
     return false;
 }
 

@@ -34,7 +34,8 @@
  *   servers         [{id, addr, suffrage, awaited, forked, contact_age_ms, record}]; forked: its op-node is on another
  *                   branch than the leader's; contact_age_ms null = never heard;
  *                   record null or {age_ms, ready_reason, paused, sequencing, unsafe_head, safe_head, wall_ms,
- *                   priority} */
+ *                   priority}
+ *   outside         why this node is not a member, although it was one or is meant to be; else "" */
 #ifndef OC_RPCD_STATUS_STATUS_H
 #define OC_RPCD_STATUS_STATUS_H
 

@@ -210,6 +210,9 @@ enum ready_reason {
     READY_REASON_COUNT
 };
 
+/* A supervisor reports five times a second. If its last record is older than this, it counts as silent. */
+#define RECORD_MAX_AGE_MS 1500
+
 struct msg_self_record {
     uint32_t reason; /* enum ready_reason */
     uint32_t paused;

@@ -4,7 +4,6 @@
 #include <string.h>
 
 /* Records come five times a second. A node that has been silent for longer than this is not chosen. */
-#define RECORD_MAX_AGE_MS 1500
 #define CONTACT_MAX_AGE_MS 1500
 
 void choose_forget(struct choose_notes *n, const char *id)

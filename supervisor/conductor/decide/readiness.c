@@ -4,7 +4,6 @@
 
 #include <string.h>
 
-#define RECORD_MAX_AGE_MS 1500
 #define VERDICT_KEEP_MIN_NS (3000 * MS_NS)
 #define ELECTION_MIN_NS (1000 * MS_NS)
 /* A block is late after two block times, or after this time if that is longer. */

@@ -6,7 +6,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define RECORD_MAX_AGE_MS 1500
 /* Longer than one late record counts. */
 #define LOG_AFTER_NS (2000 * MS_NS)
 /* healthd repeats its check when it hears that the clock is wrong. A result that arrives sooner than this may come from

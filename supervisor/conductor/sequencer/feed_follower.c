@@ -10,7 +10,6 @@
 #define EXPORT_TIMEOUT_NS (1000 * MS_NS)
 #define FOLLOW_TIMEOUT_NS (3000 * MS_NS)
 #define BACKOFF_MAX_MS 4000
-#define RECORD_MAX_AGE_MS 1500
 /* How long op-node has to take a block. Generous, because consensus may give up a block that most op-nodes refuse. */
 #define TAKE_NS (6000 * MS_NS)
 

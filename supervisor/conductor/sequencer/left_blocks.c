@@ -18,7 +18,6 @@
 #define COMPARE_EVERY_NS (30000 * MS_NS)
 /* Usually, the L1 origin changes with each L1 block. */
 #define ORIGIN_STILL_BLOCKS 3
-#define RECORD_MAX_AGE_MS 1500
 /* After consensus gave blocks up, the other members may report for this time that their op-nodes left them. */
 #define OLD_NEWS_NS (3000 * MS_NS)
 
