@@ -1,5 +1,6 @@
 /* op-conductor-consensus: Raft membership, log and the window of unsafe payloads. */
 #include "consensus/node.h"
+#include "consensus/offline/backup.h"
 #include "consensus/offline/force_new_cluster.h"
 
 #include <malloc.h>
@@ -13,8 +14,13 @@ static int run_offline(int argc, char **argv)
     bool is_yes = argc == 4 && strcmp(argv[3], "--yes") == 0;
     if ((argc == 3 || is_yes) && strcmp(argv[1], "--force-new-cluster") == 0)
         return force_new_cluster(argv[2], is_yes);
+    if (argc == 4 && strcmp(argv[1], "--backup") == 0)
+        return backup_make(argv[2], argv[3]);
+    if (argc == 4 && strcmp(argv[1], "--restore") == 0)
+        return backup_restore(argv[2], argv[3]);
     fprintf(stderr, "op-conductor starts this program. To run it by hand: op-conductor-consensus --force-new-cluster "
-                    "DIR [--yes], where DIR is the storage directory of a stopped server\n");
+                    "DIR [--yes] | --backup DIR TO | --restore FROM DIR, where DIR is the storage directory of a "
+                    "stopped server\n");
     return 2;
 }
 

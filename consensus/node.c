@@ -4,6 +4,7 @@
 #include "consensus/disk/was_member_file.h"
 #include "consensus/dispatch_messages.h"
 #include "consensus/entries/identity.h"
+#include "consensus/entries/level.h"
 #include "consensus/load_certificates.h"
 #include "shared/base/clock.h"
 #include "shared/base/err.h"
@@ -134,15 +135,18 @@ static int fail_storage(struct node *n, const char *what, int rc, const char *te
         : rc == -EROFS ? ". If a service runs this, add the directory to its ReadWritePaths="
                        : "";
     snprintf(reason, sizeof reason, "%s%s", *text ? text : err_text(rc), fix);
-    LOG_CRIT(is_damaged ? "The raft storage is damaged" : what, LOG_S("dir", n->config.storage_dir),
-             LOG_S("reason", reason));
+    LOG_CRIT(is_damaged          ? "The raft storage is damaged"
+             : rc == OC_EVERSION ? "The raft storage is too new"
+                                 : what,
+             LOG_S("dir", n->config.storage_dir), LOG_S("reason", reason));
     return exit_code_of_storage(rc);
 }
 
 static int open_storage(struct node *n)
 {
     char text[STORAGE_TEXT_SIZE] = "";
-    const struct storage_options options = {.dir = n->config.storage_dir, .name = n->config.common.server_id};
+    const struct storage_options options = {
+        .dir = n->config.storage_dir, .name = n->config.common.server_id, .is_too_new = window_is_too_new};
     int rc = storage_open(&options, &n->storage, text);
     if (rc != 0)
         return fail_storage(n, "Cannot open the raft storage", rc, text);
@@ -163,7 +167,7 @@ static int listen_for_peers(struct node *n)
     struct frame_hello self = {.raft_id = n->raft_id,
                                .election_timeout_ms = n->config.election_timeout_ms,
                                .process_nonce = make_random(),
-                               .proposal_level = PROPOSAL_LEVEL};
+                               .proposal_level = level_announce(n->config.max_level)};
     struct peers_events events = node_peers_events(n);
     events.probed = formation_on_probed;
     const char *host = n->config.bind_host;

@@ -94,7 +94,8 @@ uint64_t node_deadline_ms(const struct node *n);
 /* Call it before the loop sleeps: publishes what has changed, and keeps the status page fresh. */
 void node_publish_changes(struct node *n);
 
-/* Writes the proposal into the entry, with this node as the proposer, and proposes it. Returns as driver_propose. */
+/* Writes the proposal into the entry, with this node as the proposer, and proposes it. Returns as driver_propose, or
+ * OC_EVERSION if its kind is above the cluster's level. */
 int node_propose(struct node *n, struct entry *e, struct proposal *p, uint64_t *ret_index, uint64_t *ret_term);
 
 /* The callbacks of Raft and of the peers (node_callbacks.c). */

@@ -2,6 +2,7 @@
 
 #include "consensus/dispatch_messages.h"
 #include "consensus/entries/identity.h"
+#include "consensus/entries/level.h"
 #include "consensus/node.h"
 #include "shared/base/clock.h"
 #include "shared/base/log.h"
@@ -25,6 +26,7 @@ static void fill_server(const struct node *n, const struct member *m, uint64_t n
     s->queued_bytes = peers_queued_bytes(n->peers, m->id);
     s->is_placeholder = identity_is_placeholder(m);
     s->awaited = driver_awaits_log_end_of(n->driver, m->id);
+    s->level = peers_announced_level(n->peers, m->id);
     snprintf(s->version, sizeof s->version, "%s", peers_version(n->peers, m->id));
     snprintf(s->refusal, sizeof s->refusal, "%s", peers_refusal(n->peers, m->id));
     if (!peers_get_record(n->peers, m->id, now_ms, &s->record, &s->record_age_ms))
@@ -86,6 +88,8 @@ void publish_page(struct node *n)
         .disk_bytes = storage_disk_bytes(n->storage),
         .certificate_expires_s = (uint64_t)n->certificate_expires_s,
         .tls_refused_total = peers_tls_refused_total(n->peers),
+        .level = peers_proposal_level(n->peers),
+        .highest_level = LEVEL_HIGHEST,
         .head_valid = head != NULL,
     };
     uint64_t now_ns = clock_mono_ns();

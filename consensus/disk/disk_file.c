@@ -5,6 +5,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <inttypes.h>
 #include <limits.h>
 #include <stdio.h>
@@ -56,17 +57,27 @@ int disk_file_replace(int dir_fd, const char *name, const void *data, size_t len
     return rc;
 }
 
-int disk_file_read(int dir_fd, const char *name, void *ret_data, size_t len)
+int disk_file_read_start(int dir_fd, const char *name, void *ret_data, size_t len, uint64_t *ret_file_bytes)
 {
     struct stat st;
+    *ret_file_bytes = 0;
     int fd = openat(dir_fd, name, O_RDONLY | O_CLOEXEC);
     if (fd < 0)
         return -errno;
-    int rc = fstat(fd, &st) != 0           ? -errno
-             : (uint64_t)st.st_size != len ? OC_ECORRUPT
-                                           : fd_pread_all(fd, ret_data, len, 0);
+    int rc = fstat(fd, &st) != 0 ? -errno : 0;
+    if (rc == 0) {
+        *ret_file_bytes = (uint64_t)st.st_size;
+        rc = fd_pread_all(fd, ret_data, *ret_file_bytes < len ? *ret_file_bytes : len, 0);
+    }
     fd_close(&fd);
     return rc;
+}
+
+int disk_file_read(int dir_fd, const char *name, void *ret_data, size_t len)
+{
+    uint64_t file_bytes;
+    int rc = disk_file_read_start(dir_fd, name, ret_data, len, &file_bytes);
+    return rc == 0 && file_bytes != len ? OC_ECORRUPT : rc;
 }
 
 int disk_file_remove(int dir_fd, const char *name)
@@ -74,6 +85,26 @@ int disk_file_remove(int dir_fd, const char *name)
     if (unlinkat(dir_fd, name, 0) != 0)
         return errno == ENOENT ? 0 : -errno;
     return fsync(dir_fd) != 0 ? -errno : 0;
+}
+
+bool disk_file_is_temporary(const char *name)
+{
+    return fnmatch("?*.tmp", name, 0) == 0;
+}
+
+int disk_file_remove_temporary(int dir_fd)
+{
+    struct dirent **names;
+    int n = scandirat(dir_fd, ".", &names, NULL, NULL), rc = 0;
+    if (n < 0)
+        return -errno;
+    for (int i = 0; i < n; i++) {
+        if (rc == 0 && disk_file_is_temporary(names[i]->d_name) && unlinkat(dir_fd, names[i]->d_name, 0) != 0)
+            rc = -errno;
+        free(names[i]);
+    }
+    free(names);
+    return rc;
 }
 
 bool disk_file_is_zero(const uint8_t *data, size_t len)

@@ -17,8 +17,15 @@ int disk_file_write_at(int fd, const void *data, size_t len, uint64_t offset);
 int disk_file_replace(int dir_fd, const char *name, const void *data, size_t len);
 /* Reads a whole file of len bytes. Returns 0, OC_ECORRUPT if its size differs, or -errno. */
 int disk_file_read(int dir_fd, const char *name, void *ret_data, size_t len);
+/* Reads the first len bytes of a file, or all if it is shorter. Returns 0 or -errno. */
+int disk_file_read_start(int dir_fd, const char *name, void *ret_data, size_t len, uint64_t *ret_file_bytes);
 /* Removes a file durably. A missing file is no error. */
 int disk_file_remove(int dir_fd, const char *name);
+
+/* Whether the name is that of a temporary file, which nothing needs after a restart. */
+bool disk_file_is_temporary(const char *name);
+/* Returns 0 or -errno. */
+int disk_file_remove_temporary(int dir_fd);
 
 bool disk_file_is_zero(const uint8_t *data, size_t len);
 

@@ -62,16 +62,19 @@ static void fill_image(const struct event_reader *ring, uint64_t newest, uint8_t
     }
 }
 
-static bool is_usable(int fd)
+/* Returns 0, OC_EVERSION or OC_ECORRUPT. */
+static int check_file(int fd)
 {
     unsigned char header[EVENT_RECORD_BYTES];
     struct stat st;
-    return fd >= 0 && fstat(fd, &st) == 0 && S_ISREG(st.st_mode) && (uint64_t)st.st_size == EVENT_FILE_BYTES &&
-           fd_pread_all(fd, header, sizeof header, 0) == 0 && event_header_check(header) == 0;
+    if (fd < 0 || fstat(fd, &st) != 0 || !S_ISREG(st.st_mode) || fd_pread_all(fd, header, sizeof header, 0) != 0)
+        return OC_ECORRUPT;
+    int rc = event_header_check(header);
+    return rc == 0 && (uint64_t)st.st_size != EVENT_FILE_BYTES ? OC_ECORRUPT : rc;
 }
 
-/* Overwrites a valid file in place, because its space is available even on a full disk. A file that is missing, damaged
- * or of another version is replaced atomically. */
+/* Overwrites a valid file in place, because its space is available even on a full disk. A file that is missing or
+ * damaged is replaced atomically. That of a later release is kept for it. */
 static int write_file(struct event_file *f, uint8_t *image)
 {
     char temporary[PATH_MAX + 8];
@@ -79,7 +82,10 @@ static int write_file(struct event_file *f, uint8_t *image)
     f->fd = open(f->path, O_RDWR | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC); /* O_NONBLOCK: it may be a pipe */
     if (f->fd < 0 && errno != ENOENT)
         return -errno;
-    bool is_new = !is_usable(f->fd);
+    int rc = check_file(f->fd);
+    if (rc == OC_EVERSION)
+        return rc;
+    bool is_new = rc != 0;
     if (is_new) {
         fd_close(&f->fd);
         snprintf(temporary, sizeof temporary, "%s.tmp", f->path);
@@ -88,7 +94,7 @@ static int write_file(struct event_file *f, uint8_t *image)
             return -errno;
     }
     fill_image(f->ring, newest, image);
-    int rc = disk_file_write_at(f->fd, image, EVENT_FILE_BYTES, 0);
+    rc = disk_file_write_at(f->fd, image, EVENT_FILE_BYTES, 0);
     if (rc == 0 && (fdatasync(f->fd) < 0 || (is_new && rename(temporary, f->path) < 0)))
         rc = -errno;
     if (rc < 0 && is_new)

@@ -11,13 +11,12 @@
 
 #define IDENTITY_MAGIC UINT64_C(0x3149444e4f434f00)
 enum {
-    IDENTITY_VERSION = 1,
     FLAG_FRESH = 1,
     FLAG_BOOTSTRAPPING = 2,
     FLAG_HAS_LOG = 4,
     FLAG_FORCED = 16,
     FLAG_GAVE_UP_CLUSTER = 32,
-    FLAG_HAS_END = 64 /* always set: the directory has the file `end` */
+    FLAG_HAS_END = 64
 };
 
 /* Little-endian in the file. */
@@ -34,7 +33,7 @@ struct image {
 
 int identity_file_make(struct identity_file *f, const char *name)
 {
-    memset(f, 0, sizeof *f);
+    *f = (struct identity_file){.has_end = true, .version = IDENTITY_VERSION};
     snprintf(f->id.name, sizeof f->id.name, "%s", name);
     return getentropy(f->id.uuid, sizeof f->id.uuid) != 0 || getentropy(&f->salt, sizeof f->salt) != 0 ? -errno : 0;
 }
@@ -42,7 +41,7 @@ int identity_file_make(struct identity_file *f, const char *name)
 int identity_file_write(const struct identity_file *f, int dir_fd)
 {
     struct image image = {.magic = htole64(IDENTITY_MAGIC), .version = htole32(IDENTITY_VERSION)};
-    uint32_t flags = FLAG_HAS_END | (f->id.fresh_bootstrap ? FLAG_FRESH : 0u) |
+    uint32_t flags = (f->has_end ? FLAG_HAS_END : 0u) | (f->id.fresh_bootstrap ? FLAG_FRESH : 0u) |
                      (f->bootstrapping ? FLAG_BOOTSTRAPPING : 0u) | (f->has_log ? FLAG_HAS_LOG : 0u) |
                      (f->id.is_forced ? FLAG_FORCED : 0u) | (f->id.gave_up_cluster ? FLAG_GAVE_UP_CLUSTER : 0u);
     image.flags = htole32(flags);
@@ -56,19 +55,22 @@ int identity_file_write(const struct identity_file *f, int dir_fd)
 
 int identity_file_read(struct identity_file *f, int dir_fd)
 {
-    struct image image;
-    int rc = disk_file_read(dir_fd, IDENTITY_FILE, &image, sizeof image);
+    struct image image = {0};
+    uint64_t file_bytes;
+    int rc = disk_file_read_start(dir_fd, IDENTITY_FILE, &image, sizeof image, &file_bytes);
     if (rc != 0)
         return rc;
-    if (le64toh(image.magic) != IDENTITY_MAGIC)
+    if (file_bytes < offsetof(struct image, flags) || le64toh(image.magic) != IDENTITY_MAGIC)
         return OC_ECORRUPT;
-    if (le32toh(image.version) != IDENTITY_VERSION)
-        return OC_EVERSION;
-    if (le64toh(image.crc) != crc32c(0, &image, offsetof(struct image, crc)) ||
+    /* The version comes first: another one may have another size and checksum. */
+    *f = (struct identity_file){.version = le32toh(image.version)};
+    if (f->version != IDENTITY_VERSION)
+        return f->version > IDENTITY_VERSION ? OC_EVERSION : OC_ECORRUPT;
+    if (file_bytes != sizeof image || le64toh(image.crc) != crc32c(0, &image, offsetof(struct image, crc)) ||
         memchr(image.name, 0, sizeof image.name) == NULL)
         return OC_ECORRUPT;
-    memset(f, 0, sizeof *f);
     uint32_t flags = le32toh(image.flags);
+    f->has_end = (flags & FLAG_HAS_END) != 0;
     f->id.fresh_bootstrap = (flags & FLAG_FRESH) != 0;
     f->bootstrapping = (flags & FLAG_BOOTSTRAPPING) != 0;
     f->has_log = (flags & FLAG_HAS_LOG) != 0;

@@ -8,19 +8,23 @@
 #include <stdint.h>
 
 #define IDENTITY_FILE "identity"
+/* The gate of the whole directory: raise it before you store anything that an earlier release would misread. */
+#define IDENTITY_VERSION 1
 
 struct identity_file {
     struct storage_identity id;
     uint64_t salt;      /* random, in every record header */
     bool bootstrapping; /* a bootstrap was interrupted: the next start discards everything */
     bool has_log;       /* the log was written once, so an empty one means data loss */
+    bool has_end;       /* the directory has the file `end`. Formats 1 and 2 differ only in this */
+    uint32_t version;   /* as read */
 };
 
 /* Fills in a random uuid and salt. Returns 0 or -errno. */
 int identity_file_make(struct identity_file *f, const char *name);
 /* Durable when it returns 0. */
 int identity_file_write(const struct identity_file *f, int dir_fd);
-/* Returns 0, -ENOENT, OC_ECORRUPT, OC_EVERSION or -errno. */
+/* Returns 0, -ENOENT, OC_ECORRUPT or -errno. Or OC_EVERSION, and then sets only f->version. */
 int identity_file_read(struct identity_file *f, int dir_fd);
 
 #endif

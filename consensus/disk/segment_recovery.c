@@ -83,7 +83,7 @@ static int take_record(struct loader *l, struct segment *g, const struct segment
     return deliver(l, le64toh(h->index), e);
 }
 
-enum record_state { RECORD_GOOD, RECORD_END_MARK, RECORD_BAD };
+enum record_state { RECORD_GOOD, RECORD_END_MARK, RECORD_BAD, RECORD_TOO_NEW };
 
 /* Checks the record at the segment's end. *ret_header is all zero if its checksum is wrong. *ret_record is valid until
  * the reader's next call. Returns 0, or a negative code if the file cannot be read. */
@@ -105,9 +105,13 @@ static int check_record(const struct loader *l, const struct segment *g, struct 
         *ret_state = RECORD_END_MARK;
         return 0;
     }
+    if (ret_header->type > ENTRY_CHANGE) { /* the header is intact, so this is no torn write that may be dropped */
+        *ret_state = RECORD_TOO_NEW;
+        return 0;
+    }
     uint32_t len = le32toh(ret_header->len);
-    if (ret_header->type < ENTRY_COMMAND || ret_header->type > ENTRY_CHANGE || len > ENTRY_PAYLOAD_MAX_BYTES ||
-        record_bytes(len) > g->size - g->end || le64toh(ret_header->term) == 0)
+    if (ret_header->type < ENTRY_COMMAND || len > ENTRY_PAYLOAD_MAX_BYTES || record_bytes(len) > g->size - g->end ||
+        le64toh(ret_header->term) == 0)
         return 0;
     rc = segment_reader_view(r, g->end, (size_t)record_bytes(len), ret_record);
     if (rc == 0 && le32toh(ret_header->data_crc) == crc32c(0, *ret_record + ENTRY_HEADER_BYTES, len))
@@ -202,7 +206,10 @@ static int load_segment(struct loader *l, uint64_t first, bool is_last, bool *re
     }
     *ret_next = state == RECORD_END_MARK;
     l->is_end_clear = false;
-    if (state == RECORD_BAD) {
+    if (state == RECORD_TOO_NEW) {
+        rc = refuse(l, OC_EVERSION, "entry %" PRIu64 " has type %u, and this release knows up to %d", first + g->count,
+                    h.type, ENTRY_CHANGE);
+    } else if (state == RECORD_BAD) {
         rc = take_tail(l, g, &r, &h, is_last, name);
         if (rc != 0 && rc != OC_ECORRUPT)
             refuse(l, rc, "%s: %s", name, err_text(rc));

@@ -16,7 +16,7 @@
 
 #define SNAPSHOT_FILE_MAGIC UINT64_C(0x31504e534f430000)
 #define SNAPSHOT_FILE_TEMPORARY "snapshot.tmp"
-enum { SNAPSHOT_FILE_VERSION = 2, PIECE_BYTES = 256 << 10, KEEP = 2, MEMBERSHIP_MAX_BYTES = 16 << 10 };
+enum { PIECE_BYTES = 256 << 10, KEEP = 2, MEMBERSHIP_MAX_BYTES = 16 << 10 };
 
 /* Little-endian in the file. Behind it: the encoded membership, the table, the parts. */
 struct header {
@@ -174,7 +174,7 @@ static int read_header(int fd, uint64_t file_len, uint64_t index, struct header 
     uint32_t crc = le32toh(h.header_crc);
     h.header_crc = 0;
     if (le64toh(h.magic) == SNAPSHOT_FILE_MAGIC && le32toh(h.version) != SNAPSHOT_FILE_VERSION)
-        return OC_EVERSION;
+        return le32toh(h.version) > SNAPSHOT_FILE_VERSION ? OC_EVERSION : OC_ECORRUPT;
     uint64_t conf_len = le32toh(h.membership_bytes), table_len = le32toh(h.part_count) * sizeof(struct table_row);
     if (le64toh(h.magic) != SNAPSHOT_FILE_MAGIC || crc != crc32c(0, &h, sizeof h) || le64toh(h.index) != index ||
         h.term == 0 || conf_len > MEMBERSHIP_MAX_BYTES || le32toh(h.part_count) > SNAPSHOT_PARTS_MAX ||
@@ -252,6 +252,15 @@ int snapshot_file_read(int dir_fd, uint64_t index, struct snapshot **ret_snapsho
     s->term = le64toh(h.term);
     *ret_snapshot = s;
     return 0;
+}
+
+uint32_t snapshot_file_version(int dir_fd, uint64_t index)
+{
+    char name[NUMBERED_NAME_SIZE];
+    struct header h = {0};
+    uint64_t file_bytes;
+    disk_file_name(index, SNAPSHOT_SUFFIX, name);
+    return disk_file_read_start(dir_fd, name, &h, sizeof h, &file_bytes) == 0 ? le32toh(h.version) : 0;
 }
 
 int snapshot_file_newest(int dir_fd, uint64_t *ret_index, uint64_t *ret_bytes)

@@ -3,8 +3,8 @@
  *
  *   storage_open → [storage_bootstrap] → storage_recover → storage_start → loop
  *
- * Files: lock, identity, meta (term and vote), end (the last log position), <first index>.log, <index>.snap, and
- * temporary files (*.tmp), which the next start removes.
+ * docs/formats.md describes the files. Those of an earlier release are migrated. Those of a later one are refused with
+ * OC_EVERSION, and nothing is written or removed.
  *
  * Recovery drops a record that was being written when the machine stopped. If the log is shorter than it was, recovery
  * remembers that its end is lost. Any other damage is an error that names file and entry. `end` is written about 10 ms
@@ -20,12 +20,18 @@
 
 #define STORAGE_TEXT_SIZE 512 /* an error text for people, with paths */
 
+#define STORAGE_LOCK_FILE "lock"
+
 struct storage;
 
+/* Whether only a later release understands this entry or part of a snapshot. If so, ret_text names the version. */
+typedef bool (*storage_too_new_fn)(struct entry *e, char ret_text[TEXT_SIZE]);
+
 struct storage_options {
-    const char *dir;        /* created with its parents if missing */
-    const char *name;       /* another server's directory is refused; NULL: any, but it must exist */
-    uint64_t segment_bytes; /* 0: 64 MiB. At least 64 KiB. A larger entry gets its own segment */
+    const char *dir;               /* created with its parents if missing */
+    const char *name;              /* another server's directory is refused; NULL: any, but it must exist */
+    uint64_t segment_bytes;        /* 0: 64 MiB. At least 64 KiB. A larger entry gets its own segment */
+    storage_too_new_fn is_too_new; /* NULL: recovery does not look into entries */
 };
 
 struct storage_identity {

@@ -21,6 +21,7 @@ struct storage {
     bool is_failed; /* the identity could not be written, and storage_poll has reported it */
     char *text;     /* where storage_report writes */
     /* during recovery: */
+    storage_too_new_fn is_too_new;
     struct entry **entries;
     size_t entry_count;
     uint64_t first_index, keep_from;
@@ -29,9 +30,16 @@ struct storage {
 
 /* Writes a text for people. Returns rc. */
 int storage_report(const struct storage *s, int rc, const char *format, ...) __attribute__((format(printf, 3, 4)));
+/* The same for something that only a later release understands. Returns OC_EVERSION. */
+int storage_report_too_new(const struct storage *s, const char *where, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
 /* Records that this server has a log: from now on an empty directory means data loss. Call it after the first entry or
  * snapshot was written, because a crash in between must not look like a loss, but before the write is reported. */
 int storage_note_log(struct storage *s);
+
+/* ---- migrate.c ---- */
+/* Brings the directory of an earlier release to today's format. Needs the lock and the identity. */
+int storage_migrate(struct storage *s);
 
 /* ---- disk_writer.c ---- */
 int disk_start(struct storage *s);

@@ -8,7 +8,6 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <fnmatch.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -16,8 +15,6 @@
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
-
-#define LOCK_FILE "lock"
 
 int storage_report(const struct storage *s, int rc, const char *format, ...)
 {
@@ -28,32 +25,42 @@ int storage_report(const struct storage *s, int rc, const char *format, ...)
     return rc;
 }
 
-/* Removes temporary files. Reports whether there is a log or a snapshot, and the name of a foreign file ("": none). */
+int storage_report_too_new(const struct storage *s, const char *where, const char *format, ...)
+{
+    char what[STORAGE_TEXT_SIZE];
+    va_list args;
+    va_start(args, format);
+    vsnprintf(what, sizeof what, format, args);
+    va_end(args);
+    return storage_report(s, OC_EVERSION,
+                          "a later release has written this storage: keep it as it is, and install that release "
+                          "again. %s: %s (in %s)",
+                          where, what, s->dir);
+}
+
+/* Reports whether there is a log or a snapshot, and the name of a foreign file ("": none). */
 static int scan_directory(struct storage *s, bool *ret_has_data, char ret_foreign[256])
 {
     struct dirent *entry;
-    int rc = 0;
     DIR *dir = opendir(s->dir);
     *ret_has_data = false;
     ret_foreign[0] = 0;
     if (dir == NULL)
         return -errno;
-    while (rc == 0 && (entry = readdir(dir)) != NULL) {
+    while ((entry = readdir(dir)) != NULL) {
         const char *name = entry->d_name;
-        if (strcmp(name, ".") == 0 || strcmp(name, "..") == 0 || strcmp(name, LOCK_FILE) == 0 ||
+        if (strcmp(name, ".") == 0 || strcmp(name, "..") == 0 || strcmp(name, STORAGE_LOCK_FILE) == 0 ||
             strcmp(name, IDENTITY_FILE) == 0 || strcmp(name, META_FILE) == 0 || strcmp(name, END_FILE) == 0 ||
-            strcmp(name, "lost+found") == 0)
+            strcmp(name, "lost+found") == 0 || disk_file_is_temporary(name))
             continue;
-        if (fnmatch("?*.tmp", name, 0) == 0)
-            rc = unlinkat(s->dir_fd, name, 0) != 0 ? -errno : 0;
-        else if (disk_file_number(name, SEGMENT_SUFFIX) != 0 || disk_file_number(name, SNAPSHOT_SUFFIX) != 0 ||
-                 strcmp(name, SEGMENT_TRUNCATE_FILE) == 0)
+        if (disk_file_number(name, SEGMENT_SUFFIX) != 0 || disk_file_number(name, SNAPSHOT_SUFFIX) != 0 ||
+            strcmp(name, SEGMENT_TRUNCATE_FILE) == 0)
             *ret_has_data = true;
         else
             snprintf(ret_foreign, 256, "%s", name);
     }
     closedir(dir);
-    return rc;
+    return 0;
 }
 
 int storage_make_directory(const char *dir)
@@ -81,7 +88,7 @@ static int lock_directory(struct storage *s)
     s->dir_fd = open(s->dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (s->dir_fd < 0)
         return storage_report(s, -errno, "cannot open %s: %m", s->dir);
-    s->lock_fd = openat(s->dir_fd, LOCK_FILE, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+    s->lock_fd = openat(s->dir_fd, STORAGE_LOCK_FILE, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     if (s->lock_fd < 0)
         return storage_report(s, -errno, "%s is not writable for this user: %m", s->dir);
     if (flock(s->lock_fd, LOCK_EX | LOCK_NB) != 0)
@@ -114,6 +121,9 @@ static int open_identity(struct storage *s, const char *name, bool has_data, con
             rc = identity_file_write(&s->identity, s->dir_fd);
         return rc != 0 ? storage_report(s, rc, "cannot set up %s: %s", s->dir, err_text(rc)) : 0;
     }
+    if (rc == OC_EVERSION)
+        return storage_report_too_new(s, IDENTITY_FILE, "the format has version %u, and this release reads up to %d",
+                                      s->identity.version, IDENTITY_VERSION);
     if (rc != 0)
         return storage_report(s, rc, "%s/%s: %s", s->dir, IDENTITY_FILE, err_text(rc));
     if (name != NULL && strcmp(s->identity.id.name, name) != 0)
@@ -154,6 +164,7 @@ int storage_open(const struct storage_options *options, struct storage **ret_sto
     if (s == NULL)
         return -ENOMEM;
     s->text = ret_text;
+    s->is_too_new = options->is_too_new;
     s->dir_fd = s->lock_fd = s->meta.fd = s->end.fd = -1;
     snprintf(s->dir, sizeof s->dir, "%s", options->dir);
     segments_init(&s->segments, -1, 0, SEGMENT_DEFAULT_BYTES);
@@ -167,6 +178,8 @@ int storage_open(const struct storage_options *options, struct storage **ret_sto
         rc = open_identity(s, options->name, has_data, foreign);
     if (rc == 0)
         rc = open_meta(s, META_FILE, "term and vote", &s->meta);
+    if (rc == 0)
+        rc = storage_migrate(s);
     if (rc == 0)
         rc = open_meta(s, END_FILE, "last log position", &s->end);
     if (rc != 0) {

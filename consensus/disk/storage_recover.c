@@ -29,9 +29,14 @@ static struct entry *share_with_snapshot(const struct snapshot *snapshot, struct
 static int take_entry(void *ctx, uint64_t index, struct entry *e)
 {
     struct storage *s = ctx;
+    char what[TEXT_SIZE];
     if (index < s->keep_from) {
         entry_unref(e);
         return 0;
+    }
+    if (s->is_too_new != NULL && s->is_too_new(e, what)) {
+        entry_unref(e);
+        return storage_report_too_new(s, "the log", "entry %" PRIu64 " %s", index, what);
     }
     if (s->snapshot != NULL && index <= s->snapshot->index)
         e = share_with_snapshot(s->snapshot, e);
@@ -145,44 +150,59 @@ static void describe_loss(const struct storage *s, const struct segments_loaded 
 static int read_snapshot(struct storage *s, struct snapshot **ret_snapshot)
 {
     uint64_t index, bytes;
-    char name[NUMBERED_NAME_SIZE];
+    char name[NUMBERED_NAME_SIZE], what[TEXT_SIZE];
     *ret_snapshot = NULL;
     int rc = snapshot_file_newest(s->dir_fd, &index, &bytes);
     if (rc != 0)
         return storage_report(s, rc, "cannot list %s: %s", s->dir, err_text(rc));
     if (index == 0)
         return 0;
+    disk_file_name(index, SNAPSHOT_SUFFIX, name);
     rc = snapshot_file_read(s->dir_fd, index, ret_snapshot);
-    if (rc != 0) {
-        disk_file_name(index, SNAPSHOT_SUFFIX, name);
+    if (rc == OC_EVERSION)
+        return storage_report_too_new(s, name, "the file has version %u, and this release reads up to %d",
+                                      snapshot_file_version(s->dir_fd, index), SNAPSHOT_FILE_VERSION);
+    if (rc != 0)
         return storage_report(s, rc, "%s/%s: %s", s->dir, name, err_text(rc));
-    }
+    for (unsigned i = 0; s->is_too_new != NULL && i < (*ret_snapshot)->part_count; i++)
+        if (s->is_too_new((*ret_snapshot)->parts[i], what))
+            return storage_report_too_new(s, name, "part %u %s", i, what);
     return 0;
+}
+
+/* Temporary files go only when all was read, so that the storage of a later release stays as it is. */
+static int read_log(struct storage *s, const struct snapshot *snapshot, struct segments_loaded *ret_loaded)
+{
+    char why[STORAGE_TEXT_SIZE] = "";
+    s->snapshot = snapshot;
+    int rc = segments_load(&s->segments, take_entry, s, ret_loaded, why, sizeof why);
+    s->snapshot = NULL;
+    if (rc == OC_EVERSION)
+        return s->text[0] != '\0' ? rc : storage_report_too_new(s, "the log", "%s", why);
+    if (rc != 0)
+        return storage_report(s, rc, "%s: %s", s->dir, why);
+    rc = disk_file_remove_temporary(s->dir_fd);
+    return rc != 0 ? storage_report(s, rc, "cannot remove temporary files in %s: %s", s->dir, err_text(rc)) : 0;
 }
 
 int storage_recover(struct storage *s, struct driver_recovered *ret, char ret_text[STORAGE_TEXT_SIZE])
 {
     struct segments_loaded loaded;
     struct snapshot *snapshot = NULL;
-    char why[STORAGE_TEXT_SIZE] = "";
     bool is_news;
     ret_text[0] = 0;
     s->text = ret_text;
     int rc = read_snapshot(s, &snapshot);
     if (rc != 0)
-        return rc;
+        goto fail;
     uint64_t covered = snapshot != NULL ? snapshot->index : 0;
     s->keep_from = covered > RECOVER_TRAILING ? covered - RECOVER_TRAILING : 1;
-    s->snapshot = snapshot;
-    rc = segments_load(&s->segments, take_entry, s, &loaded, why, sizeof why);
-    s->snapshot = NULL;
+    rc = read_log(s, snapshot, &loaded);
     if (rc == 0 && s->segments.count == 0 && s->end.file_term != 0) {
         loaded.is_cut = true;
         loaded.lost_tail_index = covered + 1;
     }
-    if (rc != 0)
-        storage_report(s, rc, "%s: %s", s->dir, why);
-    else
+    if (rc == 0)
         rc = fit_log(s, snapshot, &loaded);
     if (rc != 0)
         goto fail;

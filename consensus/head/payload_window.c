@@ -4,6 +4,7 @@
 
 #include <endian.h>
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -269,4 +270,17 @@ int window_check_snapshot(const struct window *w, const struct snapshot *s)
     }
     window_free(scratch);
     return rc;
+}
+
+bool window_is_too_new(struct entry *e, char ret_text[TEXT_SIZE])
+{
+    struct head head;
+    if (entry_type(e) != ENTRY_COMMAND || entry_len(e) < sizeof head)
+        return false;
+    memcpy(&head, entry_payload(e), sizeof head);
+    if (le32toh(head.magic) != SNAPSHOT_MAGIC)
+        return proposal_is_too_new(entry_payload(e), entry_len(e), ret_text);
+    snprintf(ret_text, TEXT_SIZE, "has version %u, and this release reads up to %d", le16toh(head.version),
+             WINDOW_SNAPSHOT_VERSION);
+    return le16toh(head.version) > WINDOW_SNAPSHOT_VERSION;
 }

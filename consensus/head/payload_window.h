@@ -55,4 +55,7 @@ int window_restore(struct window *w, const struct snapshot *s);
 /* Whether another member's snapshot can be restored, and can follow this state. Returns the same codes. */
 int window_check_snapshot(const struct window *w, const struct snapshot *s);
 
+/* Whether only a later release understands this log entry or part of a snapshot. If so, ret_text names its version. */
+bool window_is_too_new(struct entry *e, char ret_text[TEXT_SIZE]);
+
 #endif

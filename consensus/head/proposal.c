@@ -1,7 +1,10 @@
 #include "consensus/head/proposal.h"
+#include "consensus/entries/level.h"
 #include "shared/base/err.h"
 
 #include <endian.h>
+#include <limits.h>
+#include <stdio.h>
 #include <string.h>
 
 enum { FLAG_EXPECTED_VALID = 1 };
@@ -20,6 +23,19 @@ struct header {
     uint8_t zero[15];
 };
 _Static_assert(sizeof(struct header) == PROPOSAL_HEADER_BYTES, "layout of the header");
+
+unsigned proposal_kind_level(enum proposal_kind kind)
+{
+    switch (kind) { /* no default, so that the compiler asks for the level of a new kind */
+    case PROPOSAL_EXTEND:
+    case PROPOSAL_REPLACE:
+    case PROPOSAL_ADOPT:
+        return 1;
+    case PROPOSAL_REWIND:
+        return 2;
+    }
+    return UINT_MAX;
+}
 
 struct entry *proposal_entry_new(size_t record_len)
 {
@@ -127,6 +143,26 @@ int proposal_check(const uint8_t *data, size_t len)
     if (rc == 0 && p.record != NULL && payload_view_parse(p.record, p.record_len, &view) != 0)
         rc = OC_ECORRUPT;
     return rc;
+}
+
+bool proposal_is_too_new(const uint8_t *data, size_t len, char ret_text[TEXT_SIZE])
+{
+    struct payload_record_header record = {0};
+    struct proposal p;
+    struct header h;
+    if (proposal_decode(data, len, &p) != OC_EVERSION)
+        return false;
+    memcpy(&h, data, sizeof h);
+    memcpy(&record, data + sizeof h, len - sizeof h < sizeof record ? len - sizeof h : sizeof record);
+    if (le16toh(h.version) > PROPOSAL_VERSION)
+        snprintf(ret_text, TEXT_SIZE, "has version %u, and this release reads up to %d", le16toh(h.version),
+                 PROPOSAL_VERSION);
+    else if (h.kind > PROPOSAL_REWIND)
+        snprintf(ret_text, TEXT_SIZE, "has kind %u, which is above level %d", h.kind, LEVEL_HIGHEST);
+    else
+        snprintf(ret_text, TEXT_SIZE, "has a record of version %u with a payload of version %u",
+                 le16toh(record.record_version), le16toh(record.payload_version));
+    return true;
 }
 
 enum proposal_result proposal_accept(struct entry *e, const struct block_id *head, struct proposal *p)

@@ -18,11 +18,6 @@
 #define PROPOSAL_MAGIC 0x50434f31u
 #define PROPOSAL_VERSION 1
 #define PROPOSAL_HEADER_BYTES 128
-/* Which kinds of proposals a member understands. It sends its level in its hello. Level 1 has the kinds up to
- * PROPOSAL_ADOPT, level 2 also has PROPOSAL_REWIND. If you add a kind, raise the level, and propose the new kind only
- * while all members have that level. */
-#define PROPOSAL_LEVEL 2
-#define PROPOSAL_LEVEL_REWIND 2
 
 enum proposal_kind {
     PROPOSAL_EXTEND = 1, /* on top of the expected head, or the very first */
@@ -30,6 +25,9 @@ enum proposal_kind {
     PROPOSAL_ADOPT,      /* drop all blocks, then make this one the head; may have no record */
     PROPOSAL_REWIND,     /* drop all blocks above this one, for the reason given; has no record */
 };
+
+/* The level that all members must have before this kind is proposed (see level.h). */
+unsigned proposal_kind_level(enum proposal_kind kind);
 
 struct proposal {
     enum proposal_kind kind;
@@ -58,6 +56,9 @@ void proposal_entry_seal(struct entry *e, const struct proposal *p);
 int proposal_decode(const uint8_t *data, size_t len, struct proposal *ret_proposal);
 /* The same for another member's entry. Also checks the payload's transactions. */
 int proposal_check(const uint8_t *data, size_t len);
+
+/* Whether these bytes are a proposal that only a later release understands. If so, ret_text names its version. */
+bool proposal_is_too_new(const uint8_t *data, size_t len, char ret_text[TEXT_SIZE]);
 
 enum proposal_result {
     PROPOSAL_ACCEPTED, /* the head is now this block */

@@ -1,88 +1,49 @@
 #include "consensus/offline/force_new_cluster.h"
 
 #include "consensus/disk/event_file.h"
-#include "consensus/disk/identity_file.h"
-#include "consensus/disk/storage.h"
 #include "consensus/entries/configuration.h"
 #include "consensus/entries/identity.h"
 #include "consensus/head/payload_window.h"
-#include "shared/base/err.h"
+#include "consensus/offline/offline.h"
 
 #include <errno.h>
 #include <inttypes.h>
-#include <limits.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { EXIT_DONE = 0, EXIT_NOT_DONE = 1, EXIT_USAGE = 2 };
-
 struct force {
     const char *dir;
-    struct storage *storage;
+    struct offline_storage log;
     const struct storage_identity *identity;
-    struct driver_recovered found;
     struct membership members; /* by the newest configuration in the log */
     /* This server's entry there. It has the old id if the storage was emptied and the log does not have the new one. */
     const struct member *self;
-    uint64_t last_index, last_term, raft_id;
+    uint64_t raft_id;
 };
-
-static int fail(const struct force *f, const char *what, int rc)
-{
-    fprintf(stderr, "%s: %s: %s\n", f->dir, what, err_text(rc));
-    return EXIT_NOT_DONE;
-}
 
 /* An operator runs this as root, but the service runs as another user, who must be able to read the files. */
 static int become_owner(const struct force *f)
 {
     struct stat owner;
     if (geteuid() == 0 && stat(f->dir, &owner) == 0 && (setgid(owner.st_gid) != 0 || setuid(owner.st_uid) != 0))
-        return fail(f, "cannot switch to the owner of the directory", -errno);
+        return offline_fail(f->dir, "cannot switch to the owner of the directory", -errno);
     return EXIT_DONE;
-}
-
-static int open_all(struct force *f)
-{
-    char text[STORAGE_TEXT_SIZE], path[PATH_MAX];
-    struct storage_options options = {.dir = f->dir};
-    snprintf(path, sizeof path, "%s/" IDENTITY_FILE, f->dir);
-    if (access(path, F_OK) < 0) {
-        fprintf(stderr,
-                "%s is not the storage directory of a server (%s: %s): use the one below --raft.storage.dir that has "
-                "the server's name\n",
-                f->dir, IDENTITY_FILE, err_text(-errno));
-        return EXIT_USAGE;
-    }
-    int rc = storage_open(&options, &f->storage, text);
-    if (rc == 0) {
-        f->identity = storage_identity(f->storage);
-        rc = storage_recover(f->storage, &f->found, text);
-    }
-    if (rc == 0)
-        return EXIT_DONE;
-    fprintf(stderr, "%s\n", *text != '\0' ? text : err_text(rc));
-    return EXIT_NOT_DONE;
 }
 
 static int find_members(struct force *f)
 {
-    const struct driver_recovered *r = &f->found;
+    const struct driver_recovered *r = &f->log.found;
+    f->identity = storage_identity(f->log.storage);
     f->raft_id = identity_raft_id(f->identity->name, f->identity->uuid);
-    if (r->snapshot != NULL) {
+    if (r->snapshot != NULL)
         f->members = r->snapshot->membership;
-        f->last_index = r->snapshot->index;
-        f->last_term = r->snapshot->term;
-    }
     for (unsigned i = 0; i < r->entry_count; i++) {
         struct entry *e = r->entries[i];
         struct membership m;
         if (entry_type(e) == ENTRY_CHANGE && configuration_from_entry(e, &m) == 0)
             f->members = m;
-        f->last_index = r->first_index + i;
-        f->last_term = entry_term(e);
     }
     f->self = identity_find_id(&f->members, f->raft_id);
     if (f->self == NULL)
@@ -98,7 +59,7 @@ static int find_members(struct force *f)
 
 static void show_head(const struct force *f)
 {
-    const struct driver_recovered *r = &f->found;
+    const struct driver_recovered *r = &f->log.found;
     struct window *w = window_new(WINDOW_PAYLOADS_DEFAULT, WINDOW_BYTES_DEFAULT);
     if (w == NULL)
         return;
@@ -118,8 +79,8 @@ static void show_head(const struct force *f)
 
 static void show(const struct force *f)
 {
-    printf("Server %s, log up to entry %" PRIu64 " of term %" PRIu64 "\n", f->identity->name, f->last_index,
-           f->last_term);
+    printf("Server %s, log up to entry %" PRIu64 " of term %" PRIu64 "\n", f->identity->name, f->log.last_index,
+           f->log.last_term);
     show_head(f);
     for (unsigned i = 0; i < f->members.count; i++)
         printf("  member %s%s\n", f->members.members[i].address,
@@ -154,20 +115,12 @@ static bool is_wanted(const struct force *f)
     return false;
 }
 
-static void close_all(struct force *f)
-{
-    for (unsigned i = 0; i < f->found.entry_count; i++)
-        entry_unref(f->found.entries[i]);
-    snapshot_unref(f->found.snapshot);
-    storage_close(f->storage);
-}
-
 static void record_event(const struct force *f)
 {
     struct event_record r;
     memset(&r, 0, sizeof r);
     r.kind = RECORDED_OPERATOR;
-    r.term = f->last_term;
+    r.term = f->log.last_term;
     snprintf(r.subject, sizeof r.subject, "force a new cluster of this server alone");
     snprintf(r.text, sizeof r.text, "(the one before had %u members)", f->members.count);
     event_file_note(f->dir, &r);
@@ -185,9 +138,9 @@ static int run(struct force *f, bool is_yes)
     }
     if (!is_yes && !is_wanted(f))
         return EXIT_USAGE;
-    int rc = storage_force_new_cluster(f->storage, f->raft_id, f->self->address, f->last_index);
+    int rc = storage_force_new_cluster(f->log.storage, f->raft_id, f->self->address, f->log.last_index);
     if (rc != 0)
-        return fail(f, "cannot write the new configuration", rc);
+        return offline_fail(f->dir, "cannot write the new configuration", rc);
     record_event(f);
     printf(
         "%s is the only member of a new cluster. Start it, resume it (conductorctl resume), empty the storage of the "
@@ -202,9 +155,9 @@ int force_new_cluster(const char *dir, bool is_yes)
     struct force f = {.dir = dir};
     int code = become_owner(&f);
     if (code == EXIT_DONE)
-        code = open_all(&f);
+        code = offline_open(dir, &f.log);
     if (code == EXIT_DONE)
         code = run(&f, is_yes);
-    close_all(&f);
+    offline_close(&f.log);
     return code;
 }

@@ -51,6 +51,10 @@ bool conn_check_hello(const struct peers *p, const struct frame_hello *h, char *
         snprintf(text, text_size, "this is server %s itself", p->self.name);
         return false;
     }
+    if (h->lacks_proof) {
+        snprintf(text, text_size, "server %.100s " FRAME_LACKS_PROOF_TEXT, h->name);
+        return false;
+    }
     if (is_other_cluster(p, h)) {
         snprintf(text, text_size, "server %s and server %s belong to different clusters", h->name, p->self.name);
         return false;
@@ -328,7 +332,7 @@ int conn_take_bytes(struct conn *c, size_t n)
     if (rc >= 0 || c->is_closed || !conn_may_log_refusal(c))
         return rc;
     if (rc == OC_EVERSION)
-        LOG_WARN("Another conductor uses another version of the protocol: upgrade one release at a time",
+        LOG_WARN("Another conductor uses another version of the protocol: install the same release on both",
                  LOG_S("peer", c->address), LOG_U("its_version", frame_receiver_version(c->receiver)),
                  LOG_U("own_version", FRAME_VERSION));
     else

@@ -351,7 +351,8 @@ int frame_get_hello(const uint8_t *data, size_t len, struct frame_hello *ret)
     struct layout l = reader(data);
     memset(ret, 0, sizeof *ret);
     hello_fields(&l, ret);
-    if (len >= HELLO_MIN_BYTES + TOKEN_BYTES)
+    ret->lacks_proof = len < HELLO_MIN_BYTES + TOKEN_BYTES;
+    if (!ret->lacks_proof)
         token_fields(&l, &ret->token);
     if (len >= HELLO_BYTES)
         formation_fields(&l, &ret->formation);

@@ -6,8 +6,8 @@
  * of the part}. A chunk's payload checksum includes the part's chunks before it, so the last one is the part's
  * checksum.
  *
- * Neighbouring releases understand each other. HELLO and RECORD may grow at their end, and a receiver ignores what it
- * does not know. It reads an unknown reason for not being ready as READY_UNKNOWN.
+ * docs/formats.md says what may change between releases. HELLO and RECORD may grow at their end, and a receiver ignores
+ * what it does not know. It reads an unknown reason for not being ready as READY_UNKNOWN.
  *
  *   0 magic u32 | 4 version u8 | 5 kind u8 | 6 flags u8 | 7 library message version u8
  *   8 payload bytes u32 | 12 payload crc u32 | 16 term u64 | 24 a | 32 b | 40 c | 48 d (u64 each)
@@ -66,7 +66,7 @@ struct frame_hello {
     uint64_t raft_id;
     uint64_t process_nonce;    /* random, new with every start of the process */
     uint64_t membership_index; /* of the newest configuration in its log; 0: none */
-    uint32_t proposal_level;   /* the highest level that it understands (see proposal.h); at least 1 */
+    uint32_t proposal_level;   /* the highest level that it is willing to use (see level.h); at least 1 */
     uint8_t storage_uuid[STORAGE_UUID_BYTES];
     uint8_t cluster_id[CLUSTER_ID_BYTES]; /* all zero: none yet */
     char name[SERVER_ID_SIZE];
@@ -74,7 +74,11 @@ struct frame_hello {
     char version[VERSION_SIZE];     /* of its op-conductor, for people */
     struct frame_token token;       /* for the server at the dialed address (see prove_address.c) */
     struct frame_formation formation;
+    bool lacks_proof; /* not a field: the hello has ended before the token */
 };
+
+#define FRAME_LACKS_PROOF_TEXT                                                                                         \
+    "runs release 57e24bf, which cannot share a cluster with later ones: upgrade it, and keep its storage"
 
 /* A member's self record, sent about five times a second. It also shows that a control connection is alive. */
 struct frame_record {

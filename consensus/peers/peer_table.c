@@ -1,6 +1,7 @@
 /* The table of members, with the data that each has sent about itself. */
 #include "consensus/peers/peers_internal.h"
 
+#include "consensus/entries/level.h"
 #include "shared/base/clock.h"
 
 #include <stdio.h>
@@ -234,10 +235,15 @@ const char *peers_refusal(const struct peers *p, uint64_t id)
 unsigned peers_proposal_level(const struct peers *p)
 {
     unsigned level = p->self.proposal_level;
-    for (const struct peer *peer = p->list; peer != NULL; peer = peer->next)
-        if (peer->proposal_level != 0 && peer->proposal_level < level)
-            level = peer->proposal_level;
+    for (unsigned i = 0; i < p->membership.count; i++)
+        level = level_with_member(level, peers_announced_level(p, p->membership.members[i].id));
     return level;
+}
+
+unsigned peers_announced_level(const struct peers *p, uint64_t id)
+{
+    const struct peer *peer = peers_find(p, id);
+    return id == p->self.raft_id ? p->self.proposal_level : peer != NULL ? peer->proposal_level : 0;
 }
 
 uint64_t peers_contact_ms(const struct peers *p, uint64_t id)

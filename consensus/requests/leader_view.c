@@ -81,7 +81,7 @@ int leader_view_propose_head(struct node *n, const struct leader_view *v, const 
     const struct block_id *expected = chain_head(&v->chain);
     struct proposal p = {.kind = PROPOSAL_ADOPT, .block = *head, .expected_valid = expected != NULL};
     if (expected != NULL && head->number <= expected->number &&
-        peers_proposal_level(n->peers) >= PROPOSAL_LEVEL_REWIND) {
+        peers_proposal_level(n->peers) >= proposal_kind_level(PROPOSAL_REWIND)) {
         p.kind = PROPOSAL_REWIND;
         p.reason = reason;
     }

@@ -173,6 +173,8 @@ static int take_hello(struct node *n, const struct frame_hello *hello)
     struct member_job *job = n->members.jobs;
     if (strcmp(hello->name, job->op.id) != 0)
         return fail(n, OC_ERANGE, "the server at %.100s is %.60s, not %.60s", job->op.addr, hello->name, job->op.id);
+    if (hello->lacks_proof)
+        return fail(n, OC_EVERSION, "server %.100s " FRAME_LACKS_PROOF_TEXT, hello->name);
     if (identity_has_cluster(hello->cluster_id) &&
         !identity_is_same_cluster(hello->cluster_id, storage_identity(n->storage)->cluster_id))
         return fail(n, OC_ECONFLICT,

@@ -53,6 +53,7 @@ struct config_consensus {
     uint64_t trailing_logs;
     uint64_t window_payloads;
     uint64_t window_bytes;
+    uint64_t max_level; /* 0: not set */
     uint32_t auto_rejoin;
     uint32_t had_blocks; /* an earlier process of this conductor was in a cluster with blocks */
     struct member_list listed;
@@ -84,6 +85,15 @@ struct config_healthd {
     uint32_t node_managed;
 };
 
+#define ORIGINS_MAX 16
+#define ORIGIN_SIZE 272
+
+/* Of web pages that may call the RPC: "https://host[:port]", or "*" for all. */
+struct origin_list {
+    uint64_t count;
+    char origins[ORIGINS_MAX][ORIGIN_SIZE];
+};
+
 struct config_rpcd {
     struct config_common common;
     char node_rpc[CONFIG_URL_SIZE];
@@ -96,6 +106,7 @@ struct config_rpcd {
     uint32_t has_jwt_secret;
     uint8_t jwt_secret[JWT_SECRET_BYTES];
     char node_token[RPC_TOKEN_SIZE]; /* of the managed op-node */
+    struct origin_list allowed_origins;
 };
 
 struct config_relay {

@@ -24,6 +24,7 @@ struct page_server {
     uint64_t is_placeholder; /* an initial member that has never started */
     uint64_t awaited;        /* it may have the entries that this node lost: see lost_index */
     uint64_t record_age_ms;  /* of `record`; UINT64_MAX = there is none */
+    uint64_t level;          /* that it announces (consensus/entries/level.h); 0: it was never connected */
     struct msg_self_record record;
     char version[VERSION_SIZE]; /* of its op-conductor; "" if it was never connected */
     char refusal[TEXT_SIZE];    /* why it refuses connections, or connections with TLS; "": it does not */
@@ -61,6 +62,7 @@ struct page_consensus {
     uint64_t disk_bytes;
     uint64_t certificate_expires_s; /* Unix time; 0: no TLS between conductors */
     uint64_t tls_refused_total;     /* connections of other conductors */
+    uint64_t level, highest_level;  /* what the cluster uses, and what this release knows */
     uint64_t membership_version;
     uint64_t server_count;
     struct page_server servers[CLUSTER_SERVERS_MAX];

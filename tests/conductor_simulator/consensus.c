@@ -1,5 +1,6 @@
 /* The consensus worker of one host: the real one, with simulated channels, storage and peers. */
 #include "consensus/dispatch_messages.h"
+#include "consensus/entries/level.h"
 #include "consensus/requests/adopt_head.h"
 #include "consensus/requests/rewind_head.h"
 #include "shared/base/clock.h"
@@ -139,7 +140,13 @@ bool peers_is_connected(const struct peers *p, uint64_t id)
 unsigned peers_proposal_level(const struct peers *p)
 {
     (void)p;
-    return PROPOSAL_LEVEL;
+    return LEVEL_HIGHEST;
+}
+
+unsigned peers_announced_level(const struct peers *p, uint64_t id)
+{
+    (void)id;
+    return peers_proposal_level(p);
 }
 
 uint64_t peers_tls_refused_total(const struct peers *p)

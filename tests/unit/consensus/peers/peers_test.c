@@ -1,6 +1,7 @@
 /* Tables of peers on one loop, over loopback TCP: who connects, who is refused, what arrives. */
 #include "peer_rig.h"
 
+#include "consensus/entries/level.h"
 #include "shared/base/clock.h"
 #include "shared/base/err.h"
 
@@ -206,7 +207,7 @@ static void test_versions_are_told(void **state)
     struct membership m = both();
     peers_sync(a.peers, &m, false);
     assert_string_equal(peers_version(a.peers, b.self.raft_id), "");
-    assert_int_equal(peers_proposal_level(a.peers), 3);
+    assert_int_equal(peers_proposal_level(a.peers), LEVEL_COMMON); /* b was not heard, so it may not know level 3 */
     assert_true(run_until(&a.connected, 1, WAIT_MS));
     assert_string_equal(peers_version(a.peers, b.self.raft_id), "v1.0.2");
     assert_string_equal(peers_version(a.peers, a.self.raft_id), "v1.0.3");

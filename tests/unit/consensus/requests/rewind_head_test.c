@@ -1,5 +1,6 @@
 /* What the leader proposes to give blocks up, and when. Raft, the peers and the channels are played here. */
 #include "consensus/dispatch_messages.h"
+#include "consensus/entries/level.h"
 #include "consensus/node.h"
 #include "consensus/requests/leader_view.h"
 #include "consensus/requests/rewind_head.h"
@@ -89,7 +90,7 @@ static int setup(void **state)
 {
     (void)state;
     memset(&played, 0, sizeof played);
-    played.proposal_level = PROPOSAL_LEVEL;
+    played.proposal_level = LEVEL_HIGHEST;
     played.membership.count = MEMBERS;
     for (unsigned i = 0; i < MEMBERS; i++) {
         played.membership.members[i] = (struct member){.id = i + 1, .role = MEMBER_VOTER};
@@ -145,7 +146,7 @@ static void what_l1_removed_is_given_up(void **state)
 static void an_old_member_gets_an_entry_that_it_knows(void **state)
 {
     (void)state;
-    played.proposal_level = PROPOSAL_LEVEL_REWIND - 1;
+    played.proposal_level = proposal_kind_level(PROPOSAL_REWIND) - 1;
     leave_blocks(TERM, 1000);
     assert_proposed(PROPOSAL_ADOPT, REWIND_NONE, 102);
 }

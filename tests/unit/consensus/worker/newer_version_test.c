@@ -5,7 +5,8 @@
 
 #include "consensus/disk/storage.h"
 #include "consensus/entries/identity.h"
-#include "consensus/head/proposal.h"
+#include "consensus/head/payload_window.h"
+#include "shared/base/err.h"
 #include "shared/worker/worker.h"
 #include "tests/unit/consensus/peers/frame_seal.h"
 
@@ -14,6 +15,7 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include <cmocka.h>
@@ -179,6 +181,69 @@ static void no_state_goes_past_a_later_entry(void **state)
     storage_close(s);
 }
 
+static void run_in(const struct cnode *n, const char *command)
+{
+    char line[1024];
+    snprintf(line, sizeof line, "cd '%s' && %s", n->dir, command);
+    assert_int_equal(system(line), 0);
+}
+
+#define LIST_FILES "stat -c '%n %s %y' *"
+
+static void expect_too_new(struct cnode *n, const char *version)
+{
+    const struct storage_options options = {.dir = n->dir, .name = n->name, .is_too_new = window_is_too_new};
+    struct driver_recovered recovered;
+    char text[STORAGE_TEXT_SIZE];
+    struct storage *s;
+    run_in(n, "touch later.tmp && " LIST_FILES " > .before");
+    assert_int_equal(storage_open(&options, &s, text), 0);
+    assert_int_equal(storage_recover(s, &recovered, text), OC_EVERSION);
+    storage_close(s);
+    if (strstr(text, version) == NULL)
+        fail_msg("\"%s\" is not in \"%s\"", version, text);
+    node_spawn(&cluster, (unsigned)(n - cluster.nodes), false);
+    assert_int_equal(node_wait_exit(&cluster, (unsigned)(n - cluster.nodes), WAIT_MS), WORKER_EXIT_CONFIG);
+    run_in(n, LIST_FILES " | cmp - .before && rm .before later.tmp");
+}
+
+static void a_later_entry_leaves_the_storage_untouched(void **state)
+{
+    struct driver_recovered recovered;
+    (void)state;
+    write_log(&cluster.nodes[0], VERSION_AT, 73, 0);
+    expect_too_new(&cluster.nodes[0], "entry 2 has version 73");
+    write_log(&cluster.nodes[1], KIND_AT, 73, 3);
+    expect_too_new(&cluster.nodes[1], "entry 2 has kind 73");
+    /* As the last record it must not pass for a torn one. */
+    struct storage *s = open_log(&cluster.nodes[2], true, &recovered);
+    assert_int_equal(storage_start(s), 0);
+    append(s, 2, entry_new((enum entry_type)73, 1, 0));
+    storage_close(s);
+    expect_too_new(&cluster.nodes[2], "entry 2 has type 73");
+}
+
+static void a_later_snapshot_leaves_the_storage_untouched(void **state)
+{
+    struct driver_recovered recovered;
+    struct window *w = window_new(1, 1);
+    struct snapshot *snapshot = snapshot_new();
+    (void)state;
+    assert_int_equal(window_save(w, snapshot), 0);
+    entry_payload(snapshot->parts[0])[VERSION_AT] = 73;
+    snapshot->index = snapshot->term = 1;
+    snapshot->membership = (struct membership){.index = 1, .count = 1, .members = {{1, MEMBER_VOTER, "a@host:1"}}};
+    struct storage *s = open_log(&cluster.nodes[0], true, &recovered);
+    assert_int_equal(storage_start(s), 0);
+    storage_save_snapshot(s, snapshot, 1, false);
+    struct pollfd poll_fd = {.fd = storage_fd(s), .events = POLLIN};
+    assert_int_equal(poll(&poll_fd, 1, WAIT_MS), 1);
+    storage_close(s);
+    expect_too_new(&cluster.nodes[0], "part 0 has version 73");
+    snapshot_unref(snapshot);
+    window_free(w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -187,6 +252,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(nonsense_is_left_out, open_cluster, close_cluster),
         cmocka_unit_test_setup_teardown(a_later_entry_stops_it, open_cluster, close_cluster),
         cmocka_unit_test_setup_teardown(no_state_goes_past_a_later_entry, open_cluster, close_cluster),
+        cmocka_unit_test_setup_teardown(a_later_entry_leaves_the_storage_untouched, open_cluster, close_cluster),
+        cmocka_unit_test_setup_teardown(a_later_snapshot_leaves_the_storage_untouched, open_cluster, close_cluster),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

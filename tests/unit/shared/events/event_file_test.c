@@ -1,6 +1,7 @@
 /* The file: copied by consensus's thread, read by the next supervisor; torn, damaged, unwritable. */
 #include "consensus/disk/event_file.h"
 #include "shared/base/clock.h"
+#include "shared/base/crc32c.h"
 #include "shared/base/fd.h"
 #include "shared/base/log.h"
 #include "shared/events/event_ring.h"
@@ -249,6 +250,28 @@ static void a_damaged_file_is_replaced(void **state)
     assert_int_equal(warnings, 1);
 }
 
+static void the_file_of_a_later_release_is_kept(void **state)
+{
+    enum { AT_VERSION = 8, AT_CHECKSUM = EVENT_RECORD_BYTES - 4 };
+    uint8_t header[EVENT_RECORD_BYTES];
+    struct recorder *rec = recorder_new(path);
+    (void)state;
+    put(rec, 1);
+    event_file_stop(event_file_start(recorder_fd(rec), path));
+    recorder_free(rec);
+    event_header_make(header);
+    header[AT_VERSION]++;
+    const uint32_t checksum = crc32c(0, header, AT_CHECKSUM);
+    memcpy(header + AT_CHECKSUM, &checksum, sizeof checksum);
+    overwrite(0, header, sizeof header);
+    rec = recorder_new(path);
+    put(rec, 10);
+    event_file_stop(event_file_start(recorder_fd(rec), path));
+    recorder_free(rec);
+    assert_int_equal(warnings, 2); /* it can neither be read nor written */
+    assert_true(slot_is(1, 1));
+}
+
 static void without_a_file_it_goes_on_in_memory_and_says_so_once(void **state)
 {
     struct event_record r;
@@ -286,6 +309,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_restarted_consensus_catches_up_over_more_than_a_round, setup, teardown),
         cmocka_unit_test_setup_teardown(torn_and_foreign_slots_are_mended, setup, teardown),
         cmocka_unit_test_setup_teardown(a_damaged_file_is_replaced, setup, teardown),
+        cmocka_unit_test_setup_teardown(the_file_of_a_later_release_is_kept, setup, teardown),
         cmocka_unit_test_setup_teardown(without_a_file_it_goes_on_in_memory_and_says_so_once, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

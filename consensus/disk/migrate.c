@@ -1,0 +1,28 @@
+/* The steps from each earlier format of the storage to the next one (docs/formats.md). Never delete a step: an upgrade
+ * may skip releases. Each step writes the identity last, so the next start repeats one that was interrupted. */
+#include "consensus/disk/storage_internal.h"
+#include "shared/base/err.h"
+
+/* Format 1 to 2. Format 1 does not say where its log ends, so the new file does not know either, until the disk thread
+ * saves it. But a server that has a log should have a log file. If none is left, recovery must see that as a loss. */
+static int add_end_file(struct storage *s)
+{
+    struct meta end = {.fd = -1};
+    int rc = meta_create(s->dir_fd, END_FILE);
+    if (rc == 0)
+        rc = meta_open(&end, s->dir_fd, END_FILE);
+    end.file_term = s->identity.has_log ? 1 : 0;
+    if (rc == 0)
+        rc = meta_save(&end);
+    meta_close(&end);
+    if (rc != 0)
+        return rc;
+    s->identity.has_end = true;
+    return identity_file_write(&s->identity, s->dir_fd);
+}
+
+int storage_migrate(struct storage *s)
+{
+    int rc = s->identity.has_end ? 0 : add_end_file(s);
+    return rc != 0 ? storage_report(s, rc, "cannot bring %s from format 1 to format 2: %s", s->dir, err_text(rc)) : 0;
+}

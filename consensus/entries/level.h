@@ -1,0 +1,30 @@
+/* A level names a set of entries and messages. Each member announces its level in its hello: the highest that it knows,
+ * or a lower one if an operator holds it back. A cluster uses only what belongs to the lowest level of its members. So
+ * members of different releases understand each other, and an earlier release can come back.
+ *
+ * If you add a kind of entry or message, raise LEVEL_HIGHEST, and use the kind only from that level on
+ * (docs/formats.md). Pure. */
+#ifndef OC_CONSENSUS_ENTRIES_LEVEL_H
+#define OC_CONSENSUS_ENTRIES_LEVEL_H
+
+#include <stdint.h>
+
+#define LEVEL_HIGHEST 2
+/* Every release that can share a cluster with this one knows this level. Never raise it with LEVEL_HIGHEST. */
+#define LEVEL_COMMON 2
+
+/* What this server announces. max_level: --raft.max-level; 0: not set. */
+static inline unsigned level_announce(uint64_t max_level)
+{
+    return max_level != 0 && max_level < LEVEL_HIGHEST ? (unsigned)max_level : LEVEL_HIGHEST;
+}
+
+/* The level that is left for a cluster with one more member. announced: 0 if that member was not heard yet. Silence is
+ * no sign that it was upgraded. */
+static inline unsigned level_with_member(unsigned level, unsigned announced)
+{
+    unsigned known = announced != 0 ? announced : LEVEL_COMMON;
+    return known < level ? known : level;
+}
+
+#endif
