@@ -6,6 +6,7 @@
 
 #include <limits.h>
 #include <stdio.h>
+#include <string.h>
 #include <unistd.h>
 
 static unsigned refuse(struct rpcd *app, struct http_request *req, enum refusal refusal, const char *problem)
@@ -27,7 +28,21 @@ static bool is_own_host(const struct rpcd *app, const struct http_request *req)
     struct page_consensus consensus;
     (void)gethostname(name, sizeof name - 1);
     (void)status_read_consensus_any_age(&app->status, &consensus);
-    return host == NULL || web_host_is_ours(host, name, consensus.self_addr);
+    return host == NULL || web_host_is_ours(host, name, consensus.self_addr) ||
+           web_origins_have_host(&app->origins, host);
+}
+
+/* A browser asks this before it lets a page send JSON or a token. The question itself has no token. */
+static bool answer_preflight(struct http_request *req)
+{
+    if (strcmp(http_request_method(req), "OPTIONS") != 0 ||
+        http_request_header(req, "access-control-request-method") == NULL)
+        return false;
+    http_request_add_header(req, "Access-Control-Allow-Methods: POST, GET\r\n"
+                                 "Access-Control-Allow-Headers: Authorization, *\r\n"
+                                 "Access-Control-Max-Age: 600\r\n");
+    http_respond(req, 204, NULL, NULL, 0);
+    return true;
 }
 
 unsigned admit_request(struct rpcd *app, struct http_request *req)
@@ -37,14 +52,22 @@ unsigned admit_request(struct rpcd *app, struct http_request *req)
         return ACCESS_ALL;
     /* Browsers add this header to what the scripts of a page send, except when a page loads from its own site. Our
      * status page does only that, and other clients do not send the header. */
-    if (http_request_header(req, "origin") != NULL)
-        return refuse(app, req, REFUSED_WEB_PAGE, "web pages cannot use this: use conductorctl");
+    const char *origin = http_request_header(req, "origin");
+    if (origin != NULL) {
+        const char *allowance = web_origins_allow(&app->origins, origin);
+        if (allowance == NULL)
+            return refuse(app, req, REFUSED_WEB_PAGE,
+                          "web pages cannot use this: use conductorctl, or add the page to --rpc.allowed-origins");
+        http_request_add_header(req, allowance);
+        if (answer_preflight(req))
+            return 0;
+    }
     /* With tokens, a browser has none for a foreign name. */
     if (!app->credentials.is_needed && app->config.status_page != 0 && page_is_wanted(req) && !is_own_host(app, req))
         return refuse(
             app, req, REFUSED_WEB_PAGE,
-            "this name may belong to a foreign web page: open the status page by the machine's address, or start "
-            "op-conductor with --rpc.jwt-secret");
+            "this name may belong to a foreign web page: open the status page by the machine's address, add the "
+            "name to --rpc.allowed-origins, or start op-conductor with --rpc.jwt-secret");
     unsigned access = credentials_check(&app->credentials, http_request_header(req, "authorization"),
                                         clock_wall_ms() / 1000, &problem);
     return access != 0 ? access : refuse(app, req, REFUSED_TOKEN, problem);

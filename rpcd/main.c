@@ -41,6 +41,8 @@ static int build(struct rpcd *app)
 {
     client_queue_init(&app->client_queue, &app->loop);
     app->status.config = &app->config.common;
+    event_stream_init(&app->event_stream, &app->loop, &app->status);
+    web_origins_init(&app->origins, &app->config.allowed_origins);
     app->metrics = metrics_new(&app->status);
     app->commits = commits_new(app);
     app->client = http_client_new(&app->loop, PROXY_ANSWER_MAX_BYTES);

@@ -78,7 +78,7 @@ static void serve(void *ctx)
     else if ((access = admit_request(app, req)) == 0)
         return;
     else if (app->config.status_page != 0 && page_is_wanted(req))
-        page_serve(&app->status, req);
+        page_serve(&app->status, &app->event_stream, req);
     else if (strcmp(path, "/") == 0)
         serve_root(app, req, access);
     else if (strcmp(path, COMMIT_PATH) == 0)

@@ -3,8 +3,10 @@
 #define OC_RPCD_RPCD_H
 
 #include "rpcd/access/credentials.h"
+#include "rpcd/access/web_page.h"
 #include "rpcd/rpc/calls.h"
 #include "rpcd/status/status.h"
+#include "rpcd/status_page/event_stream.h"
 #include "shared/http/client.h"
 #include "shared/worker/worker.h"
 
@@ -17,7 +19,9 @@ struct rpcd {
     struct worker worker;
     struct config_rpcd config;
     struct status status;
+    struct event_stream event_stream;
     struct credentials credentials;
+    struct web_origins origins;
     struct refusals refusals;
     struct rpc_service rpc;
     struct channels *channels;

@@ -18,6 +18,31 @@ static struct worker_channel *channel_of(struct runtime *rt, const struct child 
     return c->kind == LIFE_KIND_WORKER ? &rt->channels[c - rt->children] : NULL;
 }
 
+/* ---- op-node's output ---- */
+
+static struct node_log node_log;
+
+static void note_in_node_log(const struct child *c, enum node_log_kind kind)
+{
+    char how[TEXT_SIZE], text[TEXT_SIZE + 32] = "could not be started: the conductor's log says why";
+    child_describe_end(c, how, sizeof how);
+    if (kind == NODE_LOG_ENDED)
+        snprintf(text, sizeof text, "process %d: %s", (int)c->last_pid, how);
+    else if (c->pid != 0)
+        snprintf(text, sizeof text, "process %d started", (int)c->pid);
+    node_log_add(&node_log, clock_wall_ms(), kind, text, strlen(text));
+}
+
+static void answer_node_log(struct runtime *rt, const struct chan_msg *msg)
+{
+    struct msg_node_log ask;
+    struct msg_node_log_result result = {.rc = OC_EUNKNOWN};
+    memcpy(&ask, msg->body, sizeof ask);
+    if (rt->op_node.argv != NULL)
+        node_log_answer(&node_log, &ask, &result);
+    (void)worker_channel_send(&rt->channels[CHILD_RPCD], MSG_NODE_LOG_RESULT, msg->request_id, &result, -1);
+}
+
 /* ---- starting ---- */
 
 static int on_prepare(void *ctx, struct child *c, struct spawn_spec *spec, char *error, size_t error_size)
@@ -42,7 +67,9 @@ static void on_spawned(void *ctx, struct child *c, bool ok)
     /* If the child's end stayed open here, the channel would not end when the child dies. */
     fd_close(&rt->spawn_control_fd);
     fd_close(&rt->spawn_config_fd);
-    if (channel != NULL && !ok)
+    if (channel == NULL)
+        note_in_node_log(c, NODE_LOG_STARTED);
+    else if (!ok)
         worker_channel_close(channel);
 }
 
@@ -107,6 +134,7 @@ static void node_changed(struct runtime *rt, struct child *c, enum lifecycle_sta
         conductor_on_node(rt->conductor, now_ns, true, c->incarnation);
     }
     if (c->state == LIFE_REAPED) {
+        note_in_node_log(c, NODE_LOG_ENDED);
         rt->sweep_orphans = true;
         if (rt->node_is_announced)
             conductor_on_node(rt->conductor, now_ns, false, c->incarnation);
@@ -157,6 +185,10 @@ static int on_message(void *ctx, struct chan_msg *msg)
         if (health.node_reachable && health.node_incarnation == node->incarnation && node->incarnation != 0)
             child_event(node, now_ns, LIFE_EV_READY);
     }
+    if (msg->type == MSG_NODE_LOG) {
+        answer_node_log(rt, msg);
+        return 0;
+    }
     if (msg->type == MSG_CERTIFICATES_RESULT) {
         certificate_files_on_result(&rt->certificates, msg->body);
         return 0;
@@ -185,7 +217,8 @@ void children_init(struct runtime *rt)
                                                 .role = "op-node",
                                                 .prefix = "[op-node] ",
                                                 .level = LOG_INFO,
-                                                .secret = rt->workers.node_token};
+                                                .secret = rt->workers.node_token,
+                                                .kept = &node_log};
     struct child *node = &rt->children[CHILD_NODE];
 
     rt->hooks = (struct child_hooks){
@@ -216,6 +249,7 @@ void children_init(struct runtime *rt)
                             on_message, rt);
     }
     child_init(node, LIFE_KIND_NODE, "op-node", &node_style, &rt->hooks, rt->loop, rt->out);
+    node_log.instance = clock_wall_ms();
     node->limits_ms[LIFE_SPAWNING] = 5000;
     node->limits_ms[LIFE_TERMINATING] = rt->opts->node_stop_timeout_ms > 0 ? rt->opts->node_stop_timeout_ms : 1;
     node->limits_ms[LIFE_KILLING] = 2000;

@@ -11,8 +11,8 @@
 #define JSON_TYPE "application/json"
 /* Shorter bodies do not take the shortcut for commits. */
 #define PEEK_MIN_BYTES 2048
-/* The calls of a batch are parsed on the event loop, so a batch must be small. */
-#define BATCH_MAX_BYTES ((size_t)1 << 20)
+/* The Go op-conductor's limit for any body. */
+#define BATCH_MAX_BYTES ((size_t)5 << 20)
 /* When the answers of a batch reach this size, its remaining calls fail. This is geth's default limit. */
 #define BATCH_ANSWER_MAX_BYTES ((size_t)25000000)
 /* The same for the answers of all batches together. */
@@ -26,7 +26,8 @@ struct rpc_exchange {
     unsigned access; /* of the caller */
     struct json_walk batch;
     bool is_batch, is_running, is_answered;
-    struct rpc_call call; /* the current one: calls are executed in order */
+    enum { NEXT_UNREAD, NEXT_READ, NEXT_NONE } next; /* call of the batch */
+    struct rpc_call call;                            /* the current one: calls are executed in order */
     struct text out;
     size_t counted_bytes; /* the part of batches_answer_bytes that is in `out` */
     struct json_span body;
@@ -236,19 +237,36 @@ static void execute(struct rpc_call *call, struct jsonrpc_error *e)
         reply_error(call, e);
 }
 
+/* May run in a thread, like read_call. */
+static void read_next(void *ctx)
+{
+    struct rpc_exchange *x = ctx;
+    x->call.start_ns = clock_mono_ns();
+    x->next = json_next(&x->batch) > 0 ? NEXT_READ : NEXT_NONE;
+    if (x->next == NEXT_READ)
+        read_call(&x->call, x->batch.value, &x->error);
+}
+
 /* Executes calls until one has to wait for its answer, the time is up, or all are done. */
 static void exchange_run(void *ctx)
 {
     struct rpc_exchange *x = ctx;
     x->is_running = true;
     while (x->is_answered) {
-        if (!x->is_batch || http_request_is_orphaned(x->req) || json_next(&x->batch) <= 0) {
+        if (!x->is_batch || http_request_is_orphaned(x->req) || x->next == NEXT_NONE) {
             exchange_finish(x);
             return;
         }
+        if (x->next == NEXT_UNREAD && x->body.len > CLIENT_QUEUE_LOOP_MAX_BYTES) { /* one call may be all of it */
+            client_queue_work(x->service->client_queue, x->body.len, read_next, exchange_run, x);
+            return;
+        }
+        if (x->next == NEXT_UNREAD) {
+            read_next(x);
+            continue;
+        }
+        x->next = NEXT_UNREAD;
         x->is_answered = false;
-        x->call.start_ns = clock_mono_ns();
-        read_call(&x->call, x->batch.value, &x->error);
         if (x->error.code == 0 &&
             (x->out.len >= BATCH_ANSWER_MAX_BYTES || batches_answer_bytes >= BATCHES_ANSWER_MAX_BYTES))
             jsonrpc_set_error(&x->error, JSONRPC_RESPONSE_TOO_LARGE, "response too large");

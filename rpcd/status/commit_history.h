@@ -22,7 +22,8 @@ struct commit_history {
 };
 
 void commit_history_add(struct commit_history *h, uint64_t number, uint64_t wall_ms, uint64_t took_us, bool ok);
-/* Writes [[block number, wall_ms, took_us, ok], …], oldest first. */
-void commit_history_put_json(const struct commit_history *h, struct text *out);
+/* Writes [[block number, wall_ms, took_us, ok], …], oldest first. With `since`: only the commits after that many, and
+ * each begins with its sequence, which counts from 1. */
+void commit_history_put_json(const struct commit_history *h, const uint64_t *since, struct text *out);
 
 #endif

@@ -120,7 +120,7 @@ static void put_servers(struct text *o, const struct page_consensus *p)
             text_put(o, "null");
         else
             text_put(o, "%" PRIu64, s->contact_age_ms);
-        text_put(o, ",\"version\":");
+        text_put(o, ",\"level\":%" PRIu64 ",\"version\":", s->level);
         text_add_json(o, s->version);
         text_put(o, ",\"refusal\":");
         text_add_json(o, s->refusal);
@@ -205,6 +205,7 @@ static void put_consensus(struct text *o, const struct page_consensus *p, bool i
     text_add_json(o, p->outside);
     text_put(o, ",\"majority_head\":");
     put_block(o, true, &p->majority_head);
+    text_put(o, ",\"level\":%" PRIu64 ",\"highest_level\":%" PRIu64, p->level, p->highest_level);
     hex_encode(p->cluster_id, sizeof p->cluster_id, hex);
     int id_len = memcmp(p->cluster_id, no_cluster, sizeof no_cluster) == 0 ? 0 : (int)sizeof hex;
     text_put(o,

@@ -8,8 +8,6 @@
 #include <inttypes.h>
 #include <string.h>
 
-#define EVENTS_SHOWN 60
-
 static const struct file {
     const char *path, *type;
     const unsigned char *text;
@@ -30,29 +28,32 @@ static void serve_file(const struct file *file, struct http_request *req)
     http_respond(req, 200, file->type, text, strlen(text));
 }
 
-/* Answers {time_ms, level ("good", "warn", "bad"), verdict (a sentence), states (a few words for each of
- * status.servers), status (as conductor_status), commits (see commit_history.h), events (as conductor_events)}. */
-static void serve_status(const struct status *s, struct http_request *req)
+void page_put_summary(const struct status *s, struct text *o)
 {
     struct page_consensus c;
     struct page_supervisor supervisor;
     struct verdict v;
-    struct text o = {0};
     bool has_consensus = status_read_consensus(s, &c);
     bool has_supervisor = status_read_supervisor(s, &supervisor);
     summary_judge(has_consensus ? &c : NULL, has_supervisor ? &supervisor : NULL, &v);
-    text_put(&o, "{\"time_ms\":%" PRIu64 ",\"level\":\"%s\",\"verdict\":", clock_wall_ms(),
-             verdict_level_name(v.level));
-    text_add_json(&o, v.text);
-    text_put(&o, ",\"states\":[");
+    text_put(o, "{\"time_ms\":%" PRIu64 ",\"level\":\"%s\",\"verdict\":", clock_wall_ms(), verdict_level_name(v.level));
+    text_add_json(o, v.text);
+    text_put(o, ",\"states\":[");
     for (uint64_t i = 0; i < c.server_count; i++)
-        text_put(&o, "%s\"%s\"", i > 0 ? "," : "", summary_member_state(&c.servers[i]));
-    text_put(&o, "],\"status\":");
-    status_put_json(s, &o);
+        text_put(o, "%s\"%s\"", i > 0 ? "," : "", summary_member_state(&c.servers[i]));
+    text_put(o, "],\"status\":");
+    status_put_json(s, o);
+}
+
+/* Answers the summary, with commits (see commit_history.h) and events (as conductor_events). */
+static void serve_status(const struct status *s, struct http_request *req)
+{
+    struct text o = {0};
+    page_put_summary(s, &o);
     text_put(&o, ",\"commits\":");
-    commit_history_put_json(&s->commits, &o);
+    commit_history_put_json(&s->commits, NULL, &o);
     text_put(&o, ",\"events\":");
-    events_put_json(s->events, s->config->server_id, NULL, EVENTS_SHOWN, &o);
+    events_put_json(s->events, s->config->server_id, NULL, PAGE_EVENTS_SHOWN, &o);
     text_put(&o, "}\n");
     text_respond(&o, req, "application/json");
 }
@@ -74,16 +75,20 @@ bool page_is_wanted(const struct http_request *req)
     /* Other clients get an empty answer to GET /, as from the Go op-conductor. */
     if (file == &files[0])
         return accept != NULL && strcasestr(accept, "text/html") != NULL;
+    if (strcmp(http_request_path(req), EVENT_STREAM_PATH) == 0)
+        return accept != NULL && strcasestr(accept, EVENT_STREAM_TYPE) != NULL;
     return file != NULL || strcmp(http_request_path(req), "/status.json") == 0;
 }
 
-void page_serve(const struct status *s, struct http_request *req)
+void page_serve(const struct status *s, struct event_stream *stream, struct http_request *req)
 {
     const struct file *file = find_file(req);
     http_request_add_header(req, "Cache-Control: no-store\r\n");
     http_request_add_header(req, "X-Content-Type-Options: nosniff\r\n");
     if (file != NULL)
         serve_file(file, req);
+    else if (strcmp(http_request_path(req), EVENT_STREAM_PATH) == 0)
+        event_stream_serve(stream, req);
     else
         serve_status(s, req);
 }

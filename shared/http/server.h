@@ -100,4 +100,12 @@ int http_respond_upgrade(struct http_request *req, const char *head, size_t len)
 /* Closes the connection without an answer. */
 void http_respond_abort(struct http_request *req);
 
+/* ---- an answer without an end, such as server-sent events ---- */
+
+/* Sends status 200. The request then stays valid, and pending, until http_respond_abort frees it. */
+void http_stream_begin(struct http_request *req, const char *content_type);
+/* Copies the data. Returns false if the stream is over: the client has gone, it has left more than queue_max_bytes
+ * unread, or the server is stopping. */
+bool http_stream_send(struct http_request *req, const void *data, size_t len, size_t queue_max_bytes);
+
 #endif

@@ -165,6 +165,7 @@ int http_parse_refuse(struct http_conn *c, int status, const char *text);
 void http_conn_write(struct http_conn *c, const char *head, size_t head_len, const char *body, size_t body_len,
                      char *owned);
 /* Builds an answer's head into buf. Returns its length. */
+#define HTTP_LENGTH_UNKNOWN SIZE_MAX /* as body_len: the body ends with the connection */
 size_t http_format_head(char *buf, size_t size, int status, const char *content_type, size_t body_len,
                         const char *const *extra, size_t extra_count, const char *connection);
 

@@ -7,6 +7,7 @@
 #include <strings.h>
 
 #define TEXT_FIRST_BYTES 1024
+#define STREAM_SEND_BUFFER_BYTES (32 << 10)
 
 struct http_request *http_request_new(struct http_conn *c)
 {
@@ -201,6 +202,33 @@ int http_respond_upgrade(struct http_request *req, const char *head, size_t len)
     }
     http_respond_abort(req);
     return rc;
+}
+
+void http_stream_begin(struct http_request *req, const char *content_type)
+{
+    /* Otherwise the kernel would keep megabytes for a client that does not read. */
+    int buffer_bytes = STREAM_SEND_BUFFER_BYTES;
+    char head[HTTP_HEAD_MAX_BYTES];
+    /* A body would count against the memory for all bodies as long as the stream lasts. */
+    req->server->buffered_bytes -= req->counted_bytes;
+    free(req->body);
+    req->body = NULL;
+    req->counted_bytes = req->body_len = req->body_size = 0;
+    if (req->conn == NULL)
+        return;
+    (void)uv_send_buffer_size(&req->conn->uv.handle, &buffer_bytes);
+    size_t len = http_format_head(head, sizeof head, 200, content_type, HTTP_LENGTH_UNKNOWN, req->extra,
+                                  req->extra_count, "close");
+    http_conn_write(req->conn, head, len, NULL, 0, NULL);
+}
+
+bool http_stream_send(struct http_request *req, const void *data, size_t len, size_t queue_max_bytes)
+{
+    if (req->is_gone || !req->server->accepting)
+        return false;
+    if (len > 0)
+        http_conn_write(req->conn, data, len, NULL, 0, NULL);
+    return !req->is_gone && uv_stream_get_write_queue_size(&req->conn->uv.stream) <= queue_max_bytes;
 }
 
 void http_respond_abort(struct http_request *req)

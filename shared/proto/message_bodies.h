@@ -377,6 +377,35 @@ struct msg_note {
     char text[TEXT_SIZE];         /* why it failed */
 };
 
+/* Asks for the output of the managed op-node. */
+struct msg_node_log {
+    uint64_t after;      /* the oldest lines after this sequence */
+    uint32_t is_newest;  /* the newest line_limit lines instead */
+    uint32_t line_limit; /* fewer come if they do not fit */
+};
+
+/* Between the lines of op-node stand the supervisor's notes that it has started and ended. */
+enum node_log_kind { NODE_LOG_LINE, NODE_LOG_STARTED, NODE_LOG_ENDED, NODE_LOG_KIND_COUNT };
+
+struct node_log_line {
+    uint64_t wall_ms;
+    uint32_t kind; /* enum node_log_kind */
+    uint32_t len;
+};
+
+#define NODE_LOG_RESULT_LINES 128
+#define NODE_LOG_RESULT_BYTES 14000
+
+struct msg_node_log_result {
+    int32_t rc; /* OC_EUNKNOWN: op-node is not managed */
+    uint32_t line_count;
+    uint64_t instance;       /* changes when op-conductor restarts; sequences then begin at 1 again */
+    uint64_t first_sequence; /* of lines[0] */
+    uint64_t next_sequence;  /* of the line that op-node will write next */
+    struct node_log_line lines[NODE_LOG_RESULT_LINES];
+    char text[NODE_LOG_RESULT_BYTES]; /* of all lines, one behind the other, without line ends */
+};
+
 /* ---- rpcd <-> consensus ---- */
 
 struct msg_ring {

@@ -167,9 +167,19 @@ static int check_identity(const struct check *c)
     return 0;
 }
 
+/* A larger value only asks for more than consensus keeps in any case, so it must not prevent the start. */
+static void limit_with_warning(const struct check *c, const char *flag, uint64_t *value, uint64_t max)
+{
+    if (*value <= max)
+        return;
+    options_warn(c->opts, "", "--%s is %llu: using %llu, which is the most", flag, (unsigned long long)*value,
+                 (unsigned long long)max);
+    *value = max;
+}
+
 static int check_raft(const struct check *c)
 {
-    const struct options *o = c->opts;
+    struct options *o = c->opts;
     const char *lease_text = given_text(c->given, "raft.lease-timeout");
     uint64_t lease_ns, limit_ms = o->election_timeout_ms;
     if (o->election_timeout_ms < RAFT_TIMEOUT_MIN_MS || o->election_timeout_ms > RAFT_TIMEOUT_MAX_MS)
@@ -189,20 +199,17 @@ static int check_raft(const struct check *c)
     if (o->snapshot_interval_ms < RAFT_TIMEOUT_MIN_MS)
         return FAIL_CONFIG(c, "failed to create raft: --raft.snapshot-interval is %llums; want at least %dms",
                            (unsigned long long)o->snapshot_interval_ms, RAFT_TIMEOUT_MIN_MS);
-    if (o->snapshot_threshold == 0 || o->snapshot_threshold > LOG_ENTRIES_MAX)
-        return FAIL_CONFIG(c, "failed to create raft: --raft.snapshot-threshold is %llu; want 1 to %d",
-                           (unsigned long long)o->snapshot_threshold, LOG_ENTRIES_MAX);
-    if (o->trailing_logs > LOG_ENTRIES_MAX)
-        return FAIL_CONFIG(c, "failed to create raft: --raft.trailing-logs is %llu; want at most %d",
-                           (unsigned long long)o->trailing_logs, LOG_ENTRIES_MAX);
+    if (o->snapshot_threshold == 0)
+        return FAIL_CONFIG(c, "failed to create raft: --raft.snapshot-threshold is 0; want at least 1");
+    if (o->max_level == 0 && given_text(c->given, "raft.max-level") != NULL)
+        return FAIL_CONFIG(c, "--raft.max-level is 0; want at least 1, or leave it out");
     /* A node that lags by less than the window counts as ready, so consensus must be able to keep that many. */
     if (o->window_payloads == 0 || o->window_payloads > WINDOW_PAYLOADS_MAX)
         return FAIL_CONFIG(c, "invalid window: --raft.window-payloads is %llu; want 1 to %d",
                            (unsigned long long)o->window_payloads, WINDOW_PAYLOADS_MAX);
-    if (o->window_bytes > WINDOW_BYTES_MAX)
-        return FAIL_CONFIG(
-            c, "invalid window: --raft.window-bytes is %llu; want at most %llu, the most that fits into a snapshot",
-            (unsigned long long)o->window_bytes, (unsigned long long)WINDOW_BYTES_MAX);
+    limit_with_warning(c, "raft.snapshot-threshold", &o->snapshot_threshold, LOG_ENTRIES_MAX);
+    limit_with_warning(c, "raft.trailing-logs", &o->trailing_logs, LOG_ENTRIES_MAX);
+    limit_with_warning(c, "raft.window-bytes", &o->window_bytes, WINDOW_BYTES_MAX); /* must fit into a snapshot */
     return 0;
 }
 
@@ -361,7 +368,8 @@ static int check_rpc(const struct check *c)
     if (check_host(c, "rpc.addr", "invalid rpc config", o->rpc_host) != 0)
         return OC_ESYNTAX;
     o->admin_socket_given = given_text(c->given, "rpc.admin-socket") != NULL;
-    if (check_secret(c) != 0 || check_body_limit_mb(c) != 0)
+    if (check_secret(c) != 0 || check_body_limit_mb(c) != 0 ||
+        options_read_origins(o, c->given, c->err, c->err_size) != 0)
         return OC_ESYNTAX;
     if (o->admin_socket[0] != '\0' && o->admin_socket[0] != '/')
         return FAIL_CONFIG(c, "invalid rpc config: --rpc.admin-socket is \"%s\"; give a path that begins with '/'",

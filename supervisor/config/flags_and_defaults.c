@@ -65,6 +65,9 @@ const struct flag flag_table[] = {
     {"raft.drop-refused-blocks", FLAG_BOOL, GROUP_RAFT, NEED_NO, NULL, "false",
      "Go back to the block before one that most op-nodes have refused for 5 s.",
      FIELD(drop_refused)},
+    {"raft.max-level", FLAG_UINT, GROUP_RAFT, NEED_NO, "N", "",
+     "Use no entries or messages above this level, so that an earlier release can come back.",
+     FIELD(max_level)},
     /* ---- the node ---- */
     {"node.rpc", FLAG_STRING, GROUP_NODE, NEED_UNLESS_WITNESS, "URL", "",
      "URL of op-node's RPC, which must include the admin API.", FIELD(node_rpc)},
@@ -122,6 +125,8 @@ const struct flag flag_table[] = {
      "Forward calls for op-node and the execution client while this node is the leader.", FIELD(rpc_enable_proxy)},
     {"rpc.status-page", FLAG_BOOL, GROUP_RPC, NEED_NO, NULL, "true",
      "Show a status page to browsers that open the JSON-RPC server's address.", FIELD(rpc_status_page)},
+    {"rpc.allowed-origins", FLAG_STRING, GROUP_RPC, NEED_NO, "ORIGIN,...", "",
+     "Web pages that may call the RPC, such as https://dashboard.example; * allows all.", NOWHERE},
     {"rpc.max-body-size", FLAG_UINT, GROUP_RPC, NEED_NO, "BYTES", "67108864",
      "Largest request that the JSON-RPC server accepts; at most 1073741824.", FIELD(rpc_max_body_bytes)},
     {"rpc.http-body-limit-mb", FLAG_UINT, GROUP_RPC, NEED_NO, "MIB", "",

@@ -43,6 +43,7 @@ struct options {
     uint64_t raft_priority;
     uint64_t window_payloads;
     uint64_t window_bytes;
+    uint64_t max_level; /* 0: not set */
 
     /* ---- the node and its health ---- */
     char node_rpc[CONFIG_URL_SIZE];
@@ -76,6 +77,7 @@ struct options {
     uint32_t rpc_port; /* 0: the system picks */
     bool rpc_enable_proxy;
     bool rpc_status_page;
+    struct origin_list allowed_origins;
     uint64_t rpc_max_body_bytes;
     uint64_t commit_timeout_ms;
     char jwt_secret_path[CONFIG_PATH_SIZE]; /* "": none */

@@ -57,6 +57,7 @@ void worker_settings_for_consensus(const struct options *opts, uint32_t incarnat
     ret->trailing_logs = opts->trailing_logs;
     ret->window_payloads = opts->window_payloads;
     ret->window_bytes = opts->window_bytes;
+    ret->max_level = opts->max_level;
 }
 
 void worker_settings_for_healthd(const struct options *opts, uint32_t incarnation, struct config_healthd *ret)
@@ -96,6 +97,7 @@ void worker_settings_for_rpcd(const struct options *opts, uint32_t incarnation, 
         opts->commit_timeout_ms * 4 / 5 < COMMIT_HOLD_MAX_MS ? opts->commit_timeout_ms * 4 / 5 : COMMIT_HOLD_MAX_MS;
     ret->enable_proxy = opts->rpc_enable_proxy;
     ret->status_page = opts->rpc_status_page;
+    ret->allowed_origins = opts->allowed_origins;
     ret->has_jwt_secret = opts->jwt_secret_path[0] != '\0';
     memcpy(ret->jwt_secret, opts->jwt_secret, sizeof ret->jwt_secret);
 }

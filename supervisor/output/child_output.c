@@ -1,6 +1,7 @@
 /* Splits a child's output into lines. */
 #include "supervisor/output/child_output.h"
 
+#include "shared/base/clock.h"
 #include "shared/base/fd.h"
 
 #include <errno.h>
@@ -46,6 +47,8 @@ static void forward(struct child_output *p, char *line, size_t len)
     if (p->style->secret != NULL)
         hide_secret(p->style->secret, line, len);
     last_words_add(&p->last_words, line, len);
+    if (p->style->kept != NULL)
+        node_log_add(p->style->kept, clock_wall_ms(), NODE_LOG_LINE, line, len);
     child_line_write(p->out, p->style, line, len);
 }
 

@@ -128,6 +128,8 @@ static void large_requests(void **state)
         {"[{\"jsonrpc\":\"2.0\",\"id\":1,\"method\":\"conductor_leader\",\"x\":", LARGE_BYTES,
          "},{\"jsonrpc\":\"2.0\",\"id\":2,\"method\":\"conductor_leader\"}]",
          "[{\"jsonrpc\":\"2.0\",\"id\":1,\"result\":true},{\"jsonrpc\":\"2.0\",\"id\":2,\"result\":true}]\n"},
+        {"[{\"jsonrpc\":\"2.0\",\"id\":1,\"method\":\"conductor_leader\",\"x\":", ((size_t)5 << 20) - 99, "}]",
+         "[{\"jsonrpc\":\"2.0\",\"id\":1,\"result\":true}]\n"},
         {"[{\"jsonrpc\":\"2.0\",\"id\":1,\"method\":\"conductor_leader\",\"x\":", ((size_t)5 << 20) + 1, "}]",
          "{\"jsonrpc\":\"2.0\",\"id\":null,\"error\":{\"code\":-32600,\"message\":\"batch too large\"}}"},
     };

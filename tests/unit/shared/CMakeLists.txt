@@ -25,5 +25,6 @@ foreach(test server client)
   oc_add_unit_test(http_${test} SOURCES http/${test}_test.c http/http_fixture.c ../rpcd/http_helper.c
                    LIBS oc_http Threads::Threads)
 endforeach()
+oc_add_unit_test(http_stream SOURCES http/stream_test.c ../rpcd/http_helper.c LIBS oc_http llhttp)
 oc_add_unit_test(http_share SOURCES http/share_test.c LIBS oc_http)
 oc_add_unit_test(websocket_backlog SOURCES websocket/backlog_test.c LIBS oc_websocket)

@@ -133,7 +133,7 @@ static void test_history(void **state)
     (void)state;
     for (uint64_t i = 1; i <= COMMIT_HISTORY_MAX + 3; i++)
         commit_history_add(&h, 1000 + i, i, 2 * i, i % 2 == 0);
-    commit_history_put_json(&h, &out);
+    commit_history_put_json(&h, NULL, &out);
     char *json = finish(&out);
     assert_int_equal(strncmp(json, begins, sizeof begins - 1), 0);
     assert_string_equal(json + strlen(json) - (sizeof ends - 1), ends);

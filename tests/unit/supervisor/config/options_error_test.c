@@ -79,9 +79,12 @@ static const struct error_case error_cases[] = {
     {REQUIRED "--raft.window-payloads 0", "", OPTIONS_CONFIG_ERROR, {"raft.window-payloads"}},
     {REQUIRED "--raft.window-payloads 1025", "", OPTIONS_CONFIG_ERROR, {"raft.window-payloads is 1025", "1024"}},
     {REQUIRED "--raft.window-payloads 4294967296", "", OPTIONS_CONFIG_ERROR, {"raft.window-payloads"}},
-    {REQUIRED "--raft.snapshot-threshold 65537", "", OPTIONS_CONFIG_ERROR, {"raft.snapshot-threshold", "65536"}},
-    {REQUIRED "--raft.trailing-logs 65537", "", OPTIONS_CONFIG_ERROR, {"raft.trailing-logs", "65536"}},
-    {REQUIRED "--raft.window-bytes 1073741825", "", OPTIONS_CONFIG_ERROR, {"raft.window-bytes", "1073741824"}},
+    {REQUIRED "--raft.max-level 0", "", OPTIONS_CONFIG_ERROR, {"raft.max-level"}},
+    {REQUIRED "--rpc.allowed-origins dashboard.example", "", OPTIONS_CONFIG_ERROR, {"entry 1", "https://"}},
+    {REQUIRED "--rpc.allowed-origins http://a,https://b/page", "", OPTIONS_CONFIG_ERROR, {"entry 2"}},
+    {REQUIRED "--rpc.allowed-origins https://*.example", "", OPTIONS_CONFIG_ERROR, {"wildcards"}},
+    {REQUIRED "--rpc.allowed-origins null", "", OPTIONS_CONFIG_ERROR, {"rpc.allowed-origins"}},
+    {REQUIRED "--rpc.allowed-origins *,*,*,*,*,*,*,*,*,*,*,*,*,*,*,*,*", "", OPTIONS_CONFIG_ERROR, {"more than 16"}},
     {REQUIRED "--rpc.max-body-size 1", "", OPTIONS_CONFIG_ERROR, {"rpc.max-body-size"}},
     {REQUIRED "--rpc.max-body-size 1073741825", "", OPTIONS_CONFIG_ERROR, {"rpc.max-body-size", "1073741824"}},
     {REQUIRED "--rpc.http-body-limit-mb 1025", "", OPTIONS_CONFIG_ERROR, {"rpc.http-body-limit-mb", "1024"}},
@@ -207,6 +210,37 @@ static void test_inert_flags_are_warned_about(void **state)
     parsed_free(&p);
 }
 
+static void test_large_values_are_limited(void **state)
+{
+    struct parsed p;
+    (void)state;
+    assert_int_equal(parse_line(&p,
+                                REQUIRED "--rpc.addr ::1 --raft.snapshot-threshold 65537 --raft.trailing-logs 65537 "
+                                         "--raft.window-bytes 1073741825",
+                                ""),
+                     OPTIONS_RUN);
+    assert_int_equal(p.opts.warning_count, 3);
+    assert_int_equal(p.opts.snapshot_threshold, 65536);
+    assert_int_equal(p.opts.trailing_logs, 65536);
+    assert_int_equal(p.opts.window_bytes, WINDOW_BYTES_MAX);
+    parsed_free(&p);
+}
+
+static void test_origins_are_written_as_browsers_send_them(void **state)
+{
+    struct parsed p;
+    (void)state;
+    assert_int_equal(parse_line(&p, REQUIRED "--rpc.addr ::1",
+                                "OP_CONDUCTOR_RPC_ALLOWED_ORIGINS=HTTPS://A.example:443/, http://[::1]:443,,*"),
+                     OPTIONS_RUN);
+    assert_int_equal(p.opts.allowed_origins.count, 3);
+    assert_string_equal(p.opts.allowed_origins.origins[0], "https://a.example");
+    assert_string_equal(p.opts.allowed_origins.origins[1], "http://[::1]:443");
+    assert_int_equal(p.opts.warning_count, 1);
+    assert_non_null(strstr(p.opts.warnings[0].message, "Any web page"));
+    parsed_free(&p);
+}
+
 static void test_node_command(void **state)
 {
     struct parsed p;
@@ -229,6 +263,8 @@ const struct CMUnitTest options_error_tests[] = {
     cmocka_unit_test(test_rules),
     cmocka_unit_test(test_unknown_variables_are_warned_about),
     cmocka_unit_test(test_inert_flags_are_warned_about),
+    cmocka_unit_test(test_large_values_are_limited),
+    cmocka_unit_test(test_origins_are_written_as_browsers_send_them),
     cmocka_unit_test(test_node_command),
 };
 const size_t options_error_test_count = sizeof options_error_tests / sizeof options_error_tests[0];
