@@ -1,6 +1,9 @@
-/* conductorctl bench-disk: measures whether a disk is fast enough for the Raft log. */
+/* conductorctl bench-disk, and its measurement. */
+#include "rpcd/ctl/bench_disk.h"
+
 #include "rpcd/ctl/conductorctl.h"
 #include "shared/base/clock.h"
+#include "shared/base/fd.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -10,11 +13,10 @@
 #include <string.h>
 #include <unistd.h>
 
-#define BLOCK_BYTES ((size_t)128 << 10)
+#define WRITE_MAX_BYTES ((size_t)1 << 20)
 #define FILE_BLOCKS 16
 #define WRITES_MAX 200
 #define LIMIT_MS 1500
-#define BLOCK_TIME_DEFAULT_MS 2000
 
 /* Unlinks the file at once, so that nothing is left behind. */
 static int open_file(const char *dir)
@@ -29,15 +31,16 @@ static int open_file(const char *dir)
 
 /* Does not measure the first pass over the file, which allocates its space, because the log allocates before it writes.
  * Returns the number of measured writes, or 0 with errno set. */
-static unsigned measure(int fd, uint64_t *ret_us)
+static unsigned measure(int fd, size_t bytes, uint64_t *ret_us)
 {
-    static char block[BLOCK_BYTES];
+    static char block[WRITE_MAX_BYTES];
     uint64_t end_ms = clock_mono_ms() + LIMIT_MS;
     unsigned count = 0;
-    memset(block, 'b', sizeof block);
+    memset(block, 'b', bytes);
     for (unsigned i = 0; i < FILE_BLOCKS + WRITES_MAX && (count == 0 || clock_mono_ms() < end_ms); i++) {
         uint64_t begin_ns = clock_mono_ns();
-        if (pwrite(fd, block, sizeof block, (off_t)(i % FILE_BLOCKS * sizeof block)) != (ssize_t)sizeof block)
+        errno = ENOSPC; /* of a short write */
+        if (pwrite(fd, block, bytes, (off_t)(i % FILE_BLOCKS * bytes)) != (ssize_t)bytes)
             return 0;
         if (i >= FILE_BLOCKS)
             ret_us[count++] = (clock_mono_ns() - begin_ns) / 1000;
@@ -51,27 +54,74 @@ static int compare(const void *a, const void *b)
     return (x > y) - (x < y);
 }
 
-int ctl_bench_disk(const struct ctl_request *req)
+int bench_measure(const char *dir, size_t bytes, struct bench_result *ret)
 {
-    const uint64_t block_time_ms =
-        req->block_time != NULL ? strtoull(req->block_time, NULL, 10) : BLOCK_TIME_DEFAULT_MS;
-    const char *dir = req->words[0];
     uint64_t times_us[WRITES_MAX];
     int fd = open_file(dir);
-    unsigned count = fd >= 0 ? measure(fd, times_us) : 0;
-    if (count == 0) {
-        fprintf(stderr, "conductorctl: cannot write to %s: %s\n", dir, strerror(errno));
-        return CTL_REFUSED;
-    }
-    (void)close(fd);
+    unsigned count = fd >= 0 ? measure(fd, bytes, times_us) : 0;
+    int rc = count == 0 ? -errno : 0;
+    fd_close(&fd);
+    *ret = (struct bench_result){.count = count};
+    if (count == 0)
+        return rc;
     qsort(times_us, count, sizeof *times_us, compare);
-    uint64_t p50_us = times_us[(count - 1) / 2], p99_us = times_us[(count - 1) * 99 / 100];
-    bool is_too_slow = p99_us >= block_time_ms * 1000, is_slow = p99_us >= block_time_ms * 1000 / 4;
+    ret->p50_us = times_us[(count - 1) / 2];
+    ret->p90_us = times_us[(count - 1) * 9 / 10];
+    ret->p99_us = times_us[(count - 1) * 99 / 100];
+    ret->max_us = times_us[count - 1];
+    return 0;
+}
+
+enum doctor_severity bench_judge(const struct bench_result *r, uint64_t block_time_ms)
+{
+    return r->p99_us / 1000 >= block_time_ms  ? DOCTOR_ERROR
+           : r->p99_us / 250 >= block_time_ms ? DOCTOR_WARNING
+                                              : DOCTOR_OK;
+}
+
+static void print_text(const char *dir, const struct bench_result *r, uint64_t block_time_ms)
+{
+    static const char *const verdicts[] = {
+        [DOCTOR_OK] = "good",
+        [DOCTOR_WARNING] = "slow: one write in a hundred takes more than a quarter of a block time",
+        [DOCTOR_ERROR] = "TOO SLOW: one write in a hundred takes longer than a block time"};
     printf("writing 128 KiB to %s takes %.2f ms (median) and %.2f ms (99th percentile)\n"
            "with a block every %" PRIu64 " ms: %s\n",
-           dir, (double)p50_us / 1e3, (double)p99_us / 1e3, block_time_ms,
-           is_too_slow ? "TOO SLOW: one write in a hundred takes longer than a block time"
-           : is_slow   ? "slow: one write in a hundred takes more than a quarter of a block time"
-                       : "good");
-    return is_too_slow ? CTL_UNMET : is_slow ? CTL_WARNED : CTL_OK;
+           dir, (double)r->p50_us / 1e3, (double)r->p99_us / 1e3, block_time_ms,
+           verdicts[bench_judge(r, block_time_ms)]);
+}
+
+static void print_json(const size_t *sizes, const struct bench_result *r, size_t count)
+{
+    for (size_t i = 0; i < count; i++)
+        printf("%s{\"bytes\":%zu,\"count\":%u,\"p50_us\":%" PRIu64 ",\"p90_us\":%" PRIu64 ",\"p99_us\":%" PRIu64
+               ",\"max_us\":%" PRIu64 "}%s\n",
+               i == 0 ? "[" : "", sizes[i], r[i].count, r[i].p50_us, r[i].p90_us, r[i].p99_us, r[i].max_us,
+               i + 1 == count ? "]" : ",");
+}
+
+/* People get one size, programs three. */
+int ctl_bench_disk(const struct ctl_request *req)
+{
+    static const size_t all_sizes[] = {4 << 10, BENCH_BLOCK_BYTES, WRITE_MAX_BYTES};
+    const size_t *sizes = req->is_json ? all_sizes : &all_sizes[1], count = req->is_json ? 3 : 1;
+    const uint64_t block_time_ms =
+        req->block_time != NULL ? strtoull(req->block_time, NULL, 10) : BENCH_BLOCK_TIME_DEFAULT_MS;
+    const char *dir = req->words[0];
+    struct bench_result results[3];
+    enum doctor_severity worst = DOCTOR_OK;
+    for (size_t i = 0; i < count; i++) {
+        int rc = bench_measure(dir, sizes[i], &results[i]);
+        if (rc != 0) {
+            fprintf(stderr, "conductorctl: cannot write to %s: %s\n", dir, strerror(-rc));
+            return CTL_REFUSED;
+        }
+        if (bench_judge(&results[i], block_time_ms) > worst)
+            worst = bench_judge(&results[i], block_time_ms);
+    }
+    if (req->is_json)
+        print_json(sizes, results, count);
+    else
+        print_text(dir, results, block_time_ms);
+    return doctor_exit_code(worst);
 }

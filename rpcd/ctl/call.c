@@ -175,6 +175,16 @@ out:
     return code;
 }
 
+int ctl_call_again(const struct ctl_request *req, const char *params, bool can_wait, bool *is_lost, cJSON **ret_result)
+{
+    bool was_lost = *is_lost;
+    int code = ctl_call(was_lost ? NULL : stderr, req->rpc, req->method, params, ret_result);
+    *is_lost = code == CTL_UNREACHABLE && can_wait;
+    if (*is_lost && !was_lost)
+        fprintf(stderr, "conductorctl: waiting for the conductor to come back\n");
+    return *is_lost ? CTL_OK : code;
+}
+
 void ctl_pause_ms(unsigned ms)
 {
     (void)fflush(stdout);

@@ -24,11 +24,15 @@ struct command {
 static const struct command commands[] = {
     {"status", "", 0, 0, 0, METHOD_STATUS, NULL, "show the cluster and this node"},
     {"leader", "", 0, 0, 0, METHOD_LEADER_WITH_ID, NULL, "show who leads"},
+    {"active", "", 0, 0, 0, METHOD_ACTIVE, NULL, "print false if this conductor is paused or stopped, else true"},
     {"members", "", 0, 0, 0, METHOD_CLUSTER_MEMBERSHIP, NULL, "list the members of the cluster"},
     {"events", "", 0, 0, 0, METHOD_EVENTS, ctl_events, "show what happened on this node, when and why"},
+    {"timeline", "", 0, 0, 0, METHOD_EVENTS, ctl_events, "the same as events"},
+    {"payload", "", 0, 0, 0, METHOD_LATEST_PAYLOAD, NULL, "print the newest committed payload, as JSON"},
     {"flashblocks", "[WS-URL...]", 0, CTL_WORDS_MAX, 0, METHOD_COUNT, ctl_flashblocks,
      "show the relay; with --follow, what it sends, or what these URLs send"},
-    {"doctor", "", 0, 0, 0, METHOD_COUNT, ctl_doctor, "find problems and say how to fix them"},
+    {"doctor", "[URL...]", 0, CTL_WORDS_MAX, 0, METHOD_COUNT, ctl_doctor,
+     "find problems and say how to fix them, also those of the conductors at these URLs"},
     {"bench-disk", "DIR", 1, 1, 0, METHOD_COUNT, ctl_bench_disk,
      "measure whether a disk is fast enough for the Raft log"},
     {"wait-ready", "", 0, 0, 0, METHOD_COUNT, ctl_wait_ready, "wait until this node is ready to take over"},
@@ -48,6 +52,7 @@ static const struct command commands[] = {
     {"node start", "", 0, 0, 0, METHOD_START_NODE, NULL, "start the managed op-node"},
     {"node stop", "", 0, 0, ASKS, METHOD_STOP_NODE, NULL, "stop the managed op-node until node start"},
     {"node restart", "", 0, 0, ASKS, METHOD_RESTART_NODE, NULL, "restart the managed op-node"},
+    {"node logs", "", 0, 0, 0, METHOD_NODE_LOGS, ctl_node_logs, "show the newest output of the managed op-node"},
     {"restart", "WORKER", 1, 1, ASKS, METHOD_RESTART_WORKER, NULL, "restart consensus, healthd, rpcd or relay"},
     {"override", "true|false", 1, 1, ASKS, METHOD_OVERRIDE_LEADER, NULL,
      "make this node claim to lead, whatever Raft says"},
@@ -56,6 +61,10 @@ static const struct command commands[] = {
      "give up the blocks that most op-nodes refuse"},
     {"accept-loss", "", 0, 0, ASKS | ASKS_TWICE, METHOD_ACCEPT_LOSS, NULL,
      "give up the entries that this node's Raft log has lost"},
+    {"backup", "DIR TO", 2, 2, 0, METHOD_COUNT, ctl_run_offline_tool,
+     "copy the storage of a stopped node, and check the copy"},
+    {"restore", "FROM DIR", 2, 2, 0, METHOD_COUNT, ctl_run_offline_tool,
+     "make a storage from a backup; the node then counts as another member"},
     {"force-new-cluster", "DIR", 1, 1, 0, METHOD_COUNT, ctl_run_offline_tool,
      "make a stopped node the only member of a new cluster"},
     {"token", "read|node|batcher|operate", 1, 1, 0, METHOD_COUNT, ctl_token,
@@ -80,19 +89,25 @@ static const struct option {
     {"--rpc", NULL, "URL", true, FIELD(rpc), NULL,
      "address of the conductor: http://HOST:PORT, or the path of its admin socket"},
     {"--json", NULL, NULL, false, FIELD(is_json), NULL,
-     "print the answer as JSON (events, --follow: one object per line)"},
+     "print the answer as JSON (events, node logs, --follow: one object per line)"},
     {"--yes", NULL, NULL, false, FIELD(is_yes), NULL, "do not ask for confirmation"},
     {"--help", "-h", NULL, false, FIELD(is_help), NULL, "print this text"},
     {"--version", "-v", NULL, false, FIELD(is_version), NULL, "print the version of conductorctl"},
-    {"--limit", NULL, "N", false, FIELD(limit), "events", "show the newest N events (default: 100, at most 1000)"},
-    {"--follow", "-f", NULL, false, FIELD(is_follow), "events, flashblocks",
+    {"--watch", NULL, NULL, false, FIELD(is_watch), "status", "show it live on the whole screen, until q"},
+    {"--since", NULL, "N", false, FIELD(since), "events, timeline", "show all events after number N"},
+    {"--limit", NULL, "N", false, FIELD(limit), "events, timeline",
+     "show only N events, at most 1000 (default: the newest 100)"},
+    {"-n", NULL, "LINES", false, FIELD(lines), "node logs", "show the newest LINES lines (default: 100)"},
+    {"--follow", "-f", NULL, false, FIELD(is_follow), "events, timeline, node logs, flashblocks",
      "show new ones as they come, until Ctrl-C"},
+    {"--ready", NULL, NULL, false, FIELD(is_ready), "wait-ready", "wait until this node can take over (the default)"},
     {"--leading", NULL, NULL, false, FIELD(is_leading), "wait-ready",
      "wait until this node leads and its op-node sequences"},
     {"--timeout", NULL, "SECONDS", false, FIELD(timeout), "wait-ready, bootstrap",
      "give up after this time (default: 60)"},
-    {"--block-time", NULL, "MS", false, FIELD(block_time), "bench-disk",
-     "the block time that the disk must keep up with (default: 2000)"},
+    {"--block-time", NULL, "MS", false, FIELD(block_time), "doctor, bench-disk",
+     "the block time that the disk must keep up with (default: 2000; doctor asks op-node)"},
+    {"--dir", NULL, "DIR", true, FIELD(dir), "doctor", "also measure the disk of this directory"},
     {"--force", NULL, NULL, false, FIELD(is_forced), "remove, demote, adopt-head",
      "proceed even if the chain stops or acknowledged blocks are lost"},
 };
@@ -256,11 +271,11 @@ static bool has_command(const char *list, const char *name)
     return false;
 }
 
-/* Parses --name, --name VALUE or --name=VALUE at argv[*i]. Returns its row, or NULL with req->error set. */
+/* Parses --name, --name VALUE, --name=VALUE or -nVALUE at argv[*i]. Returns its row, or NULL with req->error set. */
 static const struct option *take_option(char **argv, int argc, int *i, struct ctl_request *req)
 {
     const char *word = argv[*i], *value = NULL;
-    size_t len = strcspn(word, "=");
+    size_t len = word[1] == 'n' ? 2 : strcspn(word, "=");
     const struct option *o = options;
     while (o < options + OPTION_COUNT && (strlen(o->name) != len || strncmp(word, o->name, len) != 0) &&
            (o->short_name == NULL || strcmp(word, o->short_name) != 0))
@@ -275,8 +290,8 @@ static const struct option *take_option(char **argv, int argc, int *i, struct ct
         memcpy(field, &yes, sizeof yes);
         return o;
     }
-    if (word[len] == '=')
-        value = word + len + 1;
+    if (word[len] != '\0')
+        value = word + len + (word[len] == '=');
     else if (*i + 1 < argc && strncmp(argv[*i + 1], "--", 2) != 0)
         value = argv[++*i];
     if (value == NULL || *value == '\0' || (!o->is_text && !is_number(value))) {
@@ -320,5 +335,11 @@ int ctl_parse(int argc, char **argv, const char *rpc_default, struct ctl_request
     for (unsigned i = 0; i < given_count; i++)
         if (!has_command(given[i]->commands, ret->command))
             return fail(ret, "%s works only with: %s", given[i]->name, given[i]->commands);
+    if (ret->is_watch && ret->is_json)
+        return fail(ret, "--watch is for people: leave out --json");
+    if (ret->is_ready && ret->is_leading)
+        return fail(ret, "give either --ready or --leading");
+    if (ret->is_watch)
+        ret->run = ctl_watch_status;
     return CTL_OK;
 }

@@ -30,16 +30,19 @@ typedef int (*ctl_run_fn)(const struct ctl_request *req);
 
 /* The parsed command line. */
 struct ctl_request {
-    bool is_help, is_version, is_json, is_follow, is_leading;
-    bool is_yes;                /* --yes */
-    bool is_forced;             /* --force */
-    const char *rpc;            /* a URL, or the path of a Unix socket */
-    bool is_rpc_given;          /* by --rpc */
-    const char *command;        /* "status", "node stop", … */
-    const char *method;         /* the RPC method to call */
-    ctl_run_fn run;             /* runs the command; NULL: the command is one call of `method` */
-    char *params;               /* a JSON array, malloc'd */
-    const char *limit;          /* this and the next two: digits, or NULL */
+    bool is_help, is_version, is_json, is_follow, is_watch, is_ready, is_leading;
+    bool is_yes;         /* --yes */
+    bool is_forced;      /* --force */
+    const char *rpc;     /* a URL, or the path of a Unix socket */
+    bool is_rpc_given;   /* by --rpc */
+    const char *command; /* "status", "node stop", … */
+    const char *method;  /* the RPC method to call */
+    ctl_run_fn run;      /* runs the command; NULL: the command is one call of `method` */
+    char *params;        /* a JSON array, malloc'd */
+    const char *dir;     /* NULL: not given */
+    const char *limit;   /* this and the next four: digits, or NULL */
+    const char *since;
+    const char *lines;
     const char *timeout;        /* seconds */
     const char *block_time;     /* milliseconds */
     char *words[CTL_WORDS_MAX]; /* the arguments after the command */
@@ -72,6 +75,10 @@ int ctl_call(FILE *err, const char *rpc, const char *method, const char *params,
 int ctl_call_within(FILE *err, const char *rpc, const char *method, const char *params, long timeout_ms,
                     cJSON **ret_result);
 
+/* One call of the request's method, by a command that goes on asking. If the conductor cannot be reached and
+ * `can_wait`, sets *is_lost and returns CTL_OK without a result. Reports only the first of several failures. */
+int ctl_call_again(const struct ctl_request *req, const char *params, bool can_wait, bool *is_lost, cJSON **ret_result);
+
 /* Writes the header that lets a call pass --rpc.jwt-secret. Returns false if there is none for this method, or if this
  * user cannot read the secret. */
 bool ctl_authorize(const char *method, char *ret, size_t size);
@@ -103,6 +110,8 @@ const char *ctl_judge_head(const struct ctl_request *req, const cJSON *status, c
 
 /* Commands that need more than one call. Each returns an exit code. */
 int ctl_events(const struct ctl_request *req);
+int ctl_node_logs(const struct ctl_request *req);
+int ctl_watch_status(const struct ctl_request *req);
 int ctl_flashblocks(const struct ctl_request *req);
 int ctl_wait_ready(const struct ctl_request *req);
 int ctl_bootstrap(const struct ctl_request *req);
@@ -124,12 +133,14 @@ int ctl_flush(void);
 /* Prints one line of compact JSON. `value` may be NULL after an allocation failure. */
 void ctl_print_json_line(const cJSON *value);
 void ctl_print_json_text(const char *json);
-void ctl_print_event(const cJSON *event);
+void ctl_print_event(FILE *out, const cJSON *event);
 /* Local time, with milliseconds. */
 #define CTL_TIME_SIZE 96
 void ctl_format_time(uint64_t wall_ms, char *ret, size_t size);
 /* Prints the cluster as a table. */
-void ctl_print_cluster(const cJSON *status);
+void ctl_print_cluster(FILE *out, const cJSON *status);
+/* Prints that table, and the node that was asked. */
+void ctl_print_status(FILE *out, const cJSON *status);
 /* Pure: what a member is doing, in one to three words. `server` is an element of "servers" in `status`. */
 void ctl_describe_member(const cJSON *status, const cJSON *server, char *ret, size_t size);
 

@@ -1,10 +1,14 @@
 /* conductorctl doctor: finds problems and says how to fix them. */
 #include "rpcd/ctl/doctor.h"
 
+#include "rpcd/ctl/bench_disk.h"
 #include "rpcd/ctl/conductorctl.h"
+#include "rpcd/ctl/json_field.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #define CALL_TIMEOUT_MS 5000
 
@@ -39,9 +43,50 @@ static void print_text(const struct doctor_report *r)
            counts[DOCTOR_WARNING], counts[DOCTOR_WARNING] == 1 ? "" : "s");
 }
 
+static void check_peers(struct doctor_report *r, const struct ctl_request *req, const cJSON *status)
+{
+    for (unsigned i = 0; i < req->word_count; i++) {
+        cJSON *peer = NULL;
+        (void)ctl_call_within(stderr, req->words[i], "conductor_status", "[]", CALL_TIMEOUT_MS, &peer);
+        doctor_judge_peer(r, status, ctl_hide_password(req->words[i]), peer);
+        cJSON_Delete(peer);
+    }
+}
+
+/* Only the leader passes this question on to its op-node. */
+static uint64_t find_block_time_ms(const struct ctl_request *req)
+{
+    cJSON *config = NULL;
+    uint64_t ms = req->block_time != NULL ? strtoull(req->block_time, NULL, 10) : 0;
+    if (ms == 0 && ctl_call_within(NULL, req->rpc, "optimism_rollupConfig", "[]", CALL_TIMEOUT_MS, &config) == CTL_OK)
+        ms = field_number(config, "block_time") * 1000;
+    cJSON_Delete(config);
+    return ms != 0 ? ms : BENCH_BLOCK_TIME_DEFAULT_MS;
+}
+
+static void check_disk(struct doctor_report *r, const struct ctl_request *req)
+{
+    struct bench_result bench;
+    const uint64_t block_time_ms = find_block_time_ms(req);
+    int rc = bench_measure(req->dir, BENCH_BLOCK_BYTES, &bench);
+    if (rc != 0)
+        doctor_add(r, DOCTOR_ERROR, "disk", "name a directory on the disk of the Raft log that this user can write to",
+                   "cannot write to %.200s: %s", req->dir, strerror(-rc));
+    else
+        doctor_add(r, bench_judge(&bench, block_time_ms), "disk",
+                   "give --raft.storage.dir a local disk of its own, with power-loss protection",
+                   "writing 128 KiB to %.100s takes %.2f ms (median) and %.2f ms (99th percentile), with a block every "
+                   "%" PRIu64 " ms",
+                   req->dir, (double)bench.p50_us / 1e3, (double)bench.p99_us / 1e3, block_time_ms);
+}
+
+int doctor_exit_code(enum doctor_severity worst)
+{
+    return worst == DOCTOR_ERROR ? CTL_UNMET : worst == DOCTOR_WARNING ? CTL_WARNED : CTL_OK;
+}
+
 int ctl_doctor(const struct ctl_request *req)
 {
-    static const int codes[] = {[DOCTOR_OK] = CTL_OK, [DOCTOR_WARNING] = CTL_WARNED, [DOCTOR_ERROR] = CTL_UNMET};
     struct doctor_report *r = calloc(1, sizeof *r);
     cJSON *status = NULL;
     int code = ctl_call_within(stderr, req->rpc, "conductor_status", "[]", CALL_TIMEOUT_MS, &status);
@@ -50,11 +95,14 @@ int ctl_doctor(const struct ctl_request *req)
     doctor_judge_node(r, status);
     doctor_judge_cluster(r, status);
     doctor_judge_l1(r, status);
+    check_peers(r, req, status);
+    if (req->dir != NULL)
+        check_disk(r, req);
     if (req->is_json)
         print_json(r);
     else
         print_text(r);
-    code = codes[doctor_worst(r)];
+    code = doctor_exit_code(doctor_worst(r));
 out:
     cJSON_Delete(status);
     free(r);

@@ -7,7 +7,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define DOCTOR_FINDINGS_MAX 96
+#define DOCTOR_FINDINGS_MAX 512
 
 enum doctor_severity { DOCTOR_OK, DOCTOR_WARNING, DOCTOR_ERROR };
 
@@ -31,8 +31,12 @@ void doctor_judge_node(struct doctor_report *r, const cJSON *status);
 void doctor_judge_cluster(struct doctor_report *r, const cJSON *status);
 /* Checks the safe head, op-node's view of L1, and whether all op-nodes are on one branch. */
 void doctor_judge_l1(struct doctor_report *r, const cJSON *status);
+/* Checks another conductor by its own status, and whether it is in this node's cluster. peer: NULL if `url` did not
+ * answer. */
+void doctor_judge_peer(struct doctor_report *r, const cJSON *status, const char *url, const cJSON *peer);
 __attribute__((format(printf, 5, 6))) void doctor_add(struct doctor_report *r, enum doctor_severity severity,
                                                       const char *check, const char *fix, const char *format, ...);
 enum doctor_severity doctor_worst(const struct doctor_report *r);
+int doctor_exit_code(enum doctor_severity worst);
 
 #endif

@@ -288,7 +288,8 @@ static void judge_member(struct doctor_report *r, const struct cluster_counts *c
                    "the first block waits until %s has reported its head", id);
     if (!is_in_contact(status, server)) {
         doctor_add(r, DOCTOR_ERROR, "contact",
-                   strstr(refusal, "different clusters") != NULL
+                   strstr(refusal, "cannot share a cluster") != NULL ? "upgrade that node: see upgrading.md"
+                   : strstr(refusal, "different clusters") != NULL
                        ? "compare conductorctl status on both nodes. Empty the storage of the one whose cluster does "
                          "not have the chain's newest blocks"
                        : "check that op-conductor runs there, and that the consensus ports are open in both "
@@ -391,6 +392,21 @@ static void judge_lost_end(struct doctor_report *r, const cJSON *status, bool ha
                field_number(status, "lost_index"), names);
 }
 
+static void judge_level(struct doctor_report *r, const cJSON *status)
+{
+    const uint64_t highest = field_number(status, "highest_level");
+    const cJSON *server;
+    cJSON_ArrayForEach(server, field_get(status, "servers"))
+    {
+        const uint64_t level = field_number(server, "level");
+        if (level != 0 && level < highest)
+            doctor_add(r, DOCTOR_WARNING, "level",
+                       "when you no longer need the way back, upgrade that node, or remove its --raft.max-level",
+                       "%s keeps the cluster at level %" PRIu64 ", and this release knows level %" PRIu64,
+                       field_text(server, "id"), level, highest);
+    }
+}
+
 void doctor_judge_cluster(struct doctor_report *r, const cJSON *status)
 {
     struct cluster_counts c;
@@ -426,5 +442,6 @@ void doctor_judge_cluster(struct doctor_report *r, const cJSON *status)
     judge_refused_block(r, status);
     judge_lost_end(r, status, leader[0] != '\0');
     judge_quorum(r, &c);
+    judge_level(r, status);
     cJSON_ArrayForEach(server, field_get(status, "servers")) judge_member(r, &c, status, server);
 }

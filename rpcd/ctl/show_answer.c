@@ -19,44 +19,47 @@ static const char *yes_no(const cJSON *item)
     return cJSON_IsTrue(item) ? "yes" : cJSON_IsFalse(item) ? "no" : "unknown";
 }
 
-static void print_head(const char *label, const cJSON *head)
+static void print_head(FILE *out, const char *label, const cJSON *head)
 {
     if (cJSON_IsObject(head))
-        printf("%-14s %" PRIu64 " %s\n", label, field_number(head, "number"), text(head, "hash"));
+        fprintf(out, "%-14s %" PRIu64 " %s\n", label, field_number(head, "number"), text(head, "hash"));
     else
-        printf("%-14s none\n", label);
+        fprintf(out, "%-14s none\n", label);
 }
 
-static void print_status(const cJSON *s)
+void ctl_print_status(FILE *out, const cJSON *s)
 {
     const cJSON *item;
-    ctl_print_cluster(s);
-    printf("\n%-14s %s (version %s)\n", "node", text(s, "node"), text(s, "version"));
-    printf("%-14s %s, term %" PRIu64 "%s\n", "role", text(s, "role"), field_number(s, "term"),
-           field_is(s, "overridden") ? ", leadership overridden" : "");
+    ctl_print_cluster(out, s);
+    fprintf(out, "\n%-14s %s (version %s)\n", "node", text(s, "node"), text(s, "version"));
+    fprintf(out, "%-14s %s, term %" PRIu64 "%s\n", "role", text(s, "role"), field_number(s, "term"),
+            field_is(s, "overridden") ? ", leadership overridden" : "");
+    if (field_number(s, "level") > 0)
+        fprintf(out, "%-14s %" PRIu64 " (this release knows %" PRIu64 ")\n", "level", field_number(s, "level"),
+                field_number(s, "highest_level"));
     if (field_number(s, "lost_index") > 0)
-        printf("%-14s has lost its newest entries, up to %" PRIu64 " (see conductorctl doctor)\n", "raft log",
-               field_number(s, "lost_index"));
-    printf("%-14s %s%s%s\n", "conducting", yes_no(field_get(s, "active")), field_is(s, "paused") ? ", paused" : "",
-           field_is(s, "stopped") ? ", stopped" : "");
+        fprintf(out, "%-14s has lost its newest entries, up to %" PRIu64 " (see conductorctl doctor)\n", "raft log",
+                field_number(s, "lost_index"));
+    fprintf(out, "%-14s %s%s%s\n", "conducting", yes_no(field_get(s, "active")),
+            field_is(s, "paused") ? ", paused" : "", field_is(s, "stopped") ? ", stopped" : "");
     const char *why = field_text(s, "health_text");
-    printf("%-14s %s%s%s%s\n", "healthy", yes_no(field_get(s, "healthy")), why[0] != '\0' ? " (" : "", why,
-           why[0] != '\0' ? ")" : "");
-    printf("%-14s %s\n", "readiness", text(s, "ready_reason"));
-    printf("%-14s %s\n", "sequencing", yes_no(field_get(s, "sequencer_active")));
-    print_head("unsafe head", field_get(s, "unsafe_head"));
-    print_head("op-node's head", field_get(s, "node_head"));
-    print_head("its safe head", field_get(s, "safe_head"));
-    printf("%-14s %" PRIu64, "commits", field_number(s, "commits"));
+    fprintf(out, "%-14s %s%s%s%s\n", "healthy", yes_no(field_get(s, "healthy")), why[0] != '\0' ? " (" : "", why,
+            why[0] != '\0' ? ")" : "");
+    fprintf(out, "%-14s %s\n", "readiness", text(s, "ready_reason"));
+    fprintf(out, "%-14s %s\n", "sequencing", yes_no(field_get(s, "sequencer_active")));
+    print_head(out, "unsafe head", field_get(s, "unsafe_head"));
+    print_head(out, "op-node's head", field_get(s, "node_head"));
+    print_head(out, "its safe head", field_get(s, "safe_head"));
+    fprintf(out, "%-14s %" PRIu64, "commits", field_number(s, "commits"));
     if (field_number(s, "last_commit_us") > 0)
-        printf(", the last in %" PRIu64 " us", field_number(s, "last_commit_us"));
-    printf("\n");
+        fprintf(out, ", the last in %" PRIu64 " us", field_number(s, "last_commit_us"));
+    fprintf(out, "\n");
     if (cJSON_IsObject(field_get(s, "flashblocks")))
-        printf("%-14s %s\n", "flashblocks", text(field_get(s, "flashblocks"), "text"));
-    printf("processes\n");
+        fprintf(out, "%-14s %s\n", "flashblocks", text(field_get(s, "flashblocks"), "text"));
+    fprintf(out, "processes\n");
     cJSON_ArrayForEach(item, field_get(s, "children"))
-        printf("  %-12s %-12s pid %-8" PRIu64 " restarts %" PRIu64 "\n", text(item, "name"), text(item, "state"),
-               field_number(item, "pid"), field_number(item, "restarts"));
+        fprintf(out, "  %-12s %-12s pid %-8" PRIu64 " restarts %" PRIu64 "\n", text(item, "name"), text(item, "state"),
+                field_number(item, "pid"), field_number(item, "restarts"));
 }
 
 static void print_members(const cJSON *m)
@@ -112,7 +115,7 @@ void ctl_print_json_line(const cJSON *value)
 void ctl_print(const struct ctl_request *req, const cJSON *result)
 {
     if (!req->is_json && strcmp(req->command, "status") == 0)
-        print_status(result);
+        ctl_print_status(stdout, result);
     else if (!req->is_json && strcmp(req->command, "members") == 0)
         print_members(result);
     else if (!req->is_json && strcmp(req->command, "leader") == 0)
@@ -120,5 +123,5 @@ void ctl_print(const struct ctl_request *req, const cJSON *result)
     else if (!req->is_json && strcmp(req->command, "call") != 0 && cJSON_IsNull(result))
         printf("done\n");
     else
-        print_json(result, !cJSON_IsObject(result));
+        print_json(result, strcmp(req->command, "payload") == 0 || !cJSON_IsObject(result));
 }

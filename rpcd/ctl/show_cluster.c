@@ -21,13 +21,13 @@ void ctl_describe_member(const cJSON *status, const cJSON *server, char *ret, si
                  field_is(record, "sequencing") ? ", sequencing" : "");
 }
 
-static void print_names(const cJSON *status, char mark, const char *id, const char *addr)
+static void print_names(FILE *out, const cJSON *status, char mark, const char *id, const char *addr)
 {
-    printf("%c %-*s %-*s ", mark, member_column_width(status, "id", 20), id, member_column_width(status, "addr", 24),
-           addr);
+    fprintf(out, "%c %-*s %-*s ", mark, member_column_width(status, "id", 20), id,
+            member_column_width(status, "addr", 24), addr);
 }
 
-static void print_member(const cJSON *status, const cJSON *server, uint64_t highest)
+static void print_member(FILE *out, const cJSON *status, const cJSON *server, uint64_t highest)
 {
     char state[64], head[24] = "-", lag[24] = "-", contact[24] = "-";
     const cJSON *age = field_get(server, "contact_age_ms");
@@ -38,12 +38,12 @@ static void print_member(const cJSON *status, const cJSON *server, uint64_t high
     }
     if (cJSON_IsNumber(age) && !member_is_self(status, server))
         snprintf(contact, sizeof contact, "%" PRIu64 " ms", field_number(server, "contact_age_ms"));
-    print_names(status, member_is_self(status, server) ? '*' : ' ', field_text(server, "id"),
+    print_names(out, status, member_is_self(status, server) ? '*' : ' ', field_text(server, "id"),
                 field_text(server, "addr"));
-    printf("%-8s %-26s %10s %5s %9s\n", member_suffrage(server), state, head, lag, contact);
+    fprintf(out, "%-8s %-26s %10s %5s %9s\n", member_suffrage(server), state, head, lag, contact);
 }
 
-void ctl_print_cluster(const cJSON *status)
+void ctl_print_cluster(FILE *out, const cJSON *status)
 {
     const cJSON *servers = field_get(status, "servers"), *server;
     const char *leader = field_text(field_get(status, "leader"), "id");
@@ -56,18 +56,19 @@ void ctl_print_cluster(const cJSON *status)
             highest = member_head(server);
     }
     if (cJSON_GetArraySize(servers) == 0) {
-        printf("this node %s\n", member_explain_no_leader(status));
+        fprintf(out, "this node %s\n", member_explain_no_leader(status));
         return;
     }
-    printf("%u voter%s, %u needed; leader %s, term %" PRIu64 "\n", voters, voters == 1 ? "" : "s", voters / 2 + 1,
-           leader[0] != '\0' ? leader : "unknown", field_number(status, "term"));
-    print_names(status, ' ', "NODE", "ADDRESS");
-    printf("%-8s %-26s %10s %5s %9s\n", "VOTE", "STATE", "HEAD", "LAG", "HEARD");
-    cJSON_ArrayForEach(server, servers) print_member(status, server, highest);
+    fprintf(out, "%u voter%s, %u needed; leader %s, term %" PRIu64 "\n", voters, voters == 1 ? "" : "s", voters / 2 + 1,
+            leader[0] != '\0' ? leader : "unknown", field_number(status, "term"));
+    print_names(out, status, ' ', "NODE", "ADDRESS");
+    fprintf(out, "%-8s %-26s %10s %5s %9s\n", "VOTE", "STATE", "HEAD", "LAG", "HEARD");
+    cJSON_ArrayForEach(server, servers) print_member(out, status, server, highest);
     cJSON_ArrayForEach(server, servers)
     {
         const char *version = field_text(server, "version");
         if (version[0] != '\0' && strcmp(version, field_text(status, "version")) != 0)
-            printf("  %s runs %s, this node %s\n", field_text(server, "id"), version, field_text(status, "version"));
+            fprintf(out, "  %s runs %s, this node %s\n", field_text(server, "id"), version,
+                    field_text(status, "version"));
     }
 }

@@ -42,30 +42,30 @@ void ctl_format_time(uint64_t wall_ms, char *ret, size_t size)
     snprintf(ret, size, "%s.%03u", day, (unsigned)(wall_ms % 1000));
 }
 
-static void print_detail(const char *label, const char *lines)
+static void print_detail(FILE *out, const char *label, const char *lines)
 {
     while (*lines != '\0') {
         size_t len = strcspn(lines, "\n");
-        printf("    %s%.*s\n", label, (int)len, lines);
+        fprintf(out, "    %s%.*s\n", label, (int)len, lines);
         lines += len + (lines[len] == '\n');
     }
 }
 
-void ctl_print_event(const cJSON *event)
+void ctl_print_event(FILE *out, const cJSON *event)
 {
     char when[CTL_TIME_SIZE], took[32];
     const char *kind = field_text(event, "kind");
     ctl_format_time(field_number(event, "time_ms"), when, sizeof when);
     format_duration(field_number(event, "duration_us"), took, sizeof took);
-    printf("%s  %-16s %s%s%s%s", when, kind, field_text(event, "what"), took[0] != '\0' ? "  [" : "", took,
-           took[0] != '\0' ? "]" : "");
+    fprintf(out, "%s  %-16s %s%s%s%s", when, kind, field_text(event, "what"), took[0] != '\0' ? "  [" : "", took,
+            took[0] != '\0' ? "]" : "");
     if (field_number(event, "repeats") > REPEATS_KEPT)
-        printf("  (time %" PRIu64 " in a row)", field_number(event, "repeats"));
-    printf("\n");
+        fprintf(out, "  (time %" PRIu64 " in a row)", field_number(event, "repeats"));
+    fprintf(out, "\n");
     if (strcmp(kind, "process_down") == 0)
-        print_detail("| ", field_lines(event, "detail"));
+        print_detail(out, "| ", field_lines(event, "detail"));
     else if (strcmp(kind, "decision") == 0)
-        print_detail("given: ", field_lines(event, "detail"));
+        print_detail(out, "given: ", field_lines(event, "detail"));
 }
 
 /* How far the record has been read. */
@@ -75,8 +75,8 @@ struct position {
     uint64_t run;  /* which start of op-conductor it belongs to */
 };
 
-/* Prints the events of one answer. */
-static void show(const struct ctl_request *req, const cJSON *result, struct position *p)
+/* Prints the events of one answer. Returns whether there are newer ones. */
+static bool show(const struct ctl_request *req, const cJSON *result, struct position *p)
 {
     const cJSON *event;
     uint64_t next = field_number(result, "next_sequence"), run = field_number(result, "run");
@@ -86,7 +86,7 @@ static void show(const struct ctl_request *req, const cJSON *result, struct posi
      * from the start of the new run. */
     if (is_restarted && field_number(result, "run_first_sequence") <= p->last) {
         p->last = field_number(result, "run_first_sequence") - 1;
-        return;
+        return true;
     }
     cJSON_ArrayForEach(event, field_get(result, "events"))
     {
@@ -94,11 +94,15 @@ static void show(const struct ctl_request *req, const cJSON *result, struct posi
         if (req->is_json)
             ctl_print_json_line(event);
         else
-            ctl_print_event(event);
+            ctl_print_event(stdout, event);
     }
+    bool is_empty = cJSON_GetArraySize(field_get(result, "events")) == 0;
+    if (is_empty && !p->is_known && next > 0)
+        p->last = next - 1;
     if (next <= p->last) /* numbers start again if the file is gone */
         p->last = 0;
     p->is_known = true;
+    return !is_empty && p->last + 1 < next;
 }
 
 static void on_interrupt(int number)
@@ -113,18 +117,6 @@ void ctl_exit_on_interrupt(void)
     (void)signal(SIGTERM, on_interrupt);
 }
 
-/* Asks once. If the conductor cannot be reached and `can_wait`, sets *is_lost and returns CTL_OK without a result.
- * Reports only the first of several failures. */
-static int ask(const struct ctl_request *req, const char *params, bool can_wait, bool *is_lost, cJSON **ret_result)
-{
-    bool was_lost = *is_lost;
-    int code = ctl_call(was_lost ? NULL : stderr, req->rpc, req->method, params, ret_result);
-    *is_lost = code == CTL_UNREACHABLE && can_wait;
-    if (*is_lost && !was_lost)
-        fprintf(stderr, "conductorctl: waiting for the conductor to come back\n");
-    return *is_lost ? CTL_OK : code;
-}
-
 int ctl_events(const struct ctl_request *req)
 {
     struct position p = {0};
@@ -136,16 +128,19 @@ int ctl_events(const struct ctl_request *req)
         cJSON *result = NULL;
         if (p.is_known)
             snprintf(params, sizeof params, "[%" PRIu64 "," PAGE_LIMIT "]", p.last);
+        else if (req->since != NULL)
+            snprintf(params, sizeof params, "[%.20s,%.20s]", req->since, req->limit != NULL ? req->limit : PAGE_LIMIT);
         else
             snprintf(params, sizeof params, "[null,%.20s]", req->limit != NULL ? req->limit : "null");
-        int code = ask(req, params, req->is_follow && p.is_known, &is_lost, &result);
+        int code = ctl_call_again(req, params, req->is_follow && p.is_known, &is_lost, &result);
         if (code != CTL_OK)
             return code;
-        if (!is_lost)
-            show(req, result, &p);
+        bool has_more = !is_lost && show(req, result, &p);
         cJSON_Delete(result);
         if (ctl_flush() != CTL_OK)
             return CTL_REFUSED;
+        if (has_more && req->since != NULL && req->limit == NULL)
+            continue;
         if (!req->is_follow)
             return CTL_OK;
         ctl_pause_ms(is_lost ? RECONNECT_PERIOD_MS : FOLLOW_PERIOD_MS);

@@ -272,7 +272,7 @@ static char *print(const struct ctl_request *req, const cJSON *result)
     if (req != NULL)
         ctl_print(req, result);
     else
-        ctl_print_event(result);
+        ctl_print_event(stdout, result);
     assert_int_equal(ctl_flush(), CTL_OK);
     assert_true(dup2(before, STDOUT_FILENO) >= 0);
     assert_int_equal(close(before), 0);
@@ -439,7 +439,8 @@ static void an_unknown_command(void **state)
     static const struct {
         const char *word, *error;
     } rows[] = {
-        {"node", "unknown command 'node': did you mean node start, node stop, node restart? (see conductorctl --help)"},
+        {"node", "unknown command 'node': did you mean node start, node stop, node restart, node logs? (see "
+                 "conductorctl --help)"},
         {"trans", "unknown command 'trans': did you mean transfer? (see conductorctl --help)"},
         {"x", "unknown command 'x' (see conductorctl --help)"},
         {"", "unknown command '' (see conductorctl --help)"},

@@ -1,0 +1,23 @@
+/* Measures whether a disk is fast enough for the Raft log. */
+#ifndef OC_RPCD_CTL_BENCH_DISK_H
+#define OC_RPCD_CTL_BENCH_DISK_H
+
+#include "rpcd/ctl/doctor.h"
+
+#include <stddef.h>
+#include <stdint.h>
+
+#define BENCH_BLOCK_BYTES ((size_t)128 << 10)
+#define BENCH_BLOCK_TIME_DEFAULT_MS 2000
+
+struct bench_result {
+    unsigned count;
+    uint64_t p50_us, p90_us, p99_us, max_us;
+};
+
+/* Times durable writes of `bytes`, at most 1 MiB, for about a second. Leaves no file behind. Returns 0 or -errno. */
+int bench_measure(const char *dir, size_t bytes, struct bench_result *ret);
+/* Pure. A quarter of a block time leaves room for the network and for the disk's worse moments. */
+enum doctor_severity bench_judge(const struct bench_result *r, uint64_t block_time_ms);
+
+#endif
