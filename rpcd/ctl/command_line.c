@@ -99,7 +99,7 @@ static const struct option {
      "show only N events, at most 1000 (default: the newest 100)"},
     {"-n", NULL, "LINES", false, FIELD(lines), "node logs", "show the newest LINES lines (default: 100)"},
     {"--follow", "-f", NULL, false, FIELD(is_follow), "events, timeline, node logs, flashblocks",
-     "show new ones as they come, until Ctrl-C"},
+     "show new ones as they come, until Ctrl-C (also -f)"},
     {"--ready", NULL, NULL, false, FIELD(is_ready), "wait-ready", "wait until this node can take over (the default)"},
     {"--leading", NULL, NULL, false, FIELD(is_leading), "wait-ready",
      "wait until this node leads and its op-node sequences"},
