@@ -1,0 +1,222 @@
+#!/usr/bin/env python3
+"""Opens what each release has stored: stored.py BIN_DIR [CASE…]
+
+stored/COMMIT.tar.xz has the storage of three members, and what that release said of it. `run --record` makes the file of a
+new release. Never make an old one again: it is the evidence.
+"""
+import contextlib
+import fcntl
+import hashlib
+import json
+import os
+import pathlib
+import shutil
+import struct
+import subprocess
+import sys
+import tempfile
+
+from releases import HERE, RELEASES, cl, run, support, use
+
+# The addresses of the members are in the log, so they are fixed. No other test uses these.
+PORTS = (14901, 14902, 14903, 14904)
+PORTS_LOCK = pathlib.Path(tempfile.gettempdir()) / f"op-conductor-stored-{os.getuid()}"
+SNAPSHOTS = ["--raft.snapshot-interval=1s", "--raft.snapshot-threshold=32", "--raft.trailing-logs=4"]
+EXIT_CONFIG = 78
+
+
+@contextlib.contextmanager
+def cluster(bin_dir, release=None, **options):
+    """Three voters and a standby at the fixed addresses, not started, with the storage of that release."""
+    with open(PORTS_LOCK, "w") as lock, tempfile.TemporaryDirectory(prefix="op-conductor-test-") as directory:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if release:
+            subprocess.run(["tar", "-xJf", HERE / f"stored/{release.commit}.tar.xz", "--no-same-owner", "-C", directory], check=True)
+        with cl.Cluster(directory, nodes=4, bin_dir=bin_dir, payload_bytes=300, **options) as c:
+            for node, port in zip(c.nodes, PORTS):
+                node.consensus_port = port
+            c.told = json.loads((c.dir / "told.json").read_text()) if release else None
+            try:
+                yield c
+                running = [n for n in c.nodes if n.running()]
+                c.stop()
+                assert all(n.process.returncode in (0, EXIT_CONFIG) for n in running), "a node did not stop in order"
+                support.check_logs(c)
+            except BaseException:
+                support.show_logs(c, 25)
+                raise
+
+
+def storage(node):
+    return node.raft_dir / node.name
+
+
+def knowledge(node):
+    """What the log holds, once this member has applied all of it."""
+    cl.wait_for(lambda: (s := node.try_status()) and s["leader"]["id"] and s["applied_index"] == s["last_index"] > 0, 40,
+                f"{node.name} to apply its log")
+    status = node.status()
+    return {"cluster": status["cluster_id"][:16], "head": status["unsafe_head"], "window": status["window"],
+            "members": node.call("conductor_clusterMembership"), "payload": node.call("conductor_latestUnsafePayload")}
+
+
+def events(node):
+    """Without the sentence, which is made anew for each answer."""
+    return [{k: v for k, v in e.items() if k != "what"} for e in node.call("conductor_events", 0, 1000)["events"]]
+
+
+def record(release, old_bin, bin_dir):
+    """Lets the release store snapshots, a standby, a change of leader and an L1 reorg. One member ends by a power cut."""
+    with cluster(bin_dir, block_time_ms=250, flags=SNAPSHOTS, sim_extra=["--l1-block-time-ms=1000"]) as c:
+        standby = c.nodes.pop()
+        for node in (*c.nodes, standby):
+            use(node, old_bin)
+        c.start()
+        c.form()
+        standby.start()
+        standby.wait_rpc()
+        c.wait_sequencer(30).call("conductor_addServerAsNonvoter", standby.name, standby.consensus_addr, 0)
+        standby.stop()
+        cl.wait_for(lambda: all(list(storage(n).glob("*.snap")) for n in c.nodes), 60, "snapshots")
+        for node in sorted(c.nodes, key=lambda n: n is c.leader()):  # what follows must stay in the log
+            node.stop()
+            node.start(extra=["--raft.snapshot-threshold=10000"])
+            c.wait_blocks(8, 30)
+        if release.level >= 2:
+            c.reorg_l1(3)
+            cl.wait_for(lambda: all("Gave up blocks" in n.log_text() for n in c.nodes), 60, "a rewind")
+        c.wait_blocks(8, 60)
+        leader = c.wait_sequencer()
+        for node in c.nodes:
+            node.call("conductor_pause")
+        leader.node_call("admin_stopSequencer")
+        cl.wait_for(lambda: len({json.dumps(knowledge(n)) for n in c.nodes}) == 1, 20, "all to agree")
+        told = {"knowledge": knowledge(leader), "events": {n.name: events(n) for n in c.nodes}}
+        (c.dir / "told.json").write_text(json.dumps(told))
+        c.nodes[0].stop()
+        c.nodes[1].stop()
+        c.nodes[2].kill_tree()
+        names = ["told.json", *(f"{n.name}/raft" for n in c.nodes)]
+        if "\n  backup " in run(old_bin / "conductorctl", "--help").stdout:
+            assert run(old_bin / "conductorctl", "backup", storage(c.nodes[0]), c.dir / "backup").returncode == 0
+            names.append("backup")
+        # Holes for the zeros, so that the test need not write them.
+        subprocess.run(["find", *names, "-type", "f", "-exec", "fallocate", "--dig-holes", "{}", ";"], cwd=c.dir, check=True)
+        subprocess.run(["tar", "-cJf", HERE / f"stored/{release.commit}.tar.xz", "--sparse", "--owner=0", "--group=0",
+                        "--numeric-owner", *names], cwd=c.dir, check=True)
+
+
+def start(*nodes):
+    """Paused, because the simulated op-nodes are new and know nothing of the stored chain."""
+    for node in nodes:
+        node.start(extra=["--paused"])
+
+
+def refusal(node):
+    """Starts a node that must end by itself. Returns its log."""
+    node.log_path.unlink(missing_ok=True)
+    start(node)
+    assert node.process.wait(60) == EXIT_CONFIG, node.log_text()
+    return node.log_text()
+
+
+def fingerprint(directory):
+    return {p.name: (p.stat().st_size, p.stat().st_mtime_ns, hashlib.sha256(p.open("rb").read(1 << 20)).hexdigest())
+            for p in directory.iterdir()}
+
+
+def patch(path, offset, data):
+    with open(path, "r+b") as file:
+        file.seek(offset)
+        file.write(data)
+
+
+def opens_whole(bin_dir):
+    for release in RELEASES:
+        with cluster(bin_dir, release) as c:
+            voters = c.nodes[:3]
+            for _ in ("as the release has left it", "after the migration"):
+                start(*voters)
+                for node in voters:
+                    assert knowledge(node) == c.told["knowledge"], f"{release.commit}: {node.name} knows {knowledge(node)}"
+                    before = c.told["events"][node.name]
+                    assert events(node)[:len(before)] == before, f"{release.commit}: {node.name} has lost events"
+                    assert "lost its end" not in node.log_text(), f"{release.commit}: {node.name} misses something"
+                assert c.stop()[:3] == [0, 0, 0]
+            (storage(voters[0]) / "end").unlink()
+            assert "/end (last log position) is missing" in refusal(voters[0])
+
+
+def losses_are_noticed(bin_dir):
+    for release in RELEASES:
+        with cluster(bin_dir, release) as c:
+            first, second, third = c.nodes[:3]
+            (storage(first) / "meta").unlink()
+            assert "storage is damaged" in refusal(first)
+            for path in storage(second).glob("*.log"):
+                path.unlink()
+            if release.level >= 2:
+                (storage(third) / "end").unlink()
+                assert "storage is damaged" in refusal(third)
+            start(second)
+            cl.wait_for(lambda: "lost its end" in second.log_text() or "storage is damaged" in second.log_text(), 30,
+                        f"{release.commit}: the missing log to be noticed")
+
+
+def an_interrupted_migration_is_repeated(bin_dir):
+    with cluster(bin_dir, RELEASES[0]) as c:
+        (storage(c.nodes[0]) / "end.tmp").write_bytes(b"half")
+        (storage(c.nodes[1]) / "end").write_bytes(bytes(100))
+        start(*c.nodes[:2])
+        assert knowledge(c.nodes[0]) == knowledge(c.nodes[1]) == c.told["knowledge"]
+
+
+def what_is_too_new_stays_untouched(bin_dir):
+    with cluster(bin_dir, RELEASES[-1]) as c:
+        first, second, third = c.nodes[:3]
+        patch(storage(first) / "identity", 8, struct.pack("<I", 73) + bytes(300))  # a later one may be longer
+        patch(max(storage(second).glob("*.snap")), 8, struct.pack("<I", 73))
+        for node in (first, second):
+            (storage(node) / "unknown.tmp").write_text("a later release may need this")
+            before = fingerprint(storage(node))
+            said = [refusal(node), node.ctl("force-new-cluster", storage(node), "--yes", code=1),
+                    node.ctl("backup", storage(node), c.dir / "copy", code=1)]
+            for text in said:
+                assert "version 73" in text and "later release" in text and "empty" not in text and "damaged" not in text, text
+            assert fingerprint(storage(node)) == before and not list(c.dir.glob("copy*"))
+
+
+def backups_are_restored(bin_dir):
+    """Of each release: its own backup if it could make one, else one that today's programs make of its storage."""
+    for release in RELEASES:
+        with cluster(bin_dir, release) as c:
+            node, backup = c.nodes[0], c.dir / "backup"
+            if not backup.exists():
+                before = fingerprint(storage(node))
+                assert "checked" in node.ctl("backup", storage(node), backup)
+                assert fingerprint(storage(node)) == before
+            assert "exists already" in node.ctl("backup", storage(node), backup, code=2)
+            assert "move it away" in node.ctl("restore", backup, storage(node), code=1)
+            assert f"DIR/{node.name}" in node.ctl("restore", backup, node.raft_dir / "other", code=2)
+            assert "not the storage directory" in node.ctl("restore", node.raft_dir, storage(node), code=2)
+            old_uuid = (storage(node) / "identity").read_bytes()[16:32]
+            shutil.rmtree(storage(node))
+            node.ctl("restore", backup, f"{storage(node)}/")
+            assert (storage(node) / "identity").read_bytes()[16:32] != old_uuid, "it could vote twice"
+            node.ctl("force-new-cluster", storage(node), "--yes")
+            start(node)
+            knows = knowledge(node)
+            assert all(knows[key] == c.told["knowledge"][key] for key in ("head", "window", "payload")), knows
+            assert "in use" in node.ctl("backup", storage(node), c.dir / "copy", code=1)
+            node.stop()
+            patch(min(backup.glob("*.log")), 4096 + 70, b"damage")
+            shutil.rmtree(storage(node))
+            assert "damaged" in node.ctl("restore", backup, storage(node), code=1)
+            assert not [p for p in node.raft_dir.iterdir() if p.is_dir()], "a damaged copy was left"
+
+
+CASES = {f.__name__: f for f in (opens_whole, losses_are_noticed, an_interrupted_migration_is_repeated,
+                                 what_is_too_new_stays_untouched, backups_are_restored)}
+
+if __name__ == "__main__":
+    sys.exit(support.run_cases(CASES, sys.argv))
