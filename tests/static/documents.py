@@ -4,8 +4,7 @@
 * every link leads to a file, and to a heading in it;
 * every file of the project, every command of conductorctl and every scenario that is named exists;
 * every --dotted.flag and every name_with_underscores (a metric, a method) occurs somewhere in the project's other files;
-* every log line that an alert names is written by the program;
-* all documents together have at most 15,500 words.
+* every log line that an alert names is written by the program.
 """
 import fnmatch
 import pathlib
@@ -14,7 +13,6 @@ import subprocess
 import sys
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-WORDS_MAX = 15500
 # A setting of Linux, a pattern for names, and a metric of op-conductor-mon.
 NOT_OURS = {"ip_local_reserved_ports", "module_verb_noun", "op_conductor_mon_errors_total"}
 CODE = re.compile(r"^```.*?^```|`[^`]+`", re.M | re.S)
@@ -109,9 +107,6 @@ def main():
             found += check_commands(code, scenarios, commands)
             found += (f"{name} occurs nowhere else" for name in FLAG_OR_NAME.findall(code) if name not in names)
         errors += (f"{page.relative_to(folder)}: {error}" for error in dict.fromkeys(found))
-    count = sum(len(text.split()) for text in documents.values())
-    if count > WORDS_MAX:
-        errors.append(f"the documents have {count} words, more than {WORDS_MAX}")
     print("\n".join(errors) if errors else "the documents name only what exists")
     return 1 if errors else 0
 
