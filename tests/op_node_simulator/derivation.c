@@ -25,7 +25,7 @@ struct derivation {
     struct sim *s;
     uv_timer_t timer;
     enum reset_state state;
-    uint64_t reset_end_ms;      /* monotonic, like the others */
+    uint64_t reset_began_ms;    /* monotonic, like the others */
     struct l1 l1;               /* as derivation last saw it, without later reorgs */
     uint64_t l1_number;         /* how far it has read */
     uint64_t l1_head;           /* when it last looked */
@@ -139,7 +139,7 @@ void derivation_start(struct derivation *d)
 static void begin_reset(struct derivation *d)
 {
     d->state = RESET_RUNNING;
-    d->reset_end_ms = clock_mono_ms() + (uint64_t)d->s->mis.value[SW_reset_ms];
+    d->reset_began_ms = clock_mono_ms();
     LOG_WARN("Derivation pipeline is reset", LOG_U("number", chain_head(d->s->chain)->number));
     sequencer_drop_block(d->s->sequencer);
 }
@@ -168,7 +168,8 @@ static void on_timer(uv_timer_t *timer)
     if (s->mis.value[SW_hang] || s->mis.value[SW_freeze_head] || s->mis.value[SW_el_hang])
         return;
     if (d->state == RESET_RUNNING) {
-        if (now >= d->reset_end_ms)
+        /* The switch is read anew, so that a test can hold a reset for as long as it looks at it. */
+        if (now >= d->reset_began_ms + (uint64_t)s->mis.value[SW_reset_ms])
             end_reset(d);
         return;
     }

@@ -3,20 +3,18 @@
 import time
 
 import sim_nodes
-from sim_nodes import FakeConductor, SimCase, rpc, wait_for
+from sim_nodes import SimCase, rpc, wait_for
+
+NEVER_MS = 4_000_000_000  # about the most that a flag takes: 46 days
 
 
 class L1Test(SimCase):
     def epochs(self, *names, l1_block_ms=600):
         """Nodes on a quick L1; the first one sequences, and the chain is some epochs long."""
-        conductor = FakeConductor()
-        self.addCleanup(conductor.close)
-        nodes = [self.node(n, "--conductor.enabled", "--conductor.rpc", conductor.url, "--sequencer.stopped",
-                           f"--l1-block-time-ms={l1_block_ms}", "--sim=reset_ms=100") for n in names]
-        for n in nodes:
-            n.set(peers=[o.url for o in nodes if o is not n])
+        conductor, nodes = self.with_conductor(*names, args=[f"--l1-block-time-ms={l1_block_ms}", "--sim=reset_ms=100"])
         nodes[0].call("admin_startSequencer", nodes[0].head_hash())
-        nodes[0].wait_head(12)
+        for n in nodes:
+            n.wait_head(12)
         return conductor, nodes
 
     def origins(self, conductor):
@@ -28,8 +26,10 @@ class L1Test(SimCase):
         return found
 
     def reorg_l1(self, nodes, depth):
-        """Returns the first replaced L1 block."""
-        first = nodes[0].call("optimism_syncStatus")["head_l1"]["number"] - depth + 1
+        """Replaces that many epochs of the shortest chain, and returns the first replaced L1 block.
+
+        L1's head would be the wrong place to count from: it moves with the clock, and no block may build on it yet."""
+        first = min(n.sync_status()["unsafe_l2"]["l1origin"]["number"] for n in nodes) - depth + 1
         for n in nodes:
             n.set(l1_reorg=-first)
         return first
@@ -65,8 +65,13 @@ class L1Test(SimCase):
         wait_for("another reset", lambda: len(a.events("reset")) == 2 and len(b.events("reset")) == 2)
         a.end()  # L1 keeps its branch
         a.start()
-        self.assertEqual(a.call("optimism_syncStatus")["head_l1"]["hash"][:4],
-                         b.call("optimism_syncStatus")["head_l1"]["hash"][:4])
+
+        def same_l1_height():
+            """L1 may get a block between the two questions."""
+            of_a, of_b = (n.sync_status()["head_l1"] for n in (a, b))
+            return of_a["number"] == of_b["number"] and (of_a, of_b)
+
+        self.assertEqual(*wait_for("both at one height of L1", same_l1_height))
         self.check_journals()
 
     def test_unnoticed_l1_reorg_and_reset_on_request(self):
@@ -81,10 +86,11 @@ class L1Test(SimCase):
         self.assertNotEqual(status["current_l1"]["hash"], status["head_l1"]["hash"])
         a.call("admin_stopSequencer")
         height = a.head()
-        a.set(reset_ms=1000)
+        a.set(reset_ms=NEVER_MS)
         self.assertIsNone(a.call("admin_resetDerivationPipeline"))
         a.call("admin_postUnsafePayload", conductor.payloads[1])  # an old one, to wake op-node
         wait_for("zeros", lambda: a.call("optimism_syncStatus")["unsafe_l2"]["hash"] == "0x" + "0" * 64)
+        a.set(reset_ms=0)
         wait_for("the reset to end", lambda: a.events("reset"))
         landed = a.head()
         self.assertLess(landed, height)
@@ -93,15 +99,16 @@ class L1Test(SimCase):
         for number in range(landed + 1, height + 1):
             a.call("admin_postUnsafePayload", conductor.payloads[number])
         self.assertEqual(a.head(), height)
-        time.sleep(2)
+        wait_for("the safe head", lambda: a.sync_status()["safe_l2"]["number"] >= landed)
+        time.sleep(2)  # for a reset, or a safe head, that must not come
         self.assertEqual((a.head(), len(a.events("reset"))), (height, 1))
         self.assertEqual(a.call("optimism_syncStatus")["safe_l2"]["number"], landed)
         self.check_journals()
 
     def test_batches_of_the_other_branch_replace_a_dead_one(self):
         conductor, (a, b) = self.epochs("a", "b")
-        b.wait_head(12)
-        b.set(gossip_drop_in=100, no_sync=True)
+        # No batches yet: they would replace the dead blocks while those are still being posted.
+        b.set(gossip_drop_in=100, no_sync=True, safe_after_blocks=10_000)
         dead = dict(conductor.payloads)
         self.reorg_l1([a, b], 3)
         wait_for("both resets", lambda: a.events("reset") and b.events("reset"))
@@ -109,8 +116,10 @@ class L1Test(SimCase):
         for number in range(landed + 1, max(dead) + 1):
             b.call("admin_postUnsafePayload", dead[number])
         self.assertEqual(b.head_hash(), dead[max(dead)]["executionPayload"]["blockHash"])
+        b.set(safe_after_blocks=10)
         wait_for("the other branch", lambda: len(b.events("l1_rewind")) == 2 and b.head() > landed)
-        self.assertEqual(b.head_hash(), conductor.payloads[b.head()]["executionPayload"]["blockHash"])
+        head = b.sync_status()["unsafe_l2"]
+        self.assertEqual(head["hash"], conductor.payloads[head["number"]]["executionPayload"]["blockHash"])
         self.check_journals()
 
     def test_l1_replaces_a_block(self):
@@ -125,7 +134,7 @@ class L1Test(SimCase):
         wait_for("the safe head", lambda: b.call("optimism_syncStatus")["safe_l2"]["hash"] == a.head_hash())
 
     def test_reset_waits_for_an_event(self):
-        _, (a,) = self.epochs("a", l1_block_ms=3600_000)
+        _, (a,) = self.epochs("a", l1_block_ms=NEVER_MS)  # a new L1 block would be an event
         a.call("admin_stopSequencer")
         a.call("admin_resetDerivationPipeline")
         time.sleep(0.5)
@@ -165,6 +174,8 @@ class L1Test(SimCase):
         a.set(build_invalid=True)
         a.wait_head(a.head() + 3)
         a.call("admin_stopSequencer")
+        # Until then, valid blocks may still be on their way to it.
+        wait_for("b before the first invalid block", lambda: b.head() + 1 in {e["number"] for e in b.events("refused")})
         head = b.head()
         self.assertLess(head, a.head())
         self.assertIsNone(b.call("admin_postUnsafePayload", conductor.payloads[head + 1]))

@@ -152,10 +152,13 @@ class Node:
         return self.status()["head"]
 
     def head_hash(self):
-        return self.call("optimism_syncStatus")["unsafe_l2"]["hash"]
+        return self.sync_status()["unsafe_l2"]["hash"]
+
+    def sync_status(self):
+        return self.call("optimism_syncStatus")
 
     def events(self, kind=None):
-        lines = self.journal.read_text().splitlines()
+        lines = self.journal.read_text().split("\n")[:-1]  # the rest is still being written
         return [e for e in map(json.loads, lines) if kind in (None, e["event"])]
 
     def wait_head(self, number):
@@ -185,10 +188,12 @@ class SimCase(unittest.TestCase):
         node.process.kill()
         node.process.wait()
 
-    def with_conductor(self, *names):
+    def with_conductor(self, *names, args=(), commit_timeout_ms=20_000):
+        """The commits wait long, because on a busy machine the fake conductor may answer late."""
         conductor = FakeConductor()
         self.addCleanup(conductor.close)
-        nodes = [self.node(n, "--conductor.enabled", "--conductor.rpc", conductor.url, "--sequencer.stopped") for n in names]
+        nodes = [self.node(n, "--conductor.enabled", "--conductor.rpc", conductor.url, "--sequencer.stopped",
+                           f"--conductor.rpc-timeout-ms={commit_timeout_ms}", *args) for n in names]
         for n in nodes:
             n.set(peers=[o.url for o in nodes if o is not n])
         return conductor, nodes

@@ -4,12 +4,18 @@ import http.client
 import json
 import os
 import pathlib
+import re
 import signal
 import subprocess
 import time
 
 import sim_nodes
 from sim_nodes import BLOCK_MS, PATIENCE_S, FakeConductor, RpcError, SimCase, rpc, wait_for
+
+
+def ignores(pid, number):
+    mask = re.search(r"^SigIgn:\s*(\w+)", pathlib.Path(f"/proc/{pid}/status").read_text(), re.M)[1]
+    return int(mask, 16) >> (number - 1) & 1
 
 
 class SimTest(SimCase):
@@ -28,6 +34,7 @@ class SimTest(SimCase):
     def test_loses_blocks_on_request(self):
         a = self.node("a")
         a.wait_head(6)
+        a.call("admin_stopSequencer")  # or the kill may fall between a block's file and its line in the journal
         a.end(signal.SIGKILL)
         head = a.events("adopted")[-1]["number"]
         a.start("--lose-blocks=3", "--sequencer.stopped")
@@ -40,6 +47,7 @@ class SimTest(SimCase):
     def test_damaged_block_file_is_cut(self):
         a = self.node("a")
         a.wait_head(4)
+        a.call("admin_stopSequencer")
         a.end(signal.SIGKILL)
         head = a.events("adopted")[-1]["number"]
         path = next((a.dir / "blocks").iterdir())
@@ -66,9 +74,9 @@ class SimTest(SimCase):
         a = self.node("a")
         b = self.node("b", "--sequencer.stopped", "--peer", a.url)
         a.set(peers=[b.url], gossip_drop_out=50)
-        wait_for("b follows", lambda: b.head() >= 10)
-        vias = {e["via"] for e in b.events("adopted")}
-        self.assertIn("sync", vias)
+        # By chance, ten blocks in a row may all get through.
+        wait_for("a fetched block", lambda: any(e["via"] == "sync" for e in b.events("adopted")))
+        b.wait_head(10)
 
     def test_equal_genesis_and_real_looking_blocks(self):
         a = self.node("a", "--genesis-time=1700000000", "--sequencer.stopped")
@@ -137,7 +145,7 @@ class SimTest(SimCase):
         self.assertEqual(len({p["blockHash"] for _, p in conductor.commits if p["blockNumber"] == "0x1"}), 2)
 
     def test_slow_conductor_fails_the_commit(self):
-        conductor, (a,) = self.with_conductor("a")
+        conductor, (a,) = self.with_conductor("a", commit_timeout_ms=1000)
         conductor.delay_s = 3
         a.call("admin_startSequencer", a.head_hash())
         wait_for("a failed commit", lambda: a.events("commit_failed"))
@@ -201,11 +209,12 @@ class SimTest(SimCase):
         self.assertEqual(b.head(), 2)
         b.set(adopt_delay_ms=300)
         b.call("admin_postUnsafePayload", three)
-        self.assertEqual(b.head(), 2)
         b.wait_head(3)
+        # By the simulator's clock, since our own question may come late. Its two clocks round differently.
+        self.assertGreaterEqual(b.events("adopted")[-1]["t"] - b.events("posted")[-1]["t"], 290)
         b.set(adopt_delay_ms=0)
         # Another block in the place of one that is there is ignored.
-        a.set(rewind=1)
+        a.set(rewind=a.head() - 2)  # it may have built more than three before it stopped
         a.call("admin_startSequencer", a.head_hash())
         a.wait_head(3)
         a.call("admin_stopSequencer")
@@ -271,7 +280,6 @@ class SimTest(SimCase):
         a = self.node("a")
         a.wait_head(1)
         a.set(freeze_head=True)
-        time.sleep(0.1)
         head = a.head()
         time.sleep(3 * BLOCK_MS / 1000)
         self.assertEqual(a.head(), head)
@@ -311,6 +319,7 @@ class SimTest(SimCase):
         self.assertEqual(len(children), 2)
         self.assertEqual(a.end(), 0)
         for pid in children:
+            wait_for("a grandchild to ignore SIGTERM", lambda pid=pid: ignores(pid, signal.SIGTERM))
             os.kill(pid, signal.SIGTERM)  # they are still there, and stay
             os.kill(pid, 0)
             os.kill(pid, signal.SIGKILL)
