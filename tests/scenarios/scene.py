@@ -270,7 +270,9 @@ class Scene:
 
     def quiet(self, what, seconds, gap_ms):
         """Asserts that nothing happens for that long: no gap above gap_ms."""
-        return self.cost(what, lambda: time.sleep(seconds), lambda: None, max(seconds + 1, gap_ms / 1000))
+        self.cost(what, lambda: time.sleep(seconds), lambda: None, max(seconds + 1, gap_ms / 1000))
+        longest_ms = self.costs[-1]["gap_ms"]
+        assert longest_ms <= gap_ms, f"{what}: a gap of {longest_ms} ms, at most {gap_ms} ms are allowed"
 
 
 def play(entry, bin_dir, keep=False):
