@@ -9,7 +9,7 @@ import failover
 import outside
 import traffic
 from commits import add_latency, counts
-from tools import SIZES, begin_load, cl, cpu_seconds, finish_load, pss_mb, build_first_block
+from tools import SIZES, begin_load, cl, cpu_seconds, finish_load, pss_mb
 
 SIDES = ("ours", "peer")
 # As JSON this is what a body of 5 MiB holds, the Go op-conductor's limit.
@@ -22,6 +22,11 @@ def version(executable):
     """The first line that the executable prints for --version."""
     out = subprocess.run([executable, "--version"], capture_output=True, text=True, timeout=10, check=True).stdout
     return (out.splitlines() or ["of no version"])[0]
+
+
+def wait_built(node, number):
+    """Asks op-node, which adopts its block only when the conductor has committed it."""
+    cl.wait_for(lambda: node.node_call("sim_status")["head"] >= number, START_S, f"block {number}")
 
 
 class EitherNode(outside.OutsideNode):
@@ -74,11 +79,16 @@ class EitherCluster(cl.Cluster):
             first.call("conductor_addServerAsVoter", n.name, n.consensus_addr, 0)
         return first
 
-    def form(self, step=lambda text: None):
-        """Starts the first sequencer by hand, because the Go op-conductor starts none before it has seen a block."""
+    def begin_chain(self):
+        """Gathers the nodes, and returns the first one when it has committed some blocks. Starts its sequencer by hand,
+        because the Go op-conductor starts none before it has seen a block."""
         first = self.gather()
         first.node_call("admin_startSequencer", first.node_call("sim_status")["head_hash"])
-        cl.wait_for(lambda: first.node_call("sim_status")["head"] >= 3, START_S, "the first blocks")
+        wait_built(first, 3)
+        return first
+
+    def form(self, step=lambda text: None):
+        self.begin_chain()
         for n in self.nodes:
             cl.wait_for(lambda n=n: cl.try_resume(n), START_S, f"{n.name} to resume")
 
@@ -89,14 +99,22 @@ class EitherCluster(cl.Cluster):
 
 
 class Paused:
-    """A cluster that stays paused. Its blocks come from commit_load."""
+    """A paused cluster. Its blocks come from commit_load."""
 
     def __init__(self, name, executable, bench, directory):
         self.name, self.bench = name, bench
         self.cluster = EitherCluster(executable, directory, bench.parent / "bin", flags=["--paused"])
-        first = self.cluster.gather()
-        build_first_block(self.cluster.nodes)
-        head = first.node_call("optimism_syncStatus")["unsafe_l2"]
+        try:
+            first = self.cluster.begin_chain()
+            # Ours takes no blocks from commit_load while its cluster is new. A resume, and a block after it, end that.
+            cl.wait_for(lambda: cl.try_resume(first), START_S, f"{first.name} to resume")
+            wait_built(first, first.node_call("sim_status")["head"] + 2)
+            first.call("conductor_pause")
+            first.node_call("admin_stopSequencer")
+            head = first.node_call("optimism_syncStatus")["unsafe_l2"]
+        except BaseException:  # nobody else has this cluster yet
+            self.cluster.destroy()
+            raise
         self.head = head["number"], head["hash"]
 
     def commit(self, size, count):
