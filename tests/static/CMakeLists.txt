@@ -5,6 +5,8 @@ add_test(NAME static.clang_tidy COMMAND sh ${here}/clang_tidy.sh ${CMAKE_BINARY_
 add_test(NAME static.cppcheck COMMAND sh ${here}/cppcheck.sh)
 add_test(NAME static.shellcheck COMMAND sh ${here}/shellcheck.sh)
 add_test(NAME static.dialect COMMAND python3 ${here}/dialect.py)
+add_test(NAME static.python COMMAND python3 ${here}/python_files.py)
+add_test(NAME static.python_test COMMAND python3 -B ${here}/python_files_test.py)
 add_test(NAME static.architecture COMMAND python3 ${here}/architecture.py ${CMAKE_SOURCE_DIR}/build/release/bin)
 add_test(NAME static.generated_docs COMMAND python3 ${CMAKE_SOURCE_DIR}/packaging/generate-docs --check)
 add_test(NAME static.documents COMMAND python3 ${here}/documents.py)
