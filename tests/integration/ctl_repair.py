@@ -3,7 +3,7 @@ import shutil
 import sys
 import time
 
-from support import run_cases, running_cluster
+from support import cl, run_cases, running_cluster
 
 
 def lost_volume(bin_dir):
@@ -26,7 +26,8 @@ def lost_volume(bin_dir):
         first.start(bootstrap=True)
         first.wait_rpc()
         assert "a cluster of 3" in second.ctl("bootstrap", *members)
-        assert len(first.status()["servers"]) == 3
+        # The leader needs only a majority to answer, so this node may hear of the change later.
+        cl.wait_for(lambda: len(first.status()["servers"]) == 3, 10, f"{first.name} to know all members")
         first.ctl("wait-ready", "--timeout", "20")
         long_names(c, first)
 

@@ -8,7 +8,7 @@ import signal
 import sys
 import time
 
-from support import cl, run_cases, running_cluster
+from support import cl, freeze, run_cases, running_cluster, wait_logged
 
 
 def events(node, *params):
@@ -99,12 +99,8 @@ def nobody_waits_for_the_copy(node):
     """While consensus stands still (as on a disk that hangs), events are recorded and read; it catches up."""
     pid = node.child_pid("consensus")
     file = node.raft_dir / f"{node.name}.events"
-    tasks = pathlib.Path(f"/proc/{pid}/task")
-    cl.send_signal(pid, signal.SIGSTOP)
     try:
-        # Threads stop one after the other.
-        cl.wait_for(lambda: all((t / "stat").read_text().rpartition(") ")[2][0] == "T" for t in tasks.iterdir()), 5,
-                    "consensus to stand still")
+        freeze(pid)
         node.call("conductor_overrideLeader", True)
         told = wait_event(node, "the override", kind="operator", subject="override leader", why="on")
         assert b"override leader" not in file.read_bytes(), "who wrote the file?"
@@ -201,20 +197,20 @@ def a_silent_machine(c, lead, follower):
     lost = wait_event(lead, "the silence", kind="contact", subject=follower.name, code=0)
     back = wait_event(lead, "its end", kind="contact", subject=follower.name, code=1)
     assert lost["sequence"] < back["sequence"] and 2_500_000 < back["duration_us"] < 20_000_000, (lost, back)
-    text = lead.log_text()
-    assert f'msg="Lost contact with another conductor" peer={follower.name}' in text, "the log does not tell it"
-    assert f'msg="Back in contact with another conductor" peer={follower.name}' in text, "the log does not tell its end"
+    for message in ("Lost contact with another conductor", "Back in contact with another conductor"):
+        wait_logged(lead, f'msg="{message}" peer={follower.name}')
     cl.wait_for(lambda: follower.try_status() and c.leader(), 10, "all to be well again")
-    time.sleep(2)
+    wait_logged(follower, "stood still", before)
+    time.sleep(2)  # for lines that must not come
     told = follower.log_text()[before:]
-    assert "stood still" in told and "Lost contact" not in told and "clock disagrees" not in told, told
+    assert "Lost contact" not in told and "clock disagrees" not in told, told
 
 
 def an_operators_transfer(c, lead, target, other):
     """The log names the cause, and nobody ever tells of two leaders in one term."""
     lead.call("conductor_transferLeaderToServer", target.name, target.consensus_addr)
     c.wait_sequencer(20, not_this=lead)
-    assert f'msg="Operator request" request="transfer leadership" params={target.name}' in lead.log_text(), "no cause in the log"
+    wait_logged(lead, f'msg="Operator request" request="transfer leadership" params={target.name}')
     wait_event(other, "the new leader", kind="leadership", subject=target.name)
     leaders = {}
     for node in c.nodes:

@@ -3,6 +3,7 @@ import contextlib
 import os
 import pathlib
 import shutil
+import signal
 import sys
 import tempfile
 import time
@@ -46,6 +47,19 @@ def running_cluster(bin_dir, **options):
         else:
             show_logs(c)
             print(f"the data and logs are kept in {directory}")
+
+
+def freeze(pid):
+    """Returns when the process stands still. Its threads stop one after the other, some time after the signal."""
+    tasks = pathlib.Path(f"/proc/{pid}/task")
+    cl.send_signal(pid, signal.SIGSTOP)
+    cl.wait_for(lambda: all((t / "stat").read_text().rpartition(") ")[2][0] == "T" for t in tasks.iterdir()), 5,
+                f"process {pid} to stand still")
+
+
+def wait_logged(node, text, start=0):
+    """A line reaches the log some time after what it tells of can be seen over RPC."""
+    cl.wait_for(lambda: text in node.log_text()[start:], 10, f"'{text}' in the log of {node.name}")
 
 
 def check_logs(c):

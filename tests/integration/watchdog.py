@@ -8,7 +8,7 @@ import sys
 import tempfile
 import time
 
-from support import check_logs, cl, run_cases
+from support import check_logs, cl, freeze, run_cases
 
 LIMIT_S = 1.0
 STILL_S = 2.0
@@ -62,8 +62,7 @@ def watchdog(bin_dir):
             assert all(times), "a manager would have killed it"
             gaps = [b - a for a, b in zip(times, times[1:])]
             assert sum(gaps) / len(gaps) >= LIMIT_S * 0.4, f"more often than needed: {gaps}"
-            os.kill(node.process.pid, signal.SIGSTOP)
-            time.sleep(0.1)
+            freeze(node.process.pid)
             manager.drain()
             assert manager.next_line("WATCHDOG=1", STILL_S) is None, "somebody else feeds the watchdog"
             os.kill(node.process.pid, signal.SIGCONT)

@@ -51,7 +51,8 @@ def paused_leader_whose_sequencer_is_stopped(s):
     second = s.c.leader()
     for n in s.others(lead):
         n.call("conductor_pause")
-    time.sleep(1)
+    for n in s.c.nodes:
+        s.wait_seen(n, "paused")
     second.node_call("admin_stopSequencer")
     time.sleep(3)
     assert s.c.leader() is second and not s.sequencing_nodes()
