@@ -178,7 +178,8 @@ def pages_need_tokens(c, node):
     wait_ready(node)
     page = {**JSON, "Origin": PAGE}
     assert request(node.rpc_port, "/", CALL % "", page)[0] == 401
-    assert request(node.rpc_port, "/", CALL % "", {**page, "Authorization": f"Bearer {cl.make_jwt(c.secret)}"})[0] == 200
+    page["Authorization"] = f"Bearer {cl.make_jwt(c.secret)}"
+    assert request(node.rpc_port, "/", CALL % "", page)[0] == 200
     assert request(node.rpc_port, "/events", None, {"Accept": "text/event-stream"})[0] == 401
 
 
@@ -212,8 +213,8 @@ def restored_member(c, node):
 def commands(bin_dir):
     with support.running_cluster(bin_dir, block_time_ms=500, payload_bytes=2000) as c:
         node = next(n for n in c.nodes if n is not c.wait_leader())
-        restart(node, "--rpc.allowed-origins=http://localhost:3000, HTTPS://Dashboard.example:443/", "--raft.max-level=1",
-                *LARGE_VALUES)
+        restart(node, "--rpc.allowed-origins=http://localhost:3000, HTTPS://Dashboard.example:443/",
+                "--raft.max-level=1", *LARGE_VALUES)
         wait_ready(node)
         for step in (small_commands, node_logs, doctor, watch, event_stream, web_pages, large_values, held_level,
                      restored_member, pages_need_tokens):

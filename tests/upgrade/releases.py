@@ -39,7 +39,8 @@ def build(release):
 
 def compile_tree(tree):
     for command in (["cmake", "--preset", "release"], ["cmake", "--build", "--preset", "release"]):
-        done = subprocess.run(command, cwd=tree, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=1800)
+        done = subprocess.run(command, cwd=tree, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
+                              timeout=1800)
         if done.returncode != 0:
             sys.exit(f"{done.stdout[-3000:]}\n{tree} does not build")
 
@@ -53,8 +54,8 @@ def use(node, bin_dir, **env):
     node.preloaded = types.SimpleNamespace(bin_dir=bin_dir, env=env)
 
 
-def run(*argv, timeout=90):
-    return subprocess.run([str(a) for a in argv], stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=timeout)
+def run(*argv):
+    return subprocess.run([str(a) for a in argv], stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=90)
 
 
 def wait_ready(node, timeout=40):

@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Opens what each release has stored: stored.py BIN_DIR [CASE…]
 
-stored/COMMIT.tar.xz has the storage of three members, and what that release said of it. `run --record` makes the file of a
-new release. Never make an old one again: it is the evidence.
+stored/COMMIT.tar.xz has the storage of three members, and what that release said of it. `run --record` makes the
+file of a new release. Never make an old one again: it is the evidence.
 """
 import contextlib
 import fcntl
@@ -25,13 +25,17 @@ SNAPSHOTS = ["--raft.snapshot-interval=1s", "--raft.snapshot-threshold=32", "--r
 EXIT_CONFIG = 78
 
 
+def archive_of(release):
+    return HERE / f"stored/{release.commit}.tar.xz"
+
+
 @contextlib.contextmanager
 def cluster(bin_dir, release=None, **options):
     """Three voters and a standby at the fixed addresses, not started, with the storage of that release."""
     with open(PORTS_LOCK, "w") as lock, tempfile.TemporaryDirectory(prefix="op-conductor-test-") as directory:
         fcntl.flock(lock, fcntl.LOCK_EX)
         if release:
-            subprocess.run(["tar", "-xJf", HERE / f"stored/{release.commit}.tar.xz", "--no-same-owner", "-C", directory], check=True)
+            subprocess.run(["tar", "-xJf", archive_of(release), "--no-same-owner", "-C", directory], check=True)
         with cl.Cluster(directory, nodes=4, bin_dir=bin_dir, payload_bytes=300, **options) as c:
             for node, port in zip(c.nodes, PORTS):
                 node.consensus_port = port
@@ -53,8 +57,8 @@ def storage(node):
 
 def knowledge(node):
     """What the log holds, once this member has applied all of it."""
-    cl.wait_for(lambda: (s := node.try_status()) and s["leader"]["id"] and s["applied_index"] == s["last_index"] > 0, 40,
-                f"{node.name} to apply its log")
+    cl.wait_for(lambda: (s := node.try_status()) and s["leader"]["id"] and s["applied_index"] == s["last_index"] > 0,
+                40, f"{node.name} to apply its log")
     status = node.status()
     return {"cluster": status["cluster_id"][:16], "head": status["unsafe_head"], "window": status["window"],
             "members": node.call("conductor_clusterMembership"), "payload": node.call("conductor_latestUnsafePayload")}
@@ -66,7 +70,7 @@ def events(node):
 
 
 def record(release, old_bin, bin_dir):
-    """Lets the release store snapshots, a standby, a change of leader and an L1 reorg. One member ends by a power cut."""
+    """The release stores snapshots, a standby, a change of leader and an L1 reorg. One member is killed at the end."""
     with cluster(bin_dir, block_time_ms=250, flags=SNAPSHOTS, sim_extra=["--l1-block-time-ms=1000"]) as c:
         standby = c.nodes.pop()
         for node in (*c.nodes, standby):
@@ -101,8 +105,9 @@ def record(release, old_bin, bin_dir):
             assert run(old_bin / "conductorctl", "backup", storage(c.nodes[0]), c.dir / "backup").returncode == 0
             names.append("backup")
         # Holes for the zeros, so that the test need not write them.
-        subprocess.run(["find", *names, "-type", "f", "-exec", "fallocate", "--dig-holes", "{}", ";"], cwd=c.dir, check=True)
-        subprocess.run(["tar", "-cJf", HERE / f"stored/{release.commit}.tar.xz", "--sparse", "--owner=0", "--group=0",
+        subprocess.run(["find", *names, "-type", "f", "-exec", "fallocate", "--dig-holes", "{}", ";"], cwd=c.dir,
+                       check=True)
+        subprocess.run(["tar", "-cJf", archive_of(release), "--sparse", "--owner=0", "--group=0",
                         "--numeric-owner", *names], cwd=c.dir, check=True)
 
 
@@ -138,7 +143,8 @@ def opens_whole(bin_dir):
             for _ in ("as the release has left it", "after the migration"):
                 start(*voters)
                 for node in voters:
-                    assert knowledge(node) == c.told["knowledge"], f"{release.commit}: {node.name} knows {knowledge(node)}"
+                    knows = knowledge(node)
+                    assert knows == c.told["knowledge"], f"{release.commit}: {node.name} knows {knows}"
                     before = c.told["events"][node.name]
                     assert events(node)[:len(before)] == before, f"{release.commit}: {node.name} has lost events"
                     assert "lost its end" not in node.log_text(), f"{release.commit}: {node.name} misses something"
@@ -182,7 +188,8 @@ def what_is_too_new_stays_untouched(bin_dir):
             said = [refusal(node), node.ctl("force-new-cluster", storage(node), "--yes", code=1),
                     node.ctl("backup", storage(node), c.dir / "copy", code=1)]
             for text in said:
-                assert "version 73" in text and "later release" in text and "empty" not in text and "damaged" not in text, text
+                assert "version 73" in text and "later release" in text, text
+                assert "empty" not in text and "damaged" not in text, text
             assert fingerprint(storage(node)) == before and not list(c.dir.glob("copy*"))
 
 

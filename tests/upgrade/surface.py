@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
 """Checks that all that a release has offered is still there: surface.py BIN_DIR
 
-surface.txt lists flags, commands, methods, JSON fields, routes, metrics and alerts, one fact on each line. It may only grow:
-`run --record` adds to it. A fact that had to go stays as "withdrawn FACT # why", and is a step in docs/upgrading.md.
+surface.txt lists flags, commands, methods, JSON fields, routes, metrics and alerts, one fact on each line. It may
+only grow: `run --record` adds to it. A fact that had to go stays as "withdrawn FACT # why", and is a step in
+docs/upgrading.md.
 """
 import contextlib
 import http.client
@@ -18,9 +19,9 @@ from releases import HERE, ROOT, cl, run, support, use, wait_ready
 LIST = HERE / "surface.txt"
 # These facts do not depend on what happens in a run, so a new one must be recorded at once.
 DECLARED = ("flag ", "command ", "option ", "installer ", "alert ", "method ")
-QUESTIONS = ("conductor_active conductor_clusterMembership conductor_events conductor_latestUnsafePayload conductor_leader "
-             "conductor_leaderOverridden conductor_leaderWithID conductor_nodeLogs conductor_paused conductor_sequencerHealthy "
-             "conductor_status conductor_stopped health_status rpc_modules").split()
+QUESTIONS = ("conductor_active conductor_clusterMembership conductor_events conductor_latestUnsafePayload "
+             "conductor_leader conductor_leaderOverridden conductor_leaderWithID conductor_nodeLogs conductor_paused "
+             "conductor_sequencerHealthy conductor_status conductor_stopped health_status rpc_modules").split()
 CTL_LINES = ("status", "leader", "members", "active", "payload", "events", "timeline", "events --since 1", "node logs",
              "wait-ready", "doctor", "bench-disk DIR")
 CALL = '{"jsonrpc":"2.0","id":1,"method":"conductor_leader","params":[]%s}'
@@ -58,15 +59,18 @@ def text_fields(text):
 
 def declared(tree, bin_dir):
     facts = set()
-    text = re.sub(r"NOT SUPPORTED BY THIS VERSION:.*?\n\n", "", run(bin_dir / "op-conductor", "--help").stdout, flags=re.S)
+    text = run(bin_dir / "op-conductor", "--help").stdout
+    text = re.sub(r"NOT SUPPORTED BY THIS VERSION:.*?\n\n", "", text, flags=re.S)
     for flag, words in re.findall(r"^  (--[\w.-]+).*\n((?:      .*\n)+)", text, re.M):
         words = " ".join(words.split())
         found = re.findall(r"\$OP_\w+|default: [^)]*", words) + ([] if "(required)" in words else ["optional"])
         facts |= {f"flag {flag} {fact}" for fact in found}
     commands, _, options = run(bin_dir / "conductorctl", "--help").stdout.partition("Commands:\n")[2].partition("\n\n")
     facts |= {f"command {name}" for name in re.findall(r"^  ([a-z][a-z-]+(?: [a-z]+(?= ))?)", commands, re.M)}
-    for option, names, words in re.findall(r"^  (-\S+)(?: \S+)? +([a-z, -]+?): (.*)", options.partition("some commands:")[2], re.M):
-        facts |= {f"option {o} of {name}" for o in (option, *re.findall(r"also (-\w)\)", words)) for name in names.split(", ")}
+    options = options.partition("some commands:")[2]
+    for option, names, words in re.findall(r"^  (-\S+)(?: \S+)? +([a-z, -]+?): (.*)", options, re.M):
+        spellings = (option, *re.findall(r"also (-\w)\)", words))
+        facts |= {f"option {spelling} of {name}" for spelling in spellings for name in names.split(", ")}
     installer = run(tree / "packaging/install", "--help").stdout
     facts |= {f"installer {option}" for option in re.findall(r"^  (?:sudo \S+ )?(--[a-z-]+)", installer, re.M)}
     alerts = (tree / "packaging/prometheus/op-conductor-alerts.yml").read_text()
@@ -103,7 +107,8 @@ def request(port, path, body=None, headers=None):
         conn.request("GET" if body is None else "POST", path, body, headers or {})
         response = conn.getresponse()
         kind = response.getheader("Content-Type", "").split(";")[0]
-        return response.status, kind, stream_fields(response) if kind == "text/event-stream" else response.read().decode()
+        content = stream_fields(response) if kind == "text/event-stream" else response.read().decode()
+        return response.status, kind, content
 
 
 def answers(c, bin_dir, leader):
@@ -112,7 +117,8 @@ def answers(c, bin_dir, leader):
 
     facts = {f"result {name} {f}" for name in QUESTIONS for f in text_fields(ctl("call", name).stdout)}
     for line in CTL_LINES:
-        facts |= {f"json {line} {f}" for f in text_fields(ctl(*(c.dir if w == "DIR" else w for w in line.split())).stdout)}
+        words = (c.dir if word == "DIR" else word for word in line.split())
+        facts |= {f"json {line} {f}" for f in text_fields(ctl(*words).stdout)}
     for name, (path, body, headers) in ROUTES.items():
         status, kind, text = request(leader.rpc_port, path, body, headers)
         found = text if isinstance(text, set) else text_fields(text)
@@ -134,7 +140,7 @@ def start(node, extra=(), **options):
 
 
 def observe(tree, bin_dir, sim_bin, wanted=frozenset()):
-    """All facts of these programs. Asks again while some that are wanted are missing: a field may be null for a moment."""
+    """All facts of these programs. Asks again while wanted ones are missing: a field may be null for a moment."""
     facts = declared(tree, bin_dir)
     has_relay = "flag --websocket.server-addr optional" in facts
     with tempfile.TemporaryDirectory(prefix="op-conductor-test-") as directory, \
@@ -158,7 +164,7 @@ def observe(tree, bin_dir, sim_bin, wanted=frozenset()):
         node = next(n for n in c.nodes if n is not leader)
         node.stop()
         start(node, LARGE_VALUES)
-        cl.wait_for(lambda: not node.running() or (node.try_status() or {}).get("unsafe_head"), 40, "large values to be judged")
+        cl.wait_for(lambda: not node.running() or (node.try_status() or {}).get("unsafe_head"), 40, "its start")
         if node.running():
             facts |= {f"value {value}" for value in LARGE_VALUES}
         c.stop()
@@ -192,7 +198,7 @@ def main():
     wanted, withdrawn = read_list()
     facts = observe(ROOT, bin_dir, bin_dir, wanted)
     errors = [f"gone: {fact}" for fact in sorted(wanted - facts)]
-    errors += (f"taken out of {LIST.name}, which may only grow: {fact}" for fact in sorted(ever_recorded() - wanted - withdrawn))
+    errors += (f"taken out of {LIST.name}: {fact}" for fact in sorted(ever_recorded() - wanted - withdrawn))
     errors += (f"new, so run tests/upgrade/run --record: {fact}" for fact in sorted(facts - wanted - withdrawn)
                if fact.startswith(DECLARED))
     assert wanted, f"{LIST} is empty"

@@ -34,3 +34,4 @@ oc_add_unit_test(supervisor_process SOURCES process_test.c rig.c LIBS oc_supervi
 target_compile_definitions(supervisor_process PRIVATE
                            FAKE_WORKER="$<TARGET_FILE:supervisor_fake_worker>" SUPERVISOR="$<TARGET_FILE:op-conductor>")
 add_dependencies(supervisor_process supervisor_fake_worker op-conductor)
+set_tests_properties(unit.conductor_decide unit.conductor_choose_target_table PROPERTIES COST 30)
