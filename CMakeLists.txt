@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(op-conductor VERSION 0.1.0 LANGUAGES C)
+project(op-conductor VERSION 0.2.0 LANGUAGES C)
 
 set(CMAKE_C_STANDARD 17)
 set(CMAKE_C_STANDARD_REQUIRED ON)
@@ -75,6 +75,20 @@ foreach(input ${CMAKE_CURRENT_LIST_FILE} ${inputs})
 endforeach()
 string(SHA256 hash "${recipe}")
 string(SUBSTRING ${hash} 0 14 OC_BUILD_STAMP)
+
+# The version names the commit, so every build looks it up. The header exists from now on, for tools that do not build.
+set(OC_VERSION_HEADER ${CMAKE_BINARY_DIR}/version.h)
+set(write_version ${CMAKE_COMMAND} -DSOURCE=${CMAKE_SOURCE_DIR} -DVERSION=${PROJECT_VERSION} -DOUTPUT=${OC_VERSION_HEADER}
+                  -P ${CMAKE_SOURCE_DIR}/packaging/version.cmake)
+execute_process(COMMAND ${write_version} COMMAND_ERROR_IS_FATAL ANY)
+add_custom_target(oc_version COMMAND ${write_version} BYPRODUCTS ${OC_VERSION_HEADER} COMMENT "Looking up the commit" VERBATIM)
+
+# Defines OC_VERSION in one source file of a target. A new commit compiles only these files again.
+function(oc_define_version target source)
+  set_source_files_properties(${source} PROPERTIES COMPILE_OPTIONS "-include;${OC_VERSION_HEADER}"
+                              OBJECT_DEPENDS ${OC_VERSION_HEADER})
+  add_dependencies(${target} oc_version)
+endfunction()
 
 foreach(dir shared supervisor consensus healthd rpcd packaging)
   if(EXISTS ${CMAKE_SOURCE_DIR}/${dir}/CMakeLists.txt)

@@ -1,7 +1,7 @@
 # The supervisor links only libc. Configuration and decisions use no processes and no sockets.
 file(GLOB OC_CONDUCTOR_SOURCES CONFIGURE_DEPENDS config/*.c conductor/*.c conductor/*/*.c)
 add_library(oc_conductor STATIC ${OC_CONDUCTOR_SOURCES})
-set_source_files_properties(config/help.c PROPERTIES COMPILE_DEFINITIONS OC_VERSION="v${PROJECT_VERSION}")
+oc_define_version(oc_conductor config/help.c)
 target_link_libraries(oc_conductor PUBLIC oc_shared)
 
 # Everything that runs processes and uses sockets.

@@ -14,6 +14,8 @@ RUN /src/packaging/install-deps --package --arch=${ARCH} && apt-get -q -q update
     apt-get -q -y install busybox && busybox --list > /busybox-commands && \
     apt-get -q -y install busybox${ARCH:+:$ARCH}
 COPY . /src
+# The commit for --version. Only needed if .git is not in the context, as in a worktree of git.
+ARG OC_COMMIT=
 RUN /src/packaging/package --arch=${ARCH} /out
 RUN /src/packaging/container/make-root /out/*.deb /busybox-commands /image
 

@@ -1,6 +1,7 @@
 /* Renders --help from the flag table. */
 #include "supervisor/config/help.h"
 
+#include "shared/proto/message_bodies.h"
 #include "supervisor/config/env.h"
 #include "supervisor/config/flags_and_defaults.h"
 
@@ -10,6 +11,7 @@
 
 const char *options_version(void)
 {
+    _Static_assert(sizeof OC_VERSION <= VERSION_SIZE, "the version must fit into the hello of a peer");
     return OC_VERSION;
 }
 
