@@ -19,7 +19,8 @@ ARG OC_COMMIT=
 RUN /src/packaging/package --arch=${ARCH} /out
 RUN /src/packaging/container/make-root /out/*.deb /busybox-commands /image
 
-# As in the Go op-conductor's image, there is no ENTRYPOINT, the working directory is /, and no variable changes a default.
+# As in the Go op-conductor's image, the arguments are a command, the working directory is /, and no variable changes a
+# default. entry-point and first-defaults serve those who count on the first image of this project instead.
 FROM scratch AS runtime
 COPY --from=build /image /
 # The admin socket is in the runtime directory. If that is read-only, op-conductor logs a warning and conductorctl uses
@@ -31,6 +32,8 @@ VOLUME /var/lib/op-conductor
 # A number, so that Kubernetes can check runAsNonRoot. The Go op-conductor's image runs as root: to keep a volume that
 # belongs to root, set fsGroup, or run as user 0.
 USER 10547
+EXPOSE 8547 50050 7300
+ENTRYPOINT ["/usr/local/bin/entry-point"]
 CMD ["op-conductor"]
 
 FROM runtime AS sim

@@ -35,5 +35,8 @@ def build(engine, base, context):
     names = [c["name"] for c in sbom["components"]]
     for part in ("busybox", "libc6", "libraft", "libssl", "libwslay", "llhttp", "zlib"):
         assert any(part in name for name in names), f"the SBOM lacks {part}: {names}"
-    assert sbom["metadata"]["component"]["version"] in engine.run(*run, "op-conductor", "--version")
+    commit = (context / ".git/refs/heads/main").read_text(encoding="ascii")[:7]
+    for program in ("op-conductor", "conductorctl"):
+        said = engine.run(*run, program, "--version")
+        assert said == f"{program} version v{sbom['metadata']['component']['version']}+{commit}\n", f"{said} does not name {commit}"
     print(f"   built in {time.monotonic() - start:.0f} s; {size_mb:.0f} MB from {len(names)} packages", flush=True)

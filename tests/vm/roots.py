@@ -104,11 +104,16 @@ def make_builder(directory, base, force):
     return directory / "layer"
 
 
+def git(*arguments):
+    return subprocess.run(["git", "-C", ROOT, "-c", f"safe.directory={ROOT}", *arguments], capture_output=True, check=True, timeout=60).stdout
+
+
 def copy_checkout(target):
-    """Copies the files of this checkout as they are now, without build results."""
-    names = subprocess.run(["git", "-C", ROOT, "-c", f"safe.directory={ROOT}", "ls-files", "-co", "--exclude-standard", "-z"],
-                           capture_output=True, check=True, timeout=60).stdout
-    target.mkdir(parents=True)
+    """Copies the files of this checkout as they are now, without build results. Of git, only what names the commit."""
+    names = git("ls-files", "-co", "--exclude-standard", "-z")
+    (target / ".git/refs/heads").mkdir(parents=True)
+    (target / ".git/HEAD").write_text("ref: refs/heads/main\n", encoding="ascii")
+    (target / ".git/refs/heads/main").write_bytes(git("rev-parse", "HEAD"))
     packed = subprocess.run(["tar", "-C", ROOT, "--null", "-T-", "--ignore-failed-read", "-cf", "-"], input=names,
                             capture_output=True, check=True, timeout=60).stdout
     subprocess.run(["tar", "-C", target, "--no-same-owner", "-xf", "-"], input=packed, check=True, timeout=60)
