@@ -61,8 +61,7 @@ class Cluster:
         files = []
         for vm in self.vms:
             target = self.scratch / f"{vm.name}.jsonl"
-            source = vm.root / "var/lib/op-conductor-node/op-node/journal.jsonl"
-            if source.exists():
+            for source in vm.root.glob("var/lib/op-conductor*/op-node/journal.jsonl"):
                 shutil.copy(source, target)
             files.append(target)
         files += sorted(self.scratch.glob("*.former.jsonl"))
