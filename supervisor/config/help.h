@@ -8,7 +8,7 @@
  * line. The caller frees the text. NULL when out of memory. */
 char *help_render(const char *first_line);
 
-/* "op-conductor version v0.1.0\n"; the caller frees it. NULL when out of memory. */
+/* "op-conductor version vX.Y.Z+COMMIT\n"; the caller frees it. NULL when out of memory. */
 char *help_render_version(void);
 
 #endif

@@ -130,7 +130,7 @@ void options_log_warnings(const struct options *opts);
 void options_free(struct options *opts);
 void options_report_free(struct options_report *report);
 
-/* "v0.1.0", as /healthz and the info metric report it. */
+/* "vX.Y.Z+COMMIT", as /healthz and the info metric report it. */
 const char *options_version(void);
 
 #endif

@@ -137,6 +137,7 @@ def run_trials(figures, cluster, faults, trials):
                 started, sealed = trial(cluster, fault)
             except TimeoutError as e:
                 print(f"{name}, trial {i + 1}: {e}", flush=True)
+                wait_settled(cluster)  # ends the trials if the cluster does not recover
                 continue
             seen[name][0].append(started)
             seen[name][1].append(sealed)

@@ -11,6 +11,7 @@ add_test(NAME static.architecture COMMAND python3 ${here}/architecture.py ${CMAK
 add_test(NAME static.generated_docs COMMAND python3 ${CMAKE_SOURCE_DIR}/packaging/generate-docs --check)
 add_test(NAME static.documents COMMAND python3 ${here}/documents.py)
 add_test(NAME static.packaging COMMAND python3 ${here}/packaging.py ${CMAKE_SOURCE_DIR}/build/release/bin)
+add_test(NAME static.version COMMAND python3 ${here}/version.py)
 add_test(NAME static.chart COMMAND python3 ${here}/chart.py)
 set_tests_properties(static.chart PROPERTIES SKIP_RETURN_CODE 77)
 # That each change on purpose can still be made; to make them takes minutes (CONTRIBUTING.md).
