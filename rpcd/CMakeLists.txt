@@ -21,7 +21,7 @@ target_link_libraries(op-conductor-relay PRIVATE oc_websocket oc_loop oc_sandbox
 install(TARGETS op-conductor-relay DESTINATION ${CMAKE_INSTALL_LIBEXECDIR}/op-conductor)
 
 # conductorctl shares the method table and the tokens with rpcd.
-file(GLOB OC_CTL_SOURCES CONFIGURE_DEPENDS ctl/*.c ctl/pki/*.c)
+file(GLOB OC_CTL_SOURCES CONFIGURE_DEPENDS ctl/*.c ctl/doctor/*.c ctl/pki/*.c ctl/show/*.c)
 list(FILTER OC_CTL_SOURCES EXCLUDE REGEX "/conductorctl\\.c$")
 add_library(oc_ctl STATIC ${OC_CTL_SOURCES} access/token.c rpc/method_table.c)
 target_link_libraries(oc_ctl PUBLIC oc_shared oc_websocket PkgConfig::CURL PkgConfig::CJSON PkgConfig::CRYPTO)

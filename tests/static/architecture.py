@@ -59,7 +59,9 @@ MAY_KNOW = {
     "rpcd/methods": {"rpcd/status", "rpcd/rpc", "rpcd/metrics"},
     "rpcd/relay": {"rpcd/status"},
     "rpcd/ctl": {"rpcd/access", "rpcd/rpc"},
+    "rpcd/ctl/doctor": {"rpcd/ctl"},
     "rpcd/ctl/pki": {"rpcd/ctl"},
+    "rpcd/ctl/show": {"rpcd/ctl"},
 }
 # The circles. A request's handler works on its worker's state, and answers through its channels. The rooms of the conductor
 # share its state.

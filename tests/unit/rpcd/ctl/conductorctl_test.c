@@ -7,7 +7,7 @@
 #include <cmocka.h>
 
 #include "rpcd/ctl/conductorctl.h"
-#include "rpcd/ctl/doctor.h"
+#include "rpcd/ctl/doctor/doctor.h"
 
 #include <stdio.h>
 #include <stdlib.h>

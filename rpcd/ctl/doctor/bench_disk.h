@@ -1,8 +1,8 @@
 /* Measures whether a disk is fast enough for the Raft log. */
-#ifndef OC_RPCD_CTL_BENCH_DISK_H
-#define OC_RPCD_CTL_BENCH_DISK_H
+#ifndef OC_RPCD_CTL_DOCTOR_BENCH_DISK_H
+#define OC_RPCD_CTL_DOCTOR_BENCH_DISK_H
 
-#include "rpcd/ctl/doctor.h"
+#include "rpcd/ctl/doctor/doctor.h"
 
 #include <stddef.h>
 #include <stdint.h>

@@ -1,6 +1,6 @@
 /* Implements doctor.h. */
 #include "rpcd/ctl/conductorctl.h"
-#include "rpcd/ctl/doctor.h"
+#include "rpcd/ctl/doctor/doctor.h"
 #include "rpcd/ctl/member.h"
 
 #include <inttypes.h>

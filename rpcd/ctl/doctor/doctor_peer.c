@@ -1,5 +1,5 @@
 /* conductorctl doctor URL: what another conductor says of itself. */
-#include "rpcd/ctl/doctor.h"
+#include "rpcd/ctl/doctor/doctor.h"
 #include "rpcd/ctl/json_field.h"
 
 #include <inttypes.h>

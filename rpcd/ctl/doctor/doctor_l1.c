@@ -1,5 +1,5 @@
 /* The checks of conductorctl doctor that concern L1: whether batches arrive there, and what the op-nodes see of it. */
-#include "rpcd/ctl/doctor.h"
+#include "rpcd/ctl/doctor/doctor.h"
 #include "rpcd/ctl/json_field.h"
 
 #include <inttypes.h>

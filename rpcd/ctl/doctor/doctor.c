@@ -1,8 +1,8 @@
 /* conductorctl doctor: finds problems and says how to fix them. */
-#include "rpcd/ctl/doctor.h"
+#include "rpcd/ctl/doctor/doctor.h"
 
-#include "rpcd/ctl/bench_disk.h"
 #include "rpcd/ctl/conductorctl.h"
+#include "rpcd/ctl/doctor/bench_disk.h"
 #include "rpcd/ctl/json_field.h"
 
 #include <inttypes.h>

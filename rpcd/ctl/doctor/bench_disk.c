@@ -1,5 +1,5 @@
 /* conductorctl bench-disk, and its measurement. */
-#include "rpcd/ctl/bench_disk.h"
+#include "rpcd/ctl/doctor/bench_disk.h"
 
 #include "rpcd/ctl/conductorctl.h"
 #include "shared/base/clock.h"

@@ -1,6 +1,6 @@
 /* The checks of conductorctl doctor. They are pure; doctor.c makes the calls. */
-#ifndef OC_RPCD_CTL_DOCTOR_H
-#define OC_RPCD_CTL_DOCTOR_H
+#ifndef OC_RPCD_CTL_DOCTOR_DOCTOR_H
+#define OC_RPCD_CTL_DOCTOR_DOCTOR_H
 
 #include <cjson/cJSON.h>
 #include <stdbool.h>
