@@ -101,6 +101,9 @@ static int remember_lost(struct storage *s, const struct segments_loaded *loaded
      * reported. */
     bool is_unfinished = !loaded->is_cut && s->end.end_index > 0 && loaded->lost_tail_index > s->end.end_index;
 
+    /* Format 1 does not say where the log ended (migrate.c), so a cut may have taken any number of entries. */
+    if (loaded->is_cut && loaded->lost_tail_index > 0 && s->end.file_term != 0 && s->end.end_index == 0)
+        raise_end(m, m->term, LOG_END_UNKNOWN);
     raise_end(m, s->end.end_term, s->end.end_index);
     if (!is_unfinished && loaded->lost_tail_term > 0)
         raise_end(m, loaded->lost_tail_term, loaded->lost_tail_index);
@@ -140,6 +143,11 @@ static void describe_loss(const struct storage *s, const struct segments_loaded 
     if (loaded->lost_tail_index > 0 && !loaded->is_cut && s->meta.end_index <= loaded->lost_tail_index)
         storage_report(s, 0, "%s/%s: entry %" PRIu64 " was not written completely and is dropped", s->dir,
                        loaded->torn_file, loaded->lost_tail_index);
+    else if (s->meta.end_index == LOG_END_UNKNOWN)
+        storage_report(s, 0,
+                       "%s: the log ends at entry %" PRIu64
+                       ", and a log file is cut short or missing. Format 1 does not say whether it had later entries",
+                       s->dir, last_index);
     else if (s->meta.end_index > 0)
         storage_report(s, 0,
                        "%s: the log ends at entry %" PRIu64 " but used to reach %" PRIu64

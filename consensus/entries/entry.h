@@ -38,6 +38,9 @@ void entry_set_term(struct entry *e, uint64_t term);
 /* The whole buffer, for the disk writer. Its size is a multiple of ENTRY_ALIGN. */
 uint8_t *entry_buffer(struct entry *e, size_t *ret_bytes);
 
+/* In place of a log's last index: that log may have had any entry of its term. */
+#define LOG_END_UNKNOWN UINT64_MAX
+
 /* Whether a log with this last entry is less up to date than another one, as Raft compares logs. */
 static inline bool log_is_behind(uint64_t term, uint64_t index, uint64_t than_term, uint64_t than_index)
 {

@@ -161,8 +161,10 @@ static int check_copy(const struct copy *c)
     struct offline_storage s;
     int code = offline_open(c->partial, &s);
     if (code == EXIT_DONE)
-        printf("server %s, term %" PRIu64 ", log up to entry %" PRIu64 ": checked\n", c->identity.id.name, s.found.term,
-               s.last_index);
+        printf("server %s, term %" PRIu64 ", log up to entry %" PRIu64 ": %s\n", c->identity.id.name, s.found.term,
+               s.last_index, s.found.lost_tail_index == 0 ? "checked" : "it has lost its end");
+    else
+        fprintf(stderr, "the copy of %s has failed its check, and is removed\n", c->from);
     offline_close(&s);
     return code;
 }

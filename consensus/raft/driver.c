@@ -248,7 +248,8 @@ struct driver_view driver_view(const struct driver *d)
     v.durable_index = d->raft.last_stored;
     v.first_index = d->log.first;
     v.snapshot_index = d->snapshot_index;
-    v.lost_index = driver_lacks_log_end(d) ? d->lost_tail_index : 0;
+    if (driver_lacks_log_end(d))
+        v.lost_index = d->lost_tail_index != LOG_END_UNKNOWN ? d->lost_tail_index : d->log.last + 1;
     v.elections = d->elections;
     if (d->failed || !d->started)
         return v;

@@ -15,6 +15,7 @@ import struct
 import subprocess
 import sys
 import tempfile
+import time
 
 from releases import HERE, RELEASES, cl, run, support, use
 
@@ -23,6 +24,7 @@ PORTS = (14901, 14902, 14903, 14904)
 PORTS_LOCK = pathlib.Path(tempfile.gettempdir()) / f"op-conductor-stored-{os.getuid()}"
 SNAPSHOTS = ["--raft.snapshot-interval=1s", "--raft.snapshot-threshold=32", "--raft.trailing-logs=4"]
 EXIT_CONFIG = 78
+BLOCK = 4096
 
 
 def archive_of(release):
@@ -169,6 +171,37 @@ def losses_are_noticed(bin_dir):
                         f"{release.commit}: the missing log to be noticed")
 
 
+def a_cut_log_elects_no_shorter_one(bin_dir):
+    """Format 1 does not say how much was cut off. The second member stands for one that lagged by three entries."""
+    for release, size in ((RELEASES[0], 0), (RELEASES[0], 2 * BLOCK + 100), (RELEASES[-1], 0)):
+        with cluster(bin_dir, release) as c:
+            cut, lagging, whole = c.nodes[:3]
+            os.truncate(max(storage(cut).glob("*.log")), size)
+            if release is RELEASES[0]:
+                assert "checked" not in cut.ctl("backup", storage(cut), c.dir / "copy")
+            log = max(storage(lagging).glob("*.log"))
+            data = log.open("rb").read(1 << 22)
+            records = [at for at in range(0, len(data), BLOCK) if data[at:at + 4] == data[:4]]
+            patch(log, records[-3], bytes(len(data) - records[-3]))
+            start(cut, lagging)
+
+            def awaited():
+                status = cut.try_status() or {"servers": []}
+                return [s["id"] for s in status["servers"] if s.get("awaited")]
+
+            def has_refused():
+                return awaited() == [whole.name] or cut.process.poll() == EXIT_CONFIG
+
+            cl.wait_for(has_refused, 30, f"{release.commit}: the cut log to wait for the whole one")
+            time.sleep(1.5)  # five election timeouts
+            assert not lagging.status()["leader"]["id"], f"{release.commit}: a log without the newest blocks leads"
+            start(whole)
+            assert knowledge(whole) == c.told["knowledge"]
+            for node in (n for n in (cut, lagging) if n.running()):
+                cl.wait_for(lambda n=node: knowledge(n) == c.told["knowledge"] and n.status()["lost_index"] == 0, 30,
+                            f"{release.commit}: {node.name} to get its entries back")
+
+
 def an_interrupted_migration_is_repeated(bin_dir):
     with cluster(bin_dir, RELEASES[0]) as c:
         (storage(c.nodes[0]) / "end.tmp").write_bytes(b"half")
@@ -218,12 +251,14 @@ def backups_are_restored(bin_dir):
             node.stop()
             patch(min(backup.glob("*.log")), 4096 + 70, b"damage")
             shutil.rmtree(storage(node))
-            assert "damaged" in node.ctl("restore", backup, storage(node), code=1)
+            said = node.ctl("restore", backup, storage(node), code=1)
+            assert "damaged" in said and f"copy of {backup} " in said, said
             assert not [p for p in node.raft_dir.iterdir() if p.is_dir()], "a damaged copy was left"
 
 
-CASES = {f.__name__: f for f in (opens_whole, losses_are_noticed, an_interrupted_migration_is_repeated,
-                                 what_is_too_new_stays_untouched, backups_are_restored)}
+CASES = {f.__name__: f for f in (opens_whole, losses_are_noticed, a_cut_log_elects_no_shorter_one,
+                                 an_interrupted_migration_is_repeated, what_is_too_new_stays_untouched,
+                                 backups_are_restored)}
 
 if __name__ == "__main__":
     sys.exit(support.run_cases(CASES, sys.argv))
