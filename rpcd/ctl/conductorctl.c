@@ -81,9 +81,11 @@ static bool explain_no_effect(const struct ctl_request *req, const cJSON *before
 }
 
 /* Without a leader, rpcd answers an empty name, like the Go op-conductor. */
-static int explain_no_leader(const struct ctl_request *req)
+static int explain_no_leader(const struct ctl_request *req, const cJSON *answer)
 {
     cJSON *status = NULL;
+    if (req->is_json)
+        ctl_print(req, answer);
     if (ctl_call(stderr, req->rpc, "conductor_status", "[]", &status) == CTL_OK) {
         const char *why = member_explain_no_leader(status);
         fprintf(stderr, "conductorctl: %s %s\n", field_text(status, "node"),
@@ -111,7 +113,7 @@ static int run(const struct ctl_request *req)
     if (code == CTL_REFUSED)
         ctl_hint_leader(req);
     else if (code == CTL_OK && strcmp(req->command, "leader") == 0 && field_text(result, "id")[0] == '\0')
-        code = explain_no_leader(req);
+        code = explain_no_leader(req, result);
     else if (code == CTL_OK && (before == NULL || !explain_no_effect(req, before) || req->is_json))
         ctl_print(req, result);
     cJSON_Delete(before);

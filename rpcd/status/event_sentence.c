@@ -46,6 +46,7 @@ static void describe_head(const struct event_record *r, char *ret, size_t size)
         {"left", "op-node left the acknowledged blocks and gets them back; refused block:"},
         {"ahead", "op-node is ahead of consensus; refused block:"},
         {"replaced", "UNSAFE REORG: op-node left the acknowledged blocks again, so its own replace them; first block:"},
+        {"rewound", "UNSAFE REORG: the cluster gave up acknowledged blocks; new head:"},
         {"adopted", "the chain continued without consensus; adopting the head that a majority reports:"},
     };
     snprintf(ret, size, "an event that this version does not know (%s)", r->subject);

@@ -211,6 +211,7 @@ def without_consensus(c):
     for command, code in asked.items():
         text = run(third, *command, code=code)
         assert "consensus process is down" in text and "bootstrap" not in text and "not in a cluster" not in text, text
+    assert '"id"' in run(third, "--json", "leader", code=1)
     storage.unlink()
     away.rename(storage)
     run(third, "restart", "consensus")
