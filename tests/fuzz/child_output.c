@@ -3,6 +3,7 @@
 #include "shared/json/json_scan.h"
 #include "supervisor/output/child_line.h"
 #include "supervisor/output/last_words.h"
+#include "supervisor/output/node_log.h"
 #include "tests/fuzz/target.h"
 
 static bool is_json;
@@ -34,11 +35,22 @@ static void check_text(const char *text, size_t size)
         fail("a text has no end", size, 0);
 }
 
+/* The log lives as long as the fuzzer, so that it wraps around. */
+static void check_kept(const char *line, size_t len)
+{
+    static struct node_log kept;
+    static struct msg_node_log_result newest;
+    node_log_add(&kept, 0, NODE_LOG_LINE, line, len);
+    node_log_answer(&kept, &(struct msg_node_log){.is_newest = 1, .line_limit = 1}, &newest);
+    if (newest.line_count != 1 || newest.lines[0].len > len || memcmp(newest.text, line, newest.lines[0].len) != 0)
+        fail("the newest line is not kept", len, 0);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    static const struct child_line_style STYLES[] = {{LOG_FMT_JSON, "op-node", "", LOG_INFO, NULL},
-                                                     {LOG_FMT_JSONMS, "op-node", "", LOG_INFO, NULL},
-                                                     {LOG_FMT_TEXT, "", "[op-node] ", LOG_INFO, NULL}};
+    static const struct child_line_style STYLES[] = {{LOG_FMT_JSON, "op-node", "", LOG_INFO, NULL, NULL},
+                                                     {LOG_FMT_JSONMS, "op-node", "", LOG_INFO, NULL, NULL},
+                                                     {LOG_FMT_TEXT, "", "[op-node] ", LOG_INFO, NULL, NULL}};
     struct input in = {data, data + size};
     const struct child_line_style *style = &STYLES[take_byte(&in) % 3];
     struct last_words words = {0};
@@ -52,6 +64,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         line[len] = '\n';
         child_line_write(NULL, style, line, len + 1);
         last_words_add(&words, line, len + 1);
+        check_kept(line, len + 1);
         free(line);
         in.at = newline != NULL ? newline + 1 : in.end;
     }
