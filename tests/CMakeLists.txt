@@ -3,7 +3,8 @@ if(BUILD_TESTING)
 endif()
 
 # tests/run starts four tests for each processor, because most tests mostly wait. Tests that compute for long run with low
-# priority (nice). COST is about the seconds that a test takes: ctest starts the longest ones first.
+# priority (nice), and have an hour, in case other programs take the processors.
+# COST is about the seconds that a test takes: ctest starts the longest ones first.
 
 # A unit test: oc_add_unit_test(name SOURCES … LIBS … [TIMEOUT seconds]); nothing without BUILD_TESTING.
 function(oc_add_unit_test name)

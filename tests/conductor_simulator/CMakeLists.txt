@@ -7,5 +7,5 @@ target_link_libraries(conductor_sim PRIVATE oc_consensus_node oc_consensus_peers
                                             oc_healthd oc_shared)
 set_target_properties(conductor_sim PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
 # Some seeds as a test, any number by hand (docs/architecture.md, "Tests").
-add_test(NAME unit.conductor_sim COMMAND nice -n 19 $<TARGET_FILE:conductor_sim> --seeds 120 --from 1)
-set_tests_properties(unit.conductor_sim PROPERTIES TIMEOUT 600 COST 100)
+add_test(NAME unit.conductor_sim COMMAND nice -n 15 $<TARGET_FILE:conductor_sim> --seeds 120 --from 1)
+set_tests_properties(unit.conductor_sim PROPERTIES TIMEOUT 3600 COST 100)

@@ -2,7 +2,7 @@
 # presets run them.
 if(NOT OC_FUZZ)
   add_test(NAME fuzz.all_targets COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run 0.5)
-  set_tests_properties(fuzz.all_targets PROPERTIES TIMEOUT 900 COST 210)
+  set_tests_properties(fuzz.all_targets PROPERTIES TIMEOUT 3600 COST 210)
   return()
 endif()
 

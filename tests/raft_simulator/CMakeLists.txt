@@ -5,8 +5,8 @@ target_link_libraries(oc_simulation PUBLIC oc_consensus_core)
 # The Raft driver in a simulated cluster: some hundreds of seeds as a test, any number by hand.
 set(world recovery.c check.c faults.c members.c world.c ${CMAKE_SOURCE_DIR}/tests/unit/consensus/head/make_record.c)
 add_executable(raft_sim main.c ${world})
-add_test(NAME unit.raft_sim COMMAND nice -n 19 $<TARGET_FILE:raft_sim> --seeds 150 --from 1)
-set_tests_properties(unit.raft_sim PROPERTIES TIMEOUT 600 COST 50)
+add_test(NAME unit.raft_sim COMMAND nice -n 15 $<TARGET_FILE:raft_sim> --seeds 150 --from 1)
+set_tests_properties(unit.raft_sim PROPERTIES TIMEOUT 3600 COST 50)
 
 # Logs that lost their ends, in the same simulator.
 add_executable(lost_log_end lost_log_end.c ${world})

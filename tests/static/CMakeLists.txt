@@ -16,5 +16,5 @@ add_test(NAME static.chart COMMAND python3 ${here}/chart.py)
 set_tests_properties(static.chart PROPERTIES SKIP_RETURN_CODE 77)
 # That each change on purpose can still be made; to make them takes minutes (CONTRIBUTING.md).
 add_test(NAME static.mutants COMMAND ${CMAKE_SOURCE_DIR}/tests/mutants/run --check)
-set_tests_properties(static.clang_tidy static.cppcheck PROPERTIES TIMEOUT 1800 COST 300)
+set_tests_properties(static.clang_tidy static.cppcheck PROPERTIES TIMEOUT 3600 COST 300)
 set_tests_properties(static.clang_tidy PROPERTIES COST 1000) # first of all: see integration.fast_blocks

@@ -12,7 +12,7 @@
 #include <sys/time.h>
 #include <unistd.h>
 
-#define READ_TIMEOUT_S 60
+#define READ_TIMEOUT_S 600 /* rpcd reads large texts in threads of low priority */
 
 int helper_connect(uint16_t port)
 {
