@@ -32,10 +32,12 @@
  *   children        [{name, state, pid, incarnation, restarts}] for consensus, healthd, rpcd, relay, op-node
  *   flashblocks     {state, text, source, addr, port, clients, forwarded, discarded, slow_clients, silence_ms}; null
  *                   without a relay. flashblocks.h explains the states
- *   servers         [{id, addr, suffrage, awaited, forked, contact_age_ms, level, version, refusal, record}]; forked:
- * its op-node is on another branch than the leader's; contact_age_ms null, level 0 = never heard; record null or
- * {age_ms, ready_reason, paused, sequencing, unsafe_head, safe_head, wall_ms, priority} outside         why this node
- * is not a member, although it was one or is meant to be; else "" */
+ *   servers         [{id, addr, suffrage, awaited, forked, contact_age_ms, level, version, refusal, record}];
+ *                   forked: its op-node is on another branch than the leader's;
+ *                   contact_age_ms null, level 0 = never heard;
+ *                   record null or {age_ms, ready_reason, paused, sequencing, unsafe_head, safe_head, wall_ms,
+ *                   priority}
+ *   outside         why this node is not a member, although it was one or is meant to be; else "" */
 #ifndef OC_RPCD_STATUS_STATUS_H
 #define OC_RPCD_STATUS_STATUS_H
 
