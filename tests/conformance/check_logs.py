@@ -18,6 +18,9 @@ from fixtures import QuietCluster, cl, directory, wait_rpc
 from report import load, match
 
 STEP_TIMEOUT_S = 20
+# The head of a new cluster stands still until it has formed, and that takes seconds on a busy machine. So only the node
+# whose head is to be found too old gets a short limit. The others are healthy unless a step says otherwise.
+UNSAFE_INTERVALS_S = (600, 600, 3)
 
 
 # ---- one conductor, one run ----
@@ -170,7 +173,9 @@ class Story:
             lines = self.lines(node)
             count = sum(self.fits(row, line) for line in lines)
             near = [line for line in lines if line.msg == row["msg"]]
-            assert count >= row.get("min", 1), f"{count} such lines on {node.name}; with that message: {near}"
+            errors = [line for line in lines if line.level == "error"][:5]
+            assert count >= row.get("min", 1), \
+                f"{count} such lines on {node.name}; with that message: {near}; its first errors: {errors}"
 
     def is_told(self, rows):
         try:
@@ -215,10 +220,11 @@ def tell(c, story):
     story.step("no peers", lambda: (second.node_call("sim_set", {"peers_connected": 0}), c.wait_sequencer(not_this=second)),
                to=second)
     second.node_call("sim_set", {"peers_connected": 5})
-    lead = c.wait_sequencer()
-    still = next(n for n in (first, third) if n is not lead)
-    story.step("head stands still", lambda: stand_still(still), still=still)
-    still.node_call("sim_set", {"freeze_head": 0})
+    if c.wait_sequencer() is third:  # a follower's head is to stand still, not the chain
+        transfer(first)
+        c.wait_sequencer(not_this=third)
+    story.step("head stands still", lambda: stand_still(third), still=third)
+    third.node_call("sim_set", {"freeze_head": 0})
     # Else it passes leadership on without a try.
     cl.wait_for(lambda: second.status()["ready_reason"] == "ready", 20, "it to be ready again")
     second.node_call("sim_set", {"refuse_start": 1})
@@ -251,7 +257,8 @@ def check_cluster(bin_dir, report):
         styles = dict(zip(c.nodes, ("json", "logfmt", "terminal")))
         try:
             for n in c.nodes:
-                n.start(bootstrap=n.index == 0, extra=[f"--log.format={styles[n]}", "--healthcheck.unsafe-interval=3"])
+                n.start(bootstrap=n.index == 0, extra=[f"--log.format={styles[n]}",
+                                                       f"--healthcheck.unsafe-interval={UNSAFE_INTERVALS_S[n.index]}"])
             tell(c, Story(c, styles, report))
             for n in c.nodes:
                 report.run("log_messages", f"8 the whole log as {styles[n]}", check_whole, n, styles[n])
