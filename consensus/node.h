@@ -44,6 +44,7 @@ struct node {
     struct members members;
     struct formation formation;
     struct transfer transfer;
+    uint64_t safe_number;   /* the blocks up to this one are safe on L1, with a margin: their payloads may go */
     struct log_wait *waits; /* all requests that wait for a log entry */
     struct refused_block refused;
     struct publisher publisher;

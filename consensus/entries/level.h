@@ -9,7 +9,7 @@
 
 #include <stdint.h>
 
-#define LEVEL_HIGHEST 2
+#define LEVEL_HIGHEST 3
 /* Every release that can share a cluster with this one knows this level. Never raise it with LEVEL_HIGHEST. */
 #define LEVEL_COMMON 2
 

@@ -29,7 +29,7 @@ enum proposal_result chain_apply(struct chain *t, struct entry *e)
         return result;
     while (t->count > 0 && proposal_displaces(&p, chain_head(t)))
         t->count--;
-    if (p.kind != PROPOSAL_REWIND || t->count == 0) {
+    if (proposal_adds_block(&p, t->count == 0)) {
         struct chain_block block = {.block = p.block, .parent_known = p.record != NULL, .origin = p.origin};
         memcpy(block.parent_hash, p.parent_hash, HASH_SIZE);
         push(t, &block);

@@ -19,6 +19,7 @@ struct window {
     unsigned first, count; /* slots in use, circular */
     size_t bytes;
     struct slot *slots; /* limit of them */
+    struct chain_record *record;
 };
 
 struct window *window_new(unsigned payloads, size_t bytes)
@@ -27,8 +28,9 @@ struct window *window_new(unsigned payloads, size_t bytes)
     if (w == NULL)
         return NULL;
     w->slots = calloc(payloads, sizeof *w->slots);
-    if (w->slots == NULL) {
-        free(w);
+    w->record = chain_record_new();
+    if (w->slots == NULL || w->record == NULL) {
+        window_free(w);
         return NULL;
     }
     w->limit = payloads;
@@ -66,6 +68,7 @@ void window_free(struct window *w)
         return;
     while (w->count > 0)
         drop_newest(w);
+    chain_record_free(w->record);
     free(w->slots);
     free(w);
 }
@@ -90,11 +93,17 @@ enum proposal_result window_apply(struct window *w, uint64_t index, struct entry
     enum proposal_result result = proposal_accept(e, window_head(w), &p);
     if (result != PROPOSAL_ACCEPTED)
         return result;
+    chain_record_apply(w->record, &p);
     while (w->count > 0 && proposal_displaces(&p, window_head(w)))
         drop_newest(w);
-    if (p.kind != PROPOSAL_REWIND || w->count == 0)
+    if (proposal_adds_block(&p, w->count == 0))
         push(w, index, &p, e);
     return PROPOSAL_ACCEPTED;
+}
+
+struct chain_record *window_record(const struct window *w)
+{
+    return w->record;
 }
 
 const struct block_id *window_head(const struct window *w)
@@ -224,6 +233,7 @@ static int restore_item(struct window *w, const struct head_item *item, struct e
         if (p.kind >= PROPOSAL_ADOPT || p.block.number != before->number + 1 || !linked)
             return OC_ECORRUPT;
     }
+    chain_record_apply(w->record, &p);
     push(w, le64toh(item->index), &p, e);
     return 0;
 }

@@ -7,7 +7,7 @@
 
 #include "consensus/entries/entry.h"
 #include "consensus/entries/snapshot.h"
-#include "consensus/head/proposal.h"
+#include "consensus/head/chain_record.h"
 #include "shared/config/worker_config.h"
 #include "shared/proto/message_bodies.h"
 
@@ -38,6 +38,8 @@ void window_free(struct window *w); /* accepts NULL */
 /* Applies one COMMAND entry; takes its own reference when it keeps the entry. */
 enum proposal_result window_apply(struct window *w, uint64_t index, struct entry *e);
 
+/* Borrowed until the next restore. */
+struct chain_record *window_record(const struct window *w);
 /* NULL when there is none yet. Borrowed until the next apply or restore. */
 const struct block_id *window_head(const struct window *w);
 unsigned window_count(const struct window *w);

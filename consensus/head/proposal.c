@@ -19,10 +19,11 @@ struct header {
     struct block_id block;
     uint64_t proposer;
     uint64_t record_len;
-    uint8_t reason; /* REWIND: enum rewind_reason; else 0 */
+    uint8_t reason; /* REWIND, MOVE: enum rewind_reason; else 0 */
     uint8_t zero[15];
 };
 _Static_assert(sizeof(struct header) == PROPOSAL_HEADER_BYTES, "layout of the header");
+_Static_assert(sizeof(struct evidence) == 216 && sizeof(struct chain_id) == 48, "layout of what follows the header");
 
 unsigned proposal_kind_level(enum proposal_kind kind)
 {
@@ -33,6 +34,9 @@ unsigned proposal_kind_level(enum proposal_kind kind)
         return 1;
     case PROPOSAL_REWIND:
         return 2;
+    case PROPOSAL_MOVE:
+    case PROPOSAL_NAME_CHAIN:
+        return 3;
     }
     return UINT_MAX;
 }
@@ -40,6 +44,17 @@ unsigned proposal_kind_level(enum proposal_kind kind)
 struct entry *proposal_entry_new(size_t record_len)
 {
     return entry_new(ENTRY_COMMAND, 0, PROPOSAL_HEADER_BYTES + record_len);
+}
+
+/* What follows the header in place of a record. */
+static size_t body_len(enum proposal_kind kind)
+{
+    return kind == PROPOSAL_MOVE ? sizeof(struct evidence) : kind == PROPOSAL_NAME_CHAIN ? sizeof(struct chain_id) : 0;
+}
+
+struct entry *proposal_entry_new_bare(enum proposal_kind kind)
+{
+    return proposal_entry_new(body_len(kind));
 }
 
 uint8_t *proposal_entry_record(struct entry *e)
@@ -59,6 +74,24 @@ static struct block_id to_little_endian(struct block_id b)
     return b;
 }
 
+static void convert_body(struct proposal *p)
+{
+    struct evidence *e = &p->evidence;
+    e->kind = htole32(e->kind);
+    e->voters = htole32(e->voters);
+    e->lost = to_little_endian(e->lost);
+    e->found = to_little_endian(e->found);
+    for (unsigned i = 0; i < CLUSTER_SERVERS_MAX; i++)
+        e->witnesses[i] = htole64(e->witnesses[i]);
+    p->chain.l1_id = htole64(p->chain.l1_id);
+    p->chain.l2_id = htole64(p->chain.l2_id);
+}
+
+static void *body_of(struct proposal *p)
+{
+    return p->kind == PROPOSAL_MOVE ? (void *)&p->evidence : (void *)&p->chain;
+}
+
 void proposal_entry_seal(struct entry *e, const struct proposal *p)
 {
     struct header h = {.magic = htole32(PROPOSAL_MAGIC),
@@ -74,11 +107,14 @@ void proposal_entry_seal(struct entry *e, const struct proposal *p)
         h.expected = to_little_endian(p->expected);
     }
     memcpy(entry_payload(e), &h, sizeof h);
+    struct proposal stored = *p;
+    convert_body(&stored);
+    memcpy(proposal_entry_record(e), body_of(&stored), body_len(p->kind));
 }
 
 static bool is_consistent(const struct proposal *p)
 {
-    if ((p->kind == PROPOSAL_REWIND) != (p->reason != REWIND_NONE))
+    if ((p->kind == PROPOSAL_REWIND || p->kind == PROPOSAL_MOVE) != (p->reason != REWIND_NONE))
         return false;
     switch (p->kind) {
     case PROPOSAL_EXTEND:
@@ -90,6 +126,10 @@ static bool is_consistent(const struct proposal *p)
         return true;
     case PROPOSAL_REWIND:
         return p->record_len == 0 && p->expected_valid && p->block.number <= p->expected.number;
+    case PROPOSAL_MOVE:
+        return p->record_len == body_len(p->kind);
+    case PROPOSAL_NAME_CHAIN:
+        return p->record_len == body_len(p->kind) && p->expected_valid && block_id_equal(&p->block, &p->expected);
     default:
         return false;
     }
@@ -106,7 +146,7 @@ int proposal_decode(const uint8_t *data, size_t len, struct proposal *ret_propos
     h.version = le16toh(h.version);
     if (le32toh(h.magic) != PROPOSAL_MAGIC)
         return OC_ECORRUPT;
-    if (h.version > PROPOSAL_VERSION || (h.version == PROPOSAL_VERSION && h.kind > PROPOSAL_REWIND))
+    if (h.version > PROPOSAL_VERSION || (h.version == PROPOSAL_VERSION && h.kind > PROPOSAL_NAME_CHAIN))
         return OC_EVERSION;
     struct proposal p = {.kind = (enum proposal_kind)h.kind,
                          .expected_valid = h.flags != 0,
@@ -121,6 +161,9 @@ int proposal_decode(const uint8_t *data, size_t len, struct proposal *ret_propos
         le64toh(h.truncate_height) != (p.kind == PROPOSAL_REPLACE ? p.block.number : 0) ||
         le64toh(h.record_len) != p.record_len || !is_consistent(&p))
         return OC_ECORRUPT;
+    memcpy(body_of(&p), data + sizeof h, body_len(p.kind));
+    convert_body(&p);
+    p.record_len -= body_len(p.kind);
     if (p.record_len > 0) {
         p.record = data + sizeof h;
         int rc = payload_view_open(p.record, p.record_len, &view);
@@ -157,7 +200,7 @@ bool proposal_is_too_new(const uint8_t *data, size_t len, char ret_text[TEXT_SIZ
     if (le16toh(h.version) > PROPOSAL_VERSION)
         snprintf(ret_text, TEXT_SIZE, "has version %u, and this release reads up to %d", le16toh(h.version),
                  PROPOSAL_VERSION);
-    else if (h.kind > PROPOSAL_REWIND)
+    else if (h.kind > PROPOSAL_NAME_CHAIN)
         snprintf(ret_text, TEXT_SIZE, "has kind %u, which is above level %d", h.kind, LEVEL_HIGHEST);
     else
         snprintf(ret_text, TEXT_SIZE, "has a record of version %u with a payload of version %u",
@@ -187,8 +230,14 @@ bool proposal_displaces(const struct proposal *p, const struct block_id *newest)
     case PROPOSAL_ADOPT:
         return true;
     case PROPOSAL_REWIND: /* a member that no longer has the block drops all */
+    case PROPOSAL_MOVE:
         return !block_id_equal(newest, &p->block);
     default:
         return false;
     }
+}
+
+bool proposal_adds_block(const struct proposal *p, bool is_empty)
+{
+    return p->kind < PROPOSAL_REWIND || is_empty;
 }

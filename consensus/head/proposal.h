@@ -1,5 +1,5 @@
 /* A COMMAND entry of the log proposes a new unsafe head. Its header names the new block and the head that the proposal
- * expects. The payload record follows. All members accept or refuse proposals by the rule below. Pure.
+ * expects. The payload record follows, or the evidence. All members accept or refuse proposals by the rule below. Pure.
  *
  *   struct entry *e = proposal_entry_new(record_len);
  *   copy the record to proposal_entry_record(e); check and judge it; proposal_entry_seal(e, &p)
@@ -24,6 +24,8 @@ enum proposal_kind {
     PROPOSAL_REPLACE,    /* drop all blocks from this height on, then add this one */
     PROPOSAL_ADOPT,      /* drop all blocks, then make this one the head; may have no record */
     PROPOSAL_REWIND,     /* drop all blocks above this one, for the reason given; has no record */
+    PROPOSAL_MOVE,       /* the same with evidence. The block may also be above the head */
+    PROPOSAL_NAME_CHAIN, /* says which chain this is, and leaves the head alone */
 };
 
 /* The level that all members must have before this kind is proposed (see level.h). */
@@ -35,19 +37,23 @@ struct proposal {
     struct block_id expected;
     struct block_id block;     /* what the head will be */
     uint64_t proposer;         /* raft id */
-    enum rewind_reason reason; /* only for REWIND */
+    enum rewind_reason reason; /* only for REWIND and MOVE */
+    struct evidence evidence;  /* only for MOVE */
+    struct chain_id chain;     /* only for NAME_CHAIN; may be unknown */
     /* These come from the record. */
     uint8_t parent_hash[HASH_SIZE]; /* all zero without a record */
     struct l1_origin origin;
     const uint8_t *record; /* NULL when record_len is 0 */
-    size_t record_len;     /* 0 only for ADOPT and REWIND */
+    size_t record_len;     /* never 0 for EXTEND and REPLACE */
 };
 
 /* NULL: out of memory, or the record is too large. */
 struct entry *proposal_entry_new(size_t record_len);
+/* The same for a kind of proposal without a record. */
+struct entry *proposal_entry_new_bare(enum proposal_kind kind);
 uint8_t *proposal_entry_record(struct entry *e);
 size_t proposal_entry_record_len(const struct entry *e);
-/* Writes the header. */
+/* Writes all but the record. */
 void proposal_entry_seal(struct entry *e, const struct proposal *p);
 
 /* Checks everything but the payload's contents. ret_proposal borrows `data`. Returns 0, OC_EVERSION if a later version
@@ -72,5 +78,7 @@ enum proposal_result {
 enum proposal_result proposal_accept(struct entry *e, const struct block_id *head, struct proposal *ret_proposal);
 /* Whether an accepted proposal removes this block, which is the newest of the chain. */
 bool proposal_displaces(const struct proposal *p, const struct block_id *newest);
+/* Whether it adds its block when those are removed. is_empty: no block is left. */
+bool proposal_adds_block(const struct proposal *p, bool is_empty);
 
 #endif

@@ -146,10 +146,34 @@ static void record_origin_fields(struct layout *l, struct msg_self_record *r)
     bytes(l, r->went_back_from.hash, HASH_SIZE);
 }
 
-static void acknowledged_fields(struct layout *l, struct msg_self_record *r)
+static void block_fields(struct layout *l, struct block_id *b)
 {
-    u64(l, &r->acknowledged.number);
-    bytes(l, r->acknowledged.hash, HASH_SIZE);
+    u64(l, &b->number);
+    bytes(l, b->hash, HASH_SIZE);
+}
+
+static void l1_view_fields(struct layout *l, struct l1_view *v)
+{
+    block_fields(l, &v->head);
+    bytes(l, v->parent_hash, HASH_SIZE);
+    block_fields(l, &v->confirmed);
+    block_fields(l, &v->lost);
+    bytes(l, v->instead, HASH_SIZE);
+}
+
+static void facts_fields(struct layout *l, struct chain_facts *f)
+{
+    u64(l, &f->chain.l1_id);
+    u64(l, &f->chain.l2_id);
+    bytes(l, f->chain.genesis, HASH_SIZE);
+    u64(l, &f->node_id);
+    block_fields(l, &f->finalized);
+    block_fields(l, &f->ancestor);
+    block_fields(l, &f->invalid);
+    l1_view_fields(l, &f->node_l1);
+    u64(l, &f->endpoint_state);
+    u64(l, &f->endpoint_id);
+    l1_view_fields(l, &f->endpoint);
 }
 
 static void member_fields(struct layout *l, struct member *m)
@@ -308,7 +332,8 @@ void frame_put_record(struct frame_out *out, const struct frame_record *record)
     record_origin_fields(&l, &r.record);
     reached_fields(&l, &r);
     u64(&l, &r.record.priority);
-    acknowledged_fields(&l, &r.record);
+    block_fields(&l, &r.record.acknowledged);
+    facts_fields(&l, &r.record.facts);
     finish_small(out, (struct frame_fields){.kind = FRAME_RECORD}, &l);
 }
 
@@ -377,7 +402,12 @@ int frame_get_record(const uint8_t *data, size_t len, struct frame_record *ret)
     if (len >= RECORD_BYTES + REACHED_BYTES + sizeof ret->record.priority)
         u64(&l, &ret->record.priority);
     if (len >= RECORD_BYTES + REACHED_BYTES + sizeof ret->record.priority + sizeof ret->record.acknowledged)
-        acknowledged_fields(&l, &ret->record);
+        block_fields(&l, &ret->record.acknowledged);
+    if (len >= RECORD_BYTES + REACHED_BYTES + sizeof ret->record.priority + sizeof ret->record.acknowledged +
+                   sizeof ret->record.facts)
+        facts_fields(&l, &ret->record.facts);
+    if (ret->record.facts.endpoint_state >= L1_ENDPOINT_COUNT)
+        ret->record.facts.endpoint_state = L1_ENDPOINT_SILENT; /* from a later version */
     ret->valid = valid == 1;
     if (ret->record.reason >= READY_REASON_COUNT)
         ret->record.reason = READY_UNKNOWN; /* from a later version: not ready in any case */

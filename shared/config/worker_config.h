@@ -53,7 +53,8 @@ struct config_consensus {
     uint64_t trailing_logs;
     uint64_t window_payloads;
     uint64_t window_bytes;
-    uint64_t max_level; /* 0: not set */
+    uint64_t keep_bytes; /* --raft.keep-bytes */
+    uint64_t max_level;  /* 0: not set */
     uint32_t auto_rejoin;
     uint32_t had_blocks; /* an earlier process of this conductor was in a cluster with blocks */
     struct member_list listed;
@@ -69,6 +70,7 @@ struct config_healthd {
     char supervisor_rpc[CONFIG_URL_SIZE];
     char el_p2p_rpc[CONFIG_URL_SIZE];
     char boost_next_url[CONFIG_URL_SIZE];
+    char l1_rpc[CONFIG_URL_SIZE]; /* http or https; may hold a key, so never log it */
     uint64_t interval_ms;
     uint64_t unsafe_interval_ms;
     uint64_t safe_interval_ms;
@@ -83,6 +85,8 @@ struct config_healthd {
     uint32_t boost_enabled;
     uint32_t boost_next_enabled;
     uint32_t node_managed;
+    uint32_t is_witness; /* there is no op-node: only L1 is asked */
+    uint32_t reserved;
 };
 
 #define ORIGINS_MAX 16

@@ -3,6 +3,8 @@
 #ifndef OC_SHARED_PROTO_MESSAGE_BODIES_H
 #define OC_SHARED_PROTO_MESSAGE_BODIES_H
 
+#include "shared/proto/chain_facts.h"
+
 #include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
@@ -11,20 +13,8 @@
 #define SERVER_ID_SIZE 128
 #define VERSION_SIZE 32
 #define SERVER_ADDR_SIZE 264 /* host:port */
-#define CLUSTER_SERVERS_MAX 16
-#define HASH_SIZE 32
 #define BUILD_ID_SIZE 64
 #define TEXT_SIZE 256 /* an error message */
-
-struct block_id {
-    uint64_t number;
-    uint8_t hash[HASH_SIZE];
-};
-
-static inline bool block_id_equal(const struct block_id *a, const struct block_id *b)
-{
-    return a->number == b->number && memcmp(a->hash, b->hash, HASH_SIZE) == 0;
-}
 
 struct msg_empty {
     uint64_t reserved; /* a body cannot be empty */
@@ -127,6 +117,7 @@ struct msg_export_result {
     /* Of the payload records in the fd; 0 without fd. Each record follows its length as u64. */
     uint64_t record_count;
     uint64_t total_bytes;
+    uint64_t is_partial; /* there were too many: `head` is only the last one in the fd. Ask again for the rest */
 };
 
 /* Tells consensus whether op-node may replace blocks. Granted: op-node stands on the consensus head in this term. */
@@ -182,6 +173,8 @@ struct msg_head_event {
     struct block_id parent; /* ABANDONED: of the refused payload */
     /* REWOUND: the first block that was given up, and the L1 block that it builds on. All zero: not known. */
     struct block_id first, lost_l1;
+    struct evidence evidence;  /* REWOUND, ADOPTED. EVIDENCE_NONE: the entry is of a level that stores none */
+    char witnesses[TEXT_SIZE]; /* their names, with commas */
 };
 
 /* Why a node cannot sequence. */
@@ -207,6 +200,8 @@ enum ready_reason {
     READY_COMPARING,    /* its op-node went back, and compares its blocks with L1 */
     READY_OTHER_BRANCH, /* its op-node is on blocks that consensus does not have */
     READY_REFUSES,      /* its op-node has got the next block of consensus, and does not take it */
+    READY_OTHER_CHAIN,  /* its op-node follows another chain */
+    READY_SHARED_NODE,  /* another member has the same op-node */
     READY_REASON_COUNT
 };
 
@@ -227,6 +222,7 @@ struct msg_self_record {
     struct block_id went_back_from;
     uint64_t priority;            /* --raft.priority while it can take over at once, else 0 */
     struct block_id acknowledged; /* consensus fills it in on a leader: see leader_view_find_acknowledged() */
+    struct chain_facts facts;
 };
 
 /* ---- op-node ---- */
@@ -281,6 +277,7 @@ struct msg_health {
     /* The last time that op-node left blocks on purpose: the newest of them, and where it went back to. */
     uint64_t left_count; /* how often; 0: never */
     struct block_id left_head, left_for;
+    struct chain_facts facts;
     char text[TEXT_SIZE]; /* what failed, "" when nothing */
 };
 

@@ -6,7 +6,7 @@
 
 #include <stdbool.h>
 
-#define SANDBOX_URLS_MAX 5
+#define SANDBOX_URLS_MAX 6
 
 struct sandbox_needs {
     bool serves;                        /* accepts connections */

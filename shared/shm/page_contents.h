@@ -59,6 +59,16 @@ struct page_consensus {
     struct block_id refused;       /* a majority of the op-nodes does not take this block; all zero: none */
     struct block_id majority_head; /* the head to go back to: see conductor_status */
     uint64_t op_node_left;         /* this node's op-node is on blocks that consensus does not have */
+    struct chain_id chain;         /* that this cluster sequences */
+    uint64_t placement;            /* enum placement, of … */
+    struct block_id placed_head;   /* … this head of this node's op-node */
+    /* A voter's op-node went back to this block, perhaps because of a reorg of L1. No majority can prove that, and the
+     * chain stands still. All zero: it is not so. */
+    struct block_id unproven;
+    /* The blocks that this node can give to op-node: the newest ones, without a gap. */
+    uint64_t kept_count, kept_bytes;
+    uint64_t kept_limit_bytes; /* by the flag, or by the free space if that allows less */
+    uint64_t kept_is_capped;   /* that limit has cost blocks that are still not safe */
     uint64_t disk_bytes;
     uint64_t certificate_expires_s; /* Unix time; 0: no TLS between conductors */
     uint64_t tls_refused_total;     /* connections of other conductors */

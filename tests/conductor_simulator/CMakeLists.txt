@@ -1,7 +1,6 @@
 # Whole conductors. Some objects stand in for the product's (see world.h), so they come before the libraries.
-add_executable(conductor_sim blocks.c channels.c checks.c consensus.c faults.c health.c l1.c main.c operator.c opnode.c
-                             opnode_derive.c opnode_gossip.c opnode_rpc.c scenarios.c peer_probe.c rpc.c stubs.c
-                             supervisor.c world.c ${CMAKE_SOURCE_DIR}/tests/l1_attributes.c
+file(GLOB OC_CONDUCTOR_SIM_SOURCES CONFIGURE_DEPENDS *.c)
+add_executable(conductor_sim ${OC_CONDUCTOR_SIM_SOURCES} ${CMAKE_SOURCE_DIR}/tests/l1_attributes.c
                              ${CMAKE_SOURCE_DIR}/tests/unit/consensus/head/make_record.c)
 target_link_libraries(conductor_sim PRIVATE oc_consensus_node oc_consensus_peers oc_simulation oc_conductor
                                             oc_healthd oc_shared)

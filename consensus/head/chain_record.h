@@ -1,0 +1,53 @@
+/* The replicated record of the chain: which chain it is, the hashes and L1 origins of its blocks, and the blocks that
+ * were given up. It holds no payloads, so it reaches back to the finalized block whatever the limits on those are.
+ * Every member applies the same entries to it. Only how much each has forgotten differs. Pure. */
+#ifndef OC_CONSENSUS_HEAD_CHAIN_RECORD_H
+#define OC_CONSENSUS_HEAD_CHAIN_RECORD_H
+
+#include "consensus/head/proposal.h"
+
+/* It never forgets the newest blocks, and has an end if nothing becomes final. L1 takes no batch that is older than 12
+ * hours, which are 216,000 blocks of 200 ms. */
+#define RECORD_BLOCKS_MIN 1024
+#define RECORD_BLOCKS_MAX (1u << 18)
+#define RECORD_GIVEN_UP_MAX 8192
+
+/* The blocks that build on one L1 block. */
+struct epoch {
+    uint64_t first;         /* the number of its first block in the record */
+    uint64_t is_whole;      /* that is its first block in the chain, too */
+    struct block_id origin; /* all zero: the blocks do not name one, or only their hashes are known */
+};
+
+struct chain_record;
+
+struct chain_record *chain_record_new(void);    /* NULL: out of memory */
+void chain_record_free(struct chain_record *r); /* accepts NULL */
+
+/* Takes a proposal that proposal_accept has accepted on this record's head. Without memory, old blocks are forgotten.
+ */
+void chain_record_apply(struct chain_record *r, const struct proposal *p);
+/* Nothing below this block is needed any more. */
+void chain_record_forget_below(struct chain_record *r, uint64_t number);
+
+/* All results are borrowed until the next change. */
+const struct chain_id *chain_record_id(const struct chain_record *r);
+/* The highest level of any entry so far (level.h). No member can have a lower one. */
+unsigned chain_record_level(const struct chain_record *r);
+const struct block_id *chain_record_head(const struct chain_record *r);          /* NULL: there is none */
+uint64_t chain_record_first(const struct chain_record *r);                       /* the oldest block that it has */
+const uint8_t *chain_record_hash(const struct chain_record *r, uint64_t number); /* NULL: not in the record */
+bool chain_record_has(const struct chain_record *r, const struct block_id *block);
+/* The epoch of this block; NULL: not in the record. */
+const struct epoch *chain_record_epoch_of(const struct chain_record *r, uint64_t number);
+/* The newest epoch is number 0; NULL: there are not so many. */
+const struct epoch *chain_record_epoch_back(const struct chain_record *r, size_t back);
+/* Whether this block was in the chain, was given up, and has not come back. */
+bool chain_record_gave_up(const struct chain_record *r, const struct block_id *block);
+
+/* The record as one part of a snapshot. NULL: out of memory. */
+struct entry *chain_record_save(const struct chain_record *r);
+/* Checks every byte, because they may come from another member. Returns 0, OC_ECORRUPT, OC_EVERSION or -ENOMEM. */
+int chain_record_load(struct entry *part, struct chain_record **ret_record);
+
+#endif

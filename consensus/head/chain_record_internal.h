@@ -1,0 +1,30 @@
+/* Shared by chain_record.c and chain_record_part.c. */
+#ifndef OC_CONSENSUS_HEAD_CHAIN_RECORD_INTERNAL_H
+#define OC_CONSENSUS_HEAD_CHAIN_RECORD_INTERNAL_H
+
+#include "consensus/head/chain_record.h"
+
+/* An array that grows at its end, and loses its oldest items at `max`. */
+struct series {
+    uint8_t *items;
+    size_t item_bytes, count, room, max;
+};
+
+struct chain_record {
+    struct chain_id id;
+    unsigned level;
+    struct block_id head;
+    struct series hashes;   /* of the blocks up to the head */
+    struct series epochs;   /* struct epoch. The first may begin below the oldest hash */
+    struct series given_up; /* struct block_id */
+};
+
+/* Makes room for `count` items. Returns 0, OC_ERANGE or -ENOMEM. */
+int series_reserve(struct series *s, size_t count);
+
+static inline void *series_at(const struct series *s, size_t i)
+{
+    return s->items + i * s->item_bytes;
+}
+
+#endif

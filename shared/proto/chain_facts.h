@@ -1,0 +1,108 @@
+/* What a member knows about the chain and about L1, and what consensus makes of it. Members report facts and never
+ * conclusions: consensus/head/judge_head.h draws those. In all of these structs, zero means "not known". */
+#ifndef OC_SHARED_PROTO_CHAIN_FACTS_H
+#define OC_SHARED_PROTO_CHAIN_FACTS_H
+
+#include <stdbool.h>
+#include <stdint.h>
+#include <string.h>
+
+#define CLUSTER_SERVERS_MAX 16
+#define HASH_SIZE 32
+
+struct block_id {
+    uint64_t number;
+    uint8_t hash[HASH_SIZE];
+};
+
+static inline bool block_id_equal(const struct block_id *a, const struct block_id *b)
+{
+    return a->number == b->number && memcmp(a->hash, b->hash, HASH_SIZE) == 0;
+}
+
+static inline bool hash_is_known(const uint8_t hash[HASH_SIZE])
+{
+    static const uint8_t NONE[HASH_SIZE];
+    return memcmp(hash, NONE, HASH_SIZE) != 0;
+}
+
+/* Which chain it is. */
+struct chain_id {
+    uint64_t l1_id, l2_id;
+    uint8_t genesis[HASH_SIZE];
+};
+
+static inline bool chain_id_is_known(const struct chain_id *c)
+{
+    return c->l2_id != 0;
+}
+
+/* A chain that is not known differs from none. */
+static inline bool chain_id_differs(const struct chain_id *a, const struct chain_id *b)
+{
+    return chain_id_is_known(a) && chain_id_is_known(b) && memcmp(a, b, sizeof *a) != 0;
+}
+
+/* L1 as one source shows it. An origin is an L1 block that blocks of this chain build on. */
+struct l1_view {
+    struct block_id head;
+    uint8_t parent_hash[HASH_SIZE]; /* of the head */
+    struct block_id confirmed;      /* the newest origin that it has */
+    struct block_id lost;           /* the origin after that one, if it has another block there … */
+    uint8_t instead[HASH_SIZE];     /* … and that block */
+};
+
+enum l1_endpoint {
+    L1_ENDPOINT_NONE,        /* the member has no --l1.rpc */
+    L1_ENDPOINT_SILENT,      /* no recent answer */
+    L1_ENDPOINT_OTHER_CHAIN, /* its chain id is wrong, or it has none of the origins */
+    L1_ENDPOINT_ANSWERS,
+    L1_ENDPOINT_COUNT
+};
+
+struct chain_facts {
+    struct chain_id chain;     /* that op-node follows */
+    uint64_t node_id;          /* a checksum of op-node's peer id */
+    struct block_id finalized; /* op-node's finalized_l2 */
+    struct block_id ancestor;  /* of op-node's head, at the height that consensus has asked for */
+    struct block_id invalid;   /* op-node says that the hash of this block does not match its contents */
+    struct l1_view node_l1;    /* from the L1 heads that op-node has seen without a break or a skip */
+    uint64_t endpoint_state;   /* enum l1_endpoint */
+    uint64_t endpoint_id;      /* the chain id that --l1.rpc answers */
+    struct l1_view endpoint;   /* only with L1_ENDPOINT_ANSWERS */
+};
+
+/* ---- conclusions ---- */
+
+/* These numbers are stored in the log. */
+enum evidence_kind {
+    EVIDENCE_NONE,
+    EVIDENCE_L1_HASH,    /* a majority has `found` in place of the origin `lost` */
+    EVIDENCE_NEW_ORIGIN, /* a majority shares an L1 head, on which the sequencer builds on `found` in place of `lost` */
+    EVIDENCE_WENT_BACK,  /* a majority shares the L1 head `found`, and has left all blocks from the origin `lost` on */
+    EVIDENCE_DERIVED,    /* a majority has derived `found` from L1, and it does not lead to or from the block `lost` */
+    EVIDENCE_BAD_HASH,   /* a majority says that the hash of the block `lost` does not match its contents */
+    EVIDENCE_REFUSED,    /* a majority does not take the block `lost`, and --raft.drop-refused-blocks is set */
+    EVIDENCE_OPERATOR,
+    EVIDENCE_DESCENDS, /* the witnesses have `found`, which builds on the head: no block goes */
+    EVIDENCE_KIND_COUNT
+};
+
+/* Why the head moved without a commit. */
+struct evidence {
+    uint32_t kind;   /* enum evidence_kind */
+    uint32_t voters; /* how many the cluster had */
+    struct block_id lost, found;
+    uint64_t witnesses[CLUSTER_SERVERS_MAX]; /* their raft ids; then zeros */
+};
+
+/* Where an op-node's head is, by the record of the chain and by what the members report. */
+enum placement {
+    PLACED_ON_CHAIN, /* at the head, below it, or on a block that consensus has not heard of yet */
+    PLACED_IN_DOUBT, /* it went back to the end of an epoch, and nothing shows yet whether L1 still has the next one */
+    PLACED_LEFT,     /* it is below blocks that must go */
+    PLACED_DOOMED,   /* on a block that must go, and has not gone yet */
+    PLACED_ASTRAY,   /* on a block that was given up, or on another block than the chain has at that height */
+};
+
+#endif
