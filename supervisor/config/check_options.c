@@ -295,7 +295,7 @@ static int check_command(const struct check *c)
     if (o->raft_witness)
         return FAIL_CONFIG(c, "--raft.witness runs no op-node: drop the op-node command");
     if (by_flag && command_words_split(text, &o->command_words) < 0)
-        return FAIL_CONFIG(c, "--node.command \"%.200s\" has an open quote or ends with a backslash", text);
+        return FAIL_CONFIG(c, "--node.command has an open quote or ends with a backslash");
     o->node_argv = by_flag ? o->command_words : c->given->command;
     if (o->node_argv[0] == NULL || *o->node_argv[0] == '\0')
         return FAIL_CONFIG(c, "the op-node command is empty: name the program after '--' or in --node.command");
@@ -425,7 +425,7 @@ int options_check(struct options *opts, const struct given *given, char *err, si
         check_url(&c, "execution.rpc", "missing geth RPC", opts->execution_rpc, node) != 0 ||
         check_url(&c, "supervisor.rpc", "invalid supervisor RPC", opts->supervisor_rpc, false) != 0 ||
         check_boost(&c) != 0 || check_health(&c) != 0 || check_raft(&c) != 0 || check_rpc(&c) != 0 ||
-        check_relay(&c) != 0 || check_command(&c) != 0)
+        check_relay(&c) != 0 || check_command(&c) != 0 || options_read_l1(opts, given, err, err_size) != 0)
         return OC_ESYNTAX;
     return 0;
 }

@@ -145,8 +145,13 @@ static void env_read(struct given *given, char *const envp[])
 static void env_warn_unknown(struct options *opts, char *const envp[])
 {
     for (; envp != NULL && *envp != NULL; envp++) {
-        if (env_is_unknown(*envp))
-            options_warn(opts, *envp, "Unknown env var");
+        char hidden[sizeof opts->warnings[0].env_var];
+
+        if (!env_is_unknown(*envp))
+            continue;
+        /* A URL may hold a key. */
+        snprintf(hidden, sizeof hidden, "%.*s=(hidden)", (int)strcspn(*envp, "="), *envp);
+        options_warn(opts, strstr(*envp, "://") != NULL ? hidden : *envp, "Unknown env var");
     }
 }
 

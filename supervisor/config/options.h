@@ -43,12 +43,14 @@ struct options {
     uint64_t raft_priority;
     uint64_t window_payloads;
     uint64_t window_bytes;
+    uint64_t keep_bytes;
     uint64_t max_level; /* 0: not set */
 
     /* ---- the node and its health ---- */
     char node_rpc[CONFIG_URL_SIZE];
     char execution_rpc[CONFIG_URL_SIZE];
     char supervisor_rpc[CONFIG_URL_SIZE];
+    char l1_rpc[CONFIG_URL_SIZE]; /* "": none. May hold a key, so never log it */
     uint64_t health_interval_ms;
     uint64_t unsafe_interval_ms;
     bool safe_enabled;

@@ -31,6 +31,9 @@ int options_read_members(struct options *opts, const struct given *given, char *
 /* Reads --rpc.allowed-origins. Returns like options_check. */
 int options_read_origins(struct options *opts, const struct given *given, char *err, size_t err_size);
 
+/* Reads --l1.rpc, or takes the L1 URL from node_argv and the environment. Returns like options_check. */
+int options_read_l1(struct options *opts, const struct given *given, char *err, size_t err_size);
+
 /* Splits a command line into words like a POSIX shell: quotes and backslashes work, nothing is expanded. *ret_argv is
  * NULL-terminated; the caller frees it with one free(). Returns 0, OC_ESYNTAX (an open quote or a trailing backslash)
  * or -ENOMEM. */

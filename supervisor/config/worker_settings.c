@@ -57,6 +57,7 @@ void worker_settings_for_consensus(const struct options *opts, uint32_t incarnat
     ret->trailing_logs = opts->trailing_logs;
     ret->window_payloads = opts->window_payloads;
     ret->window_bytes = opts->window_bytes;
+    ret->keep_bytes = opts->keep_bytes;
     ret->max_level = opts->max_level;
 }
 
@@ -69,6 +70,7 @@ void worker_settings_for_healthd(const struct options *opts, uint32_t incarnatio
     pack_string(ret->supervisor_rpc, sizeof ret->supervisor_rpc, opts->supervisor_rpc);
     pack_string(ret->el_p2p_rpc, sizeof ret->el_p2p_rpc, opts->el_p2p_rpc);
     pack_string(ret->boost_next_url, sizeof ret->boost_next_url, opts->boost_next_url);
+    pack_string(ret->l1_rpc, sizeof ret->l1_rpc, opts->l1_rpc);
     ret->interval_ms = opts->raft_witness ? WITNESS_INTERVAL_MS : opts->health_interval_ms;
     ret->unsafe_interval_ms = opts->unsafe_interval_ms;
     ret->safe_interval_ms = opts->safe_interval_ms;
@@ -83,6 +85,7 @@ void worker_settings_for_healthd(const struct options *opts, uint32_t incarnatio
     ret->boost_enabled = opts->boost_enabled;
     ret->boost_next_enabled = opts->boost_next_enabled;
     ret->node_managed = opts->node_argv != NULL;
+    ret->is_witness = opts->raft_witness;
 }
 
 void worker_settings_for_rpcd(const struct options *opts, uint32_t incarnation, struct config_rpcd *ret)

@@ -1,5 +1,6 @@
 # Folders as in supervisor/.
-oc_add_unit_test(config_options SOURCES config/options_test.c config/options_error_test.c LIBS oc_conductor)
+oc_add_unit_test(config_options SOURCES config/options_test.c config/options_error_test.c config/l1_endpoint_test.c
+                 LIBS oc_conductor)
 target_compile_definitions(config_options PRIVATE JWT_SECRET_FILE="${CMAKE_CURRENT_SOURCE_DIR}/config/jwt.hex")
 
 # Hundreds of millions of calls of a pure function: a copy as fast as the product's. The other tests have the one with

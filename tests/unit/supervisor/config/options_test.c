@@ -22,6 +22,8 @@
 
 extern const struct CMUnitTest options_error_tests[];
 extern const size_t options_error_test_count;
+extern const struct CMUnitTest l1_endpoint_tests[];
+extern const size_t l1_endpoint_test_count;
 
 static size_t split(char *text, const char *separators, char **words)
 {
@@ -81,6 +83,7 @@ static const struct value_case value_cases[] = {
     {"raft.snapshot-threshold", "8_192", "-1", NULL},
     {"raft.trailing-logs", "10240", "1e3", NULL},
     {"raft.priority", "10", "-1", NULL},
+    {"raft.keep-bytes", "0", "8G", NULL},
     {"raft.window-payloads", "16", "x", NULL},
     {"raft.window-bytes", "1048576", "1M", NULL},
     {"raft.drop-refused-blocks", "true", "2", NULL},
@@ -88,6 +91,7 @@ static const struct value_case value_cases[] = {
     {"node.rpc", "http://node:1", NULL, NULL},
     {"execution.rpc", "https://el:2/path", NULL, NULL},
     {"supervisor.rpc", "http://sup:3", NULL, NULL},
+    {"l1.rpc", "https://l1:4/key", NULL, NULL},
     {"node.command", "/usr/bin/op-node", NULL, NULL},
     {"node.stop-timeout", "3s", "3", NULL},
     {"node.restart-delay-max", "250ms", "250", NULL},
@@ -453,6 +457,7 @@ static void test_config_pack(void **state)
     assert_int_equal(cons->bind_port, 50050);
     assert_int_equal(cons->bootstrap, 1);
     assert_int_equal(cons->election_timeout_ms, 300);
+    assert_int_equal(cons->keep_bytes, UINT64_C(8) << 30);
     worker_settings_for_healthd(&p.opts, 1, health);
     assert_int_equal(health->common.role, ROLE_HEALTHD);
     assert_string_equal(health->node_rpc, "http://127.0.0.1:8547");
@@ -482,5 +487,6 @@ int main(void)
         cmocka_unit_test(test_config_pack),
     };
     int failed = cmocka_run_group_tests_name("options", tests, NULL, NULL);
+    failed += _cmocka_run_group_tests("L1 endpoint", l1_endpoint_tests, l1_endpoint_test_count, NULL, NULL);
     return failed + _cmocka_run_group_tests("option errors", options_error_tests, options_error_test_count, NULL, NULL);
 }

@@ -1,0 +1,97 @@
+/* Which L1 endpoint healthd gets, and that no message shows a key in its URL. */
+#include "options_helper.h"
+#include "supervisor/config/worker_settings.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#define KEY "5ec2e7"
+#define WITNESS "--consensus.addr=127.0.0.1 --consensus.port 1 --raft.server.id w --raft.storage.dir /r --raft.witness "
+#define QUIET "--rpc.addr=127.0.0.1 "
+
+static struct parsed parsed;
+
+static void test_the_flag_or_else_the_url_of_op_node(void **state)
+{
+    static const struct {
+        const char *line, *env, *url, *warning;
+    } cases[] = {
+        {"", "", "", NULL},
+        {"", "OP_NODE_L1_ETH_RPC=http://not-managed", "", NULL},
+        {"--l1.rpc=https://l1/v2/" KEY, "", "https://l1/v2/" KEY, NULL},
+        {"", "OP_CONDUCTOR_L1_RPC=http://u:" KEY "@[::1]:8545", "http://u:" KEY "@[::1]:8545", NULL},
+        {"--l1.rpc=http://own -- op-node --l1=http://a", "", "http://own", NULL},
+        {"--l1.rpc=none -- op-node --l1=http://a", "", "", NULL},
+        {"--l1.rpc=none -- op-node --l1=ws://a", "", "", NULL},
+        {"-- op-node --l1=http://a", "OP_CONDUCTOR_L1_RPC=", "http://a", NULL},
+        {"-- op-node --l1 http://a", "", "http://a", NULL},
+        {"-- op-node -l1=http://a", "", "http://a", NULL},
+        {"-- op-node -l1 http://a --l1.beacon=http://b --l1.trustrpc", "", "http://a", NULL},
+        {"-- op-node --l1=http://a --l1 http://b", "OP_NODE_L1_ETH_RPC=http://c", "http://b", NULL},
+        {"--node.command=op-node", "OP_NODE_L1_ETH_RPC=http://c?key=" KEY, "http://c?key=" KEY, NULL},
+        {"", "OP_CONDUCTOR_NODE_COMMAND=op-node --l1 'http://a/b'", "http://a/b", NULL},
+        {"-- op-node --l1=wss://a/" KEY, "OP_NODE_L1_ETH_RPC=http://c", "", "is a WebSocket URL"},
+        {"-- op-node --l1=/run/" KEY "/geth.ipc", "", "", "does not start with http"},
+        {"-- op-node --l1.beacon=http://b", "OP_NODE_L1_ETH_RPC=", "", "is not in its command"},
+        {"-- op-node --l1", "", "", "is not in its command"},
+    };
+    static struct config_healthd config;
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        char line[1024];
+        snprintf(line, sizeof line, REQUIRED QUIET "%s", cases[i].line);
+        assert_int_equal(parse_line(&parsed, line, cases[i].env), OPTIONS_RUN);
+        worker_settings_for_healthd(&parsed.opts, 1, &config);
+        assert_string_equal(config.l1_rpc, cases[i].url);
+        assert_false(config.is_witness);
+        assert_int_equal(parsed.opts.warning_count, cases[i].warning != NULL);
+        if (cases[i].warning != NULL) {
+            assert_non_null(strstr(parsed.opts.warnings[0].message, cases[i].warning));
+            assert_non_null(strstr(parsed.opts.warnings[0].message, "--l1.rpc"));
+            assert_null(strstr(parsed.opts.warnings[0].message, KEY));
+        }
+        parsed_free(&parsed);
+    }
+    assert_int_equal(parse_line(&parsed, WITNESS "--l1.rpc=http://a", ""), OPTIONS_RUN);
+    worker_settings_for_healthd(&parsed.opts, 1, &config);
+    assert_string_equal(config.l1_rpc, "http://a");
+    assert_true(config.is_witness);
+    parsed_free(&parsed);
+}
+
+static void expect_refused(const char *env, const char *why)
+{
+    assert_int_equal(parse_line(&parsed, REQUIRED, env), OPTIONS_CONFIG_ERROR);
+    assert_non_null(strstr(parsed.report.error, why));
+    assert_null(strstr(parsed.report.error, KEY));
+    parsed_free(&parsed);
+}
+
+static void test_a_mistake_is_named_without_the_key(void **state)
+{
+    char env[CONFIG_URL_SIZE + 64];
+    (void)state;
+    expect_refused("OP_CONDUCTOR_L1_RPC=wss://l1/" KEY, "--l1.rpc is a WebSocket URL");
+    expect_refused("OP_CONDUCTOR_L1_RPC=l1/" KEY, "--l1.rpc does not start with");
+    expect_refused("OP_CONDUCTOR_L1_RPC=https://l1/" KEY " ", "--l1.rpc contains a blank");
+    expect_refused("OP_CONDUCTOR_L1_RPC=https:///" KEY, "--l1.rpc has no valid host");
+    expect_refused("OP_CONDUCTOR_L1_RPC=https://u:" KEY "/x@l1", "--l1.rpc has no valid host");
+    snprintf(env, sizeof env, "OP_CONDUCTOR_L1_RPC=https://l1/" KEY "%0*d", CONFIG_URL_SIZE, 0);
+    expect_refused(env, "--l1.rpc is too long");
+    expect_refused("OP_CONDUCTOR_NODE_COMMAND=op-node --l1 'https://l1/" KEY, "--node.command has an open quote");
+
+    assert_int_equal(parse_line(&parsed, REQUIRED QUIET, "OP_CONDUCTOR_L1_URL=https://l1/" KEY), OPTIONS_RUN);
+    assert_string_equal(parsed.opts.warnings[0].env_var, "OP_CONDUCTOR_L1_URL=(hidden)");
+    parsed_free(&parsed);
+}
+
+const struct CMUnitTest l1_endpoint_tests[] = {
+    cmocka_unit_test(test_the_flag_or_else_the_url_of_op_node),
+    cmocka_unit_test(test_a_mistake_is_named_without_the_key),
+};
+const size_t l1_endpoint_test_count = sizeof l1_endpoint_tests / sizeof l1_endpoint_tests[0];
