@@ -5,6 +5,7 @@ Everything listens on loopback, on ports that were free when the cluster was mad
 """
 import base64
 import collections
+import contextlib
 import fcntl
 import hmac
 import http.client
@@ -15,6 +16,7 @@ import random
 import signal
 import socket
 import subprocess
+import sys
 import tempfile
 import threading
 import time
@@ -24,6 +26,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 # process takes one share of the range, so that two of them never pick the same ports.
 PORT_RANGE = range(15000, 32000)
 PORT_SHARES = 34
+L1_RETURN_MARK = 2**64 - 1  # in the file of op-node-sim's L1 (tests/op_node_simulator/l1.c)
 
 
 class RpcError(Exception):
@@ -181,6 +184,7 @@ class Node:
         self.raft_dir = self.dir / "raft"
         self.log_path = self.dir / "op-conductor.log"
         self.journal = self.dir / "journal.jsonl"
+        self.l1_source = None  # another node, whose view of L1 this conductor asks
         self.process = None
         self.all_pids = {}  # pid: when it began
         self.preloaded = None  # preload.Clock or the like: executables and environment of its own
@@ -220,8 +224,20 @@ class Node:
             f"--block-time-ms={c.block_time_ms}", f"--payload-bytes={c.payload_bytes}", *peers, *c.sim_extra, *sim_extra,
         ]
 
+    def is_witness(self, extra=()):
+        return "--raft.witness" in self.command(extra=extra)
+
+    def l1_url(self, extra=()):
+        """Its op-node-sim serves L1, too. A witness has none, and asks that of the first sequencer."""
+        source = self.l1_source or self
+        if source is self and self.is_witness(extra):
+            source = next(n for n in self.cluster.nodes if n is not self and not n.is_witness())
+        return f"http://{source.host}:{source.node_port}/l1"
+
     def start(self, bootstrap=False, extra=(), sim_extra=()):
         self.dir.mkdir(parents=True, exist_ok=True)
+        if self.cluster.l1_rpc:
+            extra = [f"--l1.rpc={self.l1_url(extra)}", *extra]
         with open(self.log_path, "ab") as log:
             self.process = subprocess.Popen(self.command(bootstrap, extra, sim_extra), stdin=subprocess.DEVNULL,
                                             stdout=log, stderr=log, start_new_session=True,
@@ -246,6 +262,8 @@ class Node:
         """Runs conductorctl on this node, without a terminal, and checks its exit code. Returns what it printed, for --json
         only its stdout. `rpc`: where to ask instead of the node's RPC port."""
         secret = {"OP_CONDUCTOR_RPC_JWT_SECRET": str(self.cluster.dir / "jwt.hex")} if self.cluster.secret else {}
+        if code == 0 and "adopt-head" in args and ("--force" in args or "majority" in args):
+            self.cluster.note_forced()
         out = subprocess.run([self.cluster.bin_dir / "conductorctl", "--rpc", rpc or f"http://{self.host}:{self.rpc_port}", *args],
                              env={**os.environ, **secret}, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=60, check=False)
         text = out.stdout if "--json" in args else out.stdout + out.stderr
@@ -328,15 +346,19 @@ class Node:
 
 class Cluster:
     secret = None  # of the RPC: see use_tokens
+    l1_rpc = False  # conductors that start from now on get --l1.rpc
+    true_l1 = None  # the node whose L1 is the canonical one; None: what most nodes were told
+    forced_ms = ()  # see note_forced
 
     def __init__(self, directory, nodes=3, bin_dir=None, block_time_ms=1000, payload_bytes=100_000, sim_extra=(), flags=(),
-                 tokens=False, flashblocks=False):
+                 tokens=False, flashblocks=False, l1_rpc=False):
         self.dir = pathlib.Path(directory)
         self.bin_dir = pathlib.Path(bin_dir or ROOT / "build/release/bin")
         self.block_time_ms = block_time_ms
         self.payload_bytes = payload_bytes
         self.sim_extra = list(sim_extra)
         self.flags = list(flags)  # of every conductor
+        self.l1_rpc = l1_rpc
         if tokens:
             self.use_tokens()
         self.genesis_time = int(time.time())
@@ -418,11 +440,49 @@ class Cluster:
 
     def reorg_l1(self, depth, notice_ms=None):
         """Replaces the newest L1 blocks, for all nodes. notice_ms: {node: how much later its op-node notices}; below 0, it
-        never does by itself. Returns the number of the first replaced block."""
-        first = self.nodes[0].node_call("optimism_syncStatus")["head_l1"]["number"] - depth + 1
-        for n in self.nodes:
+        only does by sequencing. Returns the number of the first replaced block."""
+        up = self.with_op_node()
+        first = up[0].node_call("optimism_syncStatus")["head_l1"]["number"] - depth + 1
+
+        def is_origin():
+            return any(n.node_call("optimism_syncStatus")["unsafe_l2"]["l1origin"]["number"] >= first for n in up)
+
+        # An L1 block that has just appeared is no block's origin yet, and the reorg would touch nothing by chance.
+        if depth > up[0].node_call("sim_status").get("l1_confs", 0):
+            with contextlib.suppress(TimeoutError):  # the chain stands still
+                wait_for(is_origin, 1 + 3 * self.block_time_ms / 1000, "a block on that origin")
+        for n in up:
             n.node_call("sim_set", {"l1_notice_ms": (notice_ms or {}).get(n, 0), "l1_reorg": -first})
+        self.tell_the_stopped(up, first, event="l1_reorg", first=first)
         return first
+
+    def return_l1(self):
+        """L1 takes its newest reorg back, for all nodes."""
+        up = self.with_op_node()
+        for n in up:
+            n.node_call("sim_set", {"l1_return": 1})
+        self.tell_the_stopped(up, L1_RETURN_MARK, event="l1_return")
+
+    def with_op_node(self):
+        """The nodes whose op-node-sim runs."""
+        found = []
+        for n in self.nodes:
+            with contextlib.suppress(ConnectionRefusedError):
+                n.node_call("sim_status")
+                found.append(n)
+        return found
+
+    def tell_the_stopped(self, up, change, **event):
+        """L1 changes for a stopped op-node, too. It finds that in its files when it starts."""
+        for n in self.nodes:
+            if n not in up and (n.dir / "node/l1").exists():
+                with open(n.dir / "node/l1", "ab") as l1, open(n.journal, "a", encoding="ascii") as journal:
+                    l1.write(change.to_bytes(8, sys.byteorder))
+                    journal.write(json.dumps({"t": int(time.time() * 1000), "node": n.name, **event}) + "\n")
+
+    def note_forced(self):
+        """Tells the journal check that an operator is about to give up acknowledged blocks. Node.ctl calls it by itself."""
+        self.forced_ms = (*self.forced_ms, int(time.time() * 1000))
 
     def stop(self):
         """An ordered stop of all, at once. Returns the exit codes."""
@@ -451,6 +511,8 @@ class Cluster:
         # It may compute for seconds, and must not slow down nodes that are measured.
         out = subprocess.run(["nice", "-n", "15", ROOT / "tests/op_node_simulator/journal-check", "--json",
                               "--block-time-ms", str(self.block_time_ms), *map(str, args),
+                              *(f"--forced-at={t}" for t in self.forced_ms),
+                              *([f"--true-l1={self.true_l1.name}"] if self.true_l1 else []),
                               *(str(n.journal) for n in self.nodes if n.journal.exists())],
                              capture_output=True, text=True, timeout=120, check=False)
         if out.returncode != 0:

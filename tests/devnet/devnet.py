@@ -75,7 +75,8 @@ class Devnet:
         self.stopping = False
         self.drawn = 0
         self.restart_at = {}
-        self.cluster = cl.Cluster(args.dir, args.nodes, args.bin_dir, args.block_time, args.payload, flashblocks=args.flashblocks)
+        self.cluster = cl.Cluster(args.dir, args.nodes, args.bin_dir, args.block_time, args.payload, flashblocks=args.flashblocks,
+                                  l1_rpc=True)
 
     def say(self, text):
         if self.tty and self.drawn:

@@ -155,6 +155,12 @@ static void test_l1_origins(void **state)
     assert_false(l1_contradicts(&l, &same, 306000));
     assert_false(l1_contradicts(&l, &next, 302000));                /* L1 has no block of that height */
     assert_int_equal(next_origin(&l, next, 330000, 0).number, 101); /* stays on the dead one */
+    struct block_ref dead = {.number = 9, .l1 = next};
+    assert_false(l1_orphans(&l, &dead, 0, 305999)); /* no next block yet */
+    assert_true(l1_orphans(&l, &dead, 0, 306000));
+    assert_false(l1_orphans(&l, &dead, 2, 311999));
+    assert_true(l1_orphans(&l, &dead, 2, 312000));
+    assert_false(l1_orphans(&l, &parent, 0, 312000));
     assert_int_equal(next_origin(&l, same, 330000, 0).number, 101);
 }
 

@@ -37,6 +37,7 @@ static const struct flag FLAGS[] = {
      "commit every block to a conductor"},
     {"conductor.rpc", "OP_NODE_CONDUCTOR_RPC", KIND_STR, AT(conductor_rpc), "the conductor's URL"},
     {"conductor.rpc-timeout-ms", NULL, KIND_U32, AT(conductor_timeout_ms), "for both tries of a commit together"},
+    {"l1", "OP_NODE_L1_ETH_RPC", KIND_STR, AT(l1_url), "accepted; the simulator computes L1, and serves it at /l1"},
     {"block-time-ms", NULL, KIND_U32, AT(block_time_ms), "50 to 60000"},
     {"l1-block-time-ms", NULL, KIND_U32, AT(l1_block_time_ms), "of the simulated L1 (3000); the same on all nodes"},
     {"sequencer.l1-confs", "OP_NODE_SEQUENCER_L1_CONFS", KIND_U32, AT(l1_confs),

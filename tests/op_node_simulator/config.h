@@ -17,6 +17,7 @@ struct config {
     const char *journal_path; /* NULL: journal.jsonl in data_dir */
     const char *port_file;    /* NULL: none */
     const char *conductor_rpc;
+    const char *l1_url; /* only there for a conductor to read */
     const char *peers[CONFIG_PEERS_MAX];
     uint32_t n_peers;
     const char *switches[CONFIG_SWITCHES_MAX]; /* NAME=VALUE[@MS] */

@@ -6,6 +6,7 @@
 #include "tests/op_node_simulator/gossip.h"
 #include "tests/op_node_simulator/sequencer.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -156,8 +157,19 @@ static void end_reset(struct derivation *d)
 static bool has_noticed(const struct derivation *d, uint64_t now)
 {
     int64_t delay_ms = d->s->mis.value[SW_l1_notice_ms];
-    return (d->l1.n_reorgs != d->s->l1.n_reorgs && delay_ms >= 0 && now >= d->l1_reorged_at_ms + (uint64_t)delay_ms) ||
+    return (d->l1.n_changes != d->s->l1.n_changes && delay_ms >= 0 &&
+            now >= d->l1_reorged_at_ms + (uint64_t)delay_ms) ||
            (derivation_is_stuck(d) && now >= d->lost_at_ms + LOSS_NOTICED_MS);
+}
+
+/* The source has left what L1 lost. The unsafe head stays. */
+static void follow_source(struct derivation *d)
+{
+    if (d->l1.n_changes == d->s->l1.n_changes)
+        return;
+    uint64_t start = find_start(d->s);
+    d->l1 = d->s->l1;
+    d->safe = d->safe < start ? d->safe : start;
 }
 
 static void on_timer(uv_timer_t *timer)
@@ -173,12 +185,14 @@ static void on_timer(uv_timer_t *timer)
             end_reset(d);
         return;
     }
+    if (s->mis.value[SW_follow])
+        follow_source(d);
     if (has_noticed(d, now))
         d->state = RESET_DUE;
     if (number != d->l1_head)
         derivation_on_event(d);
     d->l1_head = number;
-    if (d->l1.n_reorgs == s->l1.n_reorgs) {
+    if (d->l1.n_changes == s->l1.n_changes) {
         d->l1_number = number;
         derive_safe_blocks(d);
     }
@@ -200,8 +214,15 @@ struct derivation *derivation_new(struct sim *s)
 
 void derivation_ask_reset(struct derivation *d)
 {
-    if (d->state == RESET_NONE)
+    journal_write(&d->s->journal, "reset_asked", chain_head(d->s->chain), NULL);
+    if (d->state == RESET_NONE && !d->s->mis.value[SW_follow])
         d->state = RESET_ASKED;
+}
+
+void derivation_reset(struct derivation *d)
+{
+    if (!derivation_is_resetting(d))
+        d->state = RESET_DUE;
 }
 
 void derivation_on_event(struct derivation *d)
@@ -213,24 +234,25 @@ void derivation_on_event(struct derivation *d)
 int derivation_reorg_l1(struct derivation *d, int64_t value)
 {
     struct sim *s = d->s;
-    struct l1 before = s->l1;
     uint64_t now = clock_wall_ms(), head = l1_head(&s->l1, now),
              first = (uint64_t)(value < 0 ? -value : (int64_t)head + 1 - value);
     int rc = l1_reorg(&s->l1, first, now);
     if (rc != 0)
         return rc;
     d->l1_reorged_at_ms = clock_mono_ms();
-    char extra[L1_REORG_BLOCKS_MAX * (HASH_TEXT_BYTES + 2) + 64];
-    size_t n = (size_t)snprintf(extra, sizeof extra, "\"removed\":[");
-    for (uint64_t i = first; i <= head; i++) {
-        uint8_t hash[32];
-        char text[HASH_TEXT_BYTES];
-        l1_hash(&before, i, hash);
-        hash_to_text(hash, text);
-        n += (size_t)snprintf(extra + n, sizeof extra - n, "%s\"%s\"", i > first ? "," : "", text);
-    }
-    snprintf(extra + n, sizeof extra - n, "]");
+    char extra[32];
+    snprintf(extra, sizeof extra, "\"first\":%" PRIu64, first);
     journal_write(&s->journal, "l1_reorg", chain_head(s->chain), extra);
+    return 0;
+}
+
+int derivation_return_l1(struct derivation *d)
+{
+    int rc = l1_return(&d->s->l1);
+    if (rc != 0)
+        return rc;
+    d->l1_reorged_at_ms = clock_mono_ms();
+    journal_write(&d->s->journal, "l1_return", chain_head(d->s->chain), NULL);
     return 0;
 }
 

@@ -1,8 +1,10 @@
 /* op-node's derivation: what it believes of L1, the safe head, and resets.
  *
  * A reset walks back from the execution client's head to the last block before any whose origin L1 contradicts. It is
- * caused by an L1 reorg or by lost blocks, when derivation notices them, or by admin_resetDerivationPipeline. What is
- * posted or gossiped later is taken without a look at its origin.
+ * caused by an L1 reorg or by lost blocks, when derivation notices them, by the sequencer, or by
+ * admin_resetDerivationPipeline. What is posted or gossiped later is taken without a look at its origin.
+ *
+ * In follow mode a source tells the safe head. Nothing derives, so neither an L1 reorg nor that call causes a reset.
  */
 #ifndef OC_SIM_DERIVATION_H
 #define OC_SIM_DERIVATION_H
@@ -28,7 +30,9 @@ const struct l1 *derivation_l1(const struct derivation *d, uint64_t *ret_number)
 
 /* admin_resetDerivationPipeline: the reset comes with the next event. */
 void derivation_ask_reset(struct derivation *d);
-/* Such an event: a payload arrived. (A new L1 block is one, too.) */
+/* The sequencer has found that L1 lost the origin of its head. */
+void derivation_reset(struct derivation *d);
+/* An event: a payload arrived. (A new L1 block is one, too.) */
 void derivation_on_event(struct derivation *d);
 
 /* The next block to become safe has a dead origin, and only a block of another branch can: returns its number, else 0.
@@ -41,6 +45,8 @@ void derivation_derive(struct derivation *d, const struct block_ref *ref);
 /* L1's endpoint changes to another branch. value: how many of the newest blocks it replaces; if negative, the number
  * of the first one. Returns 0 or a negative code. */
 int derivation_reorg_l1(struct derivation *d, int64_t value);
+/* L1's endpoint returns to the branch that it had before its newest reorg. Returns 0 or a negative code. */
+int derivation_return_l1(struct derivation *d);
 /* The execution client loses its newest blocks. */
 void derivation_lose_blocks(struct derivation *d, uint64_t n);
 

@@ -79,3 +79,11 @@ void journal_write_text(struct journal *j, const char *event, const struct block
     memcpy(extra + n, "\"", 2);
     journal_write(j, event, block, extra);
 }
+
+void journal_write_sealed(struct journal *j, const struct block_ref *block)
+{
+    char l1[HASH_TEXT_BYTES], extra[HASH_TEXT_BYTES + 64];
+    hash_to_text(block->l1.hash, l1);
+    snprintf(extra, sizeof extra, "\"l1\":\"%s\",\"l1_number\":%" PRIu64, l1, block->l1.number);
+    journal_write(j, "sealed", block, extra);
+}

@@ -19,5 +19,7 @@ void journal_write(struct journal *j, const char *event, const struct block_ref 
 /* The same with one text member; the text is escaped and cut at 300 characters. */
 void journal_write_text(struct journal *j, const char *event, const struct block_ref *block, const char *key,
                         const char *text);
+/* The event "sealed", which names the block's L1 origin. */
+void journal_write_sealed(struct journal *j, const struct block_ref *block);
 
 #endif

@@ -7,6 +7,9 @@ import sys
 import tempfile
 import unittest
 
+sys.dont_write_bytecode = True
+from true_l1 import l1_hash
+
 CHECK = pathlib.Path(__file__).resolve().parent / "journal-check"
 
 
@@ -17,8 +20,8 @@ def h(name):
 class Run:
     """Journals of a made-up run: block times of 1000 ms, block n due at n * 1000."""
 
-    def __init__(self):
-        self.events = {"a": [], "b": []}
+    def __init__(self, nodes="ab"):
+        self.events = {node: [] for node in nodes}
         for node in self.events:
             self.add(node, 0, "start", 0, "g", "-", block_time_ms=1000)
 
@@ -57,8 +60,8 @@ class JournalCheck(unittest.TestCase):
     def setUp(self):
         self.run_ = Run()
 
-    def expect(self, *kinds):
-        code, found, result = self.run_.check()
+    def expect(self, *kinds, args=()):
+        code, found, result = self.run_.check(*args)
         self.assertEqual(found, list(kinds))
         self.assertEqual(code, 1 if kinds else 0)
         return result
@@ -94,14 +97,22 @@ class JournalCheck(unittest.TestCase):
         self.run_.block("a", 4)
         self.expect()
 
-    def test_rewind_excuses_only_what_it_abandoned(self):
+    def test_a_rewind_excuses_nothing(self):
         self.run_.blocks("a", 1, 3)
-        self.run_.add("a", 3100, "rewind", 2, "x2", "x1", abandoned=[h("x3")])
-        self.run_.switch("a", "sequencer_stopped", 3200)
-        self.run_.block("b", 3, name="other", parent="x2", t=3300)
-        self.expect()
-        self.run_.block("b", 3, name="third", parent="x2", t=3900)
-        self.assertIn("fork", self.run_.check()[1])
+        for node in "ab":
+            self.run_.add(node, 3100, "rewind", 2, "x2", "x1", abandoned=[h("x3")])
+        self.run_.block("a", 3, name="other", parent="x2", t=3300)
+        self.expect("fork")
+
+    def test_an_operator_excuses_one_replacement(self):
+        self.run_.blocks("a", 1, 4)
+        self.run_.block("b", 3, name="other", parent="x2", t=4500)
+        self.expect(args=["--forced-at=4200"])
+        for wrong_time in (2500, 4600):  # before the block was there; after it was replaced
+            self.assertIn("fork", self.run_.check(f"--forced-at={wrong_time}")[1])
+        self.run_.block("b", 2, name="third", parent="x1", t=4900)
+        self.assertIn("fork", self.run_.check("--forced-at=4200")[1])
+        self.expect(args=["--forced-at=4200", "--forced-at=4800"])
 
     def test_most_nodes_refuse_a_block(self):
         self.run_.blocks("a", 1, 4)
@@ -118,16 +129,66 @@ class JournalCheck(unittest.TestCase):
         self.run_.block("a", 3, name="other", parent="x2", t=3300)
         self.assertIn("fork", self.run_.check()[1])
 
-    def test_l1_reorg_excuses_what_lost_its_origin(self):
+    def three_nodes(self, told, reorgs=()):
+        """Blocks 1 and 2 on L1 block 7, and 3 and 4 on block 8 of L1 after `reorgs`. Then the nodes `told` lose block 8."""
+        self.run_ = Run("abc")
         self.run_.blocks("a", 1, 4)
         for e in self.run_.events["a"]:
-            e["l1"] = h("old" if e["number"] > 2 else "kept")
-        self.run_.add("a", 4100, "l1_reorg", 4, "x4", "x3", removed=[h("old")])
+            e["l1_number"] = 8 if e["number"] > 2 else 7
+            e["l1"] = l1_hash(reorgs, e["l1_number"])
+        for node in told:
+            self.run_.add(node, 4100, "l1_reorg", 4, "x4", "x3", first=8)
+
+    def replace(self, number, t=4300):
+        self.run_.block("a", number, name="other", parent=f"x{number - 1}", t=t)
+
+    def test_l1_reorg_excuses_what_lost_its_origin(self):
+        self.three_nodes(told="ab")
         self.run_.add("a", 4200, "l1_rewind", 2, "x2", "x1", abandoned=[h("x3"), h("x4")])
-        self.run_.block("a", 3, name="other", parent="x2", t=4300)
+        self.replace(3)
         self.expect()
         self.run_.add("b", 4400, "l1_rewind", 1, "x1", "x0", abandoned=[h("x2")])
         self.expect("reset")
+
+    def test_l1_reorg_excuses_no_earlier_block(self):
+        self.three_nodes(told="abc")
+        self.replace(2)
+        self.expect("fork")
+
+    def test_a_fork_of_one_nodes_l1_excuses_nothing(self):
+        self.three_nodes(told="a")
+        self.run_.add("a", 4200, "l1_rewind", 2, "x2", "x1", abandoned=[h("x3"), h("x4")])
+        self.replace(3)
+        self.expect("fork")
+        self.expect(args=["--true-l1=a"])
+
+    def test_most_nodes_on_a_fork_excuse_nothing_if_the_test_knows_better(self):
+        self.three_nodes(told="ab")
+        self.replace(3)
+        self.expect("fork", args=["--true-l1=c"])
+
+    def test_an_origin_that_the_canonical_l1_never_had(self):
+        self.three_nodes(told="", reorgs=(8,))
+        self.replace(3)
+        self.expect()
+
+    def test_l1_that_has_returned_excuses_only_for_a_moment(self):
+        for last_block_ms, kinds in ((5000, []), (20_000, ["fork"])):
+            self.three_nodes(told="abc")
+            for node in "abc":
+                self.run_.add(node, 4200, "l1_return", 4, "x4", "x3")
+            self.run_.block("a", 5, t=last_block_ms)
+            self.replace(3, t=60_000)
+            self.expect(*kinds)
+
+    def test_a_derived_block_counts_if_most_nodes_derive_it(self):
+        for nodes, kinds in (("a", ["fork", "parent"]), ("ab", [])):
+            self.three_nodes(told="")
+            for node in nodes:
+                self.run_.add(node, 4100, "adopted", 2, "derived", "x1", via="l1")
+                self.run_.add(node, 4100, "sealed", 2, "derived", "x1")
+            self.run_.block("a", 3, name="other", parent="derived", t=4300)
+            self.expect(*kinds)
 
     def test_wrong_parent(self):
         self.run_.blocks("a", 1, 3)

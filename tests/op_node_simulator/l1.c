@@ -9,11 +9,43 @@
 #include <string.h>
 #include <unistd.h>
 
+/* The file has one number for each change: the first block that a reorg replaced, or this one. */
+#define RETURN_MARK UINT64_MAX
+
+static bool can_change(const struct l1 *l, uint64_t change)
+{
+    return change == RETURN_MARK ? l->n_reorgs > 0 : l->n_reorgs < L1_REORGS_MAX;
+}
+
+static void apply_change(struct l1 *l, uint64_t change)
+{
+    l->n_changes++;
+    if (change == RETURN_MARK)
+        l->n_reorgs--;
+    else
+        l->reorgs[l->n_reorgs++] = change;
+}
+
+static int keep_change(struct l1 *l, uint64_t change)
+{
+    if (!can_change(l, change))
+        return OC_ERANGE;
+    if (l->fd >= 0 && write(l->fd, &change, sizeof change) != (ssize_t)sizeof change)
+        return -errno;
+    apply_change(l, change);
+    return 0;
+}
+
 int l1_open(struct l1 *l, const char *path, uint32_t block_time_ms)
 {
     *l = (struct l1){.block_time_ms = block_time_ms, .fd = open(path, O_RDWR | O_APPEND | O_CREAT | O_CLOEXEC, 0644)};
-    ssize_t n = l->fd < 0 ? -1 : read(l->fd, l->reorgs, sizeof l->reorgs);
-    l->n_reorgs = n < 0 ? 0 : (uint32_t)((size_t)n / sizeof l->reorgs[0]);
+    if (l->fd < 0)
+        return -errno;
+    uint64_t change;
+    ssize_t n;
+    while ((n = read(l->fd, &change, sizeof change)) == (ssize_t)sizeof change)
+        if (can_change(l, change))
+            apply_change(l, change);
     return n < 0 ? -errno : 0;
 }
 
@@ -27,6 +59,7 @@ uint64_t l1_timestamp(const struct l1 *l, uint64_t number)
     return number * l->block_time_ms / 1000;
 }
 
+/* true_l1.py computes the same. */
 void l1_hash(const struct l1 *l, uint64_t number, uint8_t ret[32])
 {
     uint64_t branch = l->n_reorgs; /* the newest reorg that replaced this block, 0: none */
@@ -43,12 +76,14 @@ void l1_hash(const struct l1 *l, uint64_t number, uint8_t ret[32])
 int l1_reorg(struct l1 *l, uint64_t first, uint64_t now_ms)
 {
     uint64_t head = l1_head(l, now_ms);
-    if (first > head || head - first >= L1_REORG_BLOCKS_MAX || l->n_reorgs == L1_REORGS_MAX)
+    if (first > head || head - first >= L1_REORG_BLOCKS_MAX)
         return OC_ERANGE;
-    if (l->fd >= 0 && write(l->fd, &first, sizeof first) != (ssize_t)sizeof first)
-        return -errno;
-    l->reorgs[l->n_reorgs++] = first;
-    return 0;
+    return keep_change(l, first);
+}
+
+int l1_return(struct l1 *l)
+{
+    return keep_change(l, RETURN_MARK);
 }
 
 bool l1_contradicts(const struct l1 *l, const struct l1_attributes *origin, uint64_t now_ms)
@@ -56,6 +91,11 @@ bool l1_contradicts(const struct l1 *l, const struct l1_attributes *origin, uint
     uint8_t hash[32];
     l1_hash(l, origin->number, hash);
     return origin->number <= l1_head(l, now_ms) && memcmp(hash, origin->hash, 32) != 0;
+}
+
+bool l1_orphans(const struct l1 *l, const struct block_ref *parent, uint32_t confs, uint64_t now_ms)
+{
+    return parent->l1.number + confs < l1_head(l, now_ms) && l1_contradicts(l, &parent->l1, now_ms);
 }
 
 struct l1_attributes l1_next_origin(const struct l1 *l, const struct block_ref *parent, uint64_t slot_ms,

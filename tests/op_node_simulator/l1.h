@@ -8,12 +8,14 @@
 
 #include <stdbool.h>
 
+#define L1_CHAIN_ID 900
 #define L1_REORGS_MAX 256
 #define L1_REORG_BLOCKS_MAX 64
 
 struct l1 {
     uint32_t block_time_ms;
-    uint32_t n_reorgs;
+    uint32_t n_changes;             /* reorgs and returns so far */
+    uint32_t n_reorgs;              /* without those from which L1 has returned */
     uint64_t reorgs[L1_REORGS_MAX]; /* the first block that each of them replaced */
     int fd;                         /* the file that keeps them, -1: none */
 };
@@ -30,8 +32,14 @@ void l1_hash(const struct l1 *l, uint64_t number, uint8_t ret[32]);
  * -errno. */
 int l1_reorg(struct l1 *l, uint64_t first, uint64_t now_ms);
 
+/* Takes the newest reorg back. Returns 0, OC_ERANGE when there is none, or -errno. */
+int l1_return(struct l1 *l);
+
 /* L1 has another block in this one's place. An origin above the head contradicts nothing. */
 bool l1_contradicts(const struct l1 *l, const struct l1_attributes *origin, uint64_t now_ms);
+
+/* The L1 block after the parent's origin has `confs` confirmations, and does not build on that origin. */
+bool l1_orphans(const struct l1 *l, const struct block_ref *parent, uint32_t confs, uint64_t now_ms);
 
 /* The origin of the block that follows `parent` (NULL: of block 0): the next L1 block as soon as it has `confs`
  * confirmations and is not younger than the slot, if it builds on the parent's origin. */

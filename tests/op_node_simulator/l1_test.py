@@ -1,9 +1,12 @@
 #!/usr/bin/env python3
 """Tests what op-node-sim makes of L1 and of a broken execution client: l1_test.py PATH_TO_OP_NODE_SIM [unittest arguments]"""
+import http.server
 import time
+import urllib.request
 
 import sim_nodes
 from sim_nodes import SimCase, rpc, wait_for
+from true_l1 import l1_hash
 
 NEVER_MS = 4_000_000_000  # about the most that a flag takes: 46 days
 
@@ -33,6 +36,91 @@ class L1Test(SimCase):
         for n in nodes:
             n.set(l1_reorg=-first)
         return first
+
+    def wait_l1_block(self, node):
+        head = node.l1("eth_blockNumber")
+        wait_for("an L1 block", lambda: node.l1("eth_blockNumber") != head)
+
+    def test_l1_endpoint(self):
+        a = self.node("a", "--sequencer.stopped", "--l1-block-time-ms=200")
+
+        def block(number):
+            return a.l1("eth_getBlockByNumber", hex(number), False)
+
+        self.assertEqual(a.l1("eth_chainId"), hex(a.call("optimism_rollupConfig")["l1_chain_id"]))
+        head = a.sync_status()["head_l1"]
+        number, old = head["number"], block(head["number"])
+        self.assertEqual(old, {**head, "number": hex(number), "timestamp": hex(head["timestamp"])})
+        self.assertEqual(block(number - 1)["hash"], old["parentHash"])
+        self.assertIsNone(block(number + 1000))
+        a.set(l1_rpc_stuck=True)
+        latest = a.l1("eth_getBlockByNumber", "latest", False)
+        a.set(l1_reorg=-number)
+        wait_for("op-node's L1 to go on", lambda: a.sync_status()["head_l1"]["number"] > int(latest["number"], 16))
+        self.assertEqual((a.l1("eth_blockNumber"), block(number)), (latest["number"], old))
+        self.assertIsNone(block(int(latest["number"], 16) + 1))
+        a.set(l1_rpc_stuck=False, l1_rpc_chain_id=1)
+        self.assertEqual((a.l1("eth_chainId"), block(number)["hash"]), ("0x1", l1_hash([number], number)))
+        self.assertNotEqual(block(number), old)
+        a.set(l1_return=True)
+        self.assertEqual(block(number), old)
+        a.end()
+        a.start()
+        self.assertEqual(block(number), old)
+        self.assertRaises(sim_nodes.RpcError, a.set, l1_return=True)
+
+    def test_the_genesis_stays(self):
+        """Also when L1 has replaced its origin, and when the node has dropped block 0."""
+        args = ["--sequencer.stopped", f"--genesis-time={int(time.time())}"]
+        a, b = self.node("a", *args), self.node("b", *args)
+        config = b.call("optimism_rollupConfig")
+        self.assertEqual(config["genesis"]["l2"]["hash"], b.head_hash())
+        a.set(l1_reorg=-config["genesis"]["l1"]["number"])
+        a.end()
+        b.call("admin_startSequencer", b.head_hash())
+        b.wait_head(3)
+
+        class PeerWithoutOldBlocks(http.server.BaseHTTPRequestHandler):
+            def do_POST(self):
+                self.rfile.read(int(self.headers["Content-Length"]))
+                self.send_response(200)
+                self.end_headers()
+                with urllib.request.urlopen(f"{b.url}/blocks", b"3", timeout=10) as blocks:
+                    self.wfile.write(blocks.read())
+
+            def log_message(self, *_):
+                pass
+
+        with http.server.HTTPServer(("127.0.0.1", 0), PeerWithoutOldBlocks) as peer:
+            peer.timeout = sim_nodes.PATIENCE_S
+            a.start(f"--peer=http://127.0.0.1:{peer.server_port}")
+            peer.handle_request()
+        wait_for("block 0 to be dropped", lambda: a.status()["oldest"] > 0)
+        self.assertEqual(a.call("optimism_rollupConfig"), config)
+
+    def test_in_follow_mode_only_a_sequencer_notices(self):
+        conductor, (a, b) = self.epochs("a", "b")
+        for n in (a, b):
+            n.set(follow=True, safe_after_blocks=10_000, no_sync=True)
+        conductor.refuse = 10_000
+        wait_for("a refused commit", lambda: a.events("commit_failed"))
+        first, height = self.reorg_l1([a, b], 2), a.head()
+        for n in (a, b):
+            self.assertIsNone(n.call("admin_resetDerivationPipeline"))
+        wait_for("more refusals", lambda: len(a.events("commit_failed")) >= 3)
+        self.assertEqual(len({e["hash"] for e in a.events("commit_failed")}), 1)
+        self.assertEqual((a.head(), a.events("reset")), (height, []))
+        a.call("admin_stopSequencer")
+        conductor.refuse = 0
+        a.call("admin_startSequencer", a.head_hash())
+        landed = wait_for("the sequencer's reset", lambda: a.events("l1_rewind"))[0]["number"]
+        self.assertEqual(self.origins(conductor)[landed][0], first - 1)
+        a.wait_head(height + 2)
+        self.assertEqual((b.head(), b.events("reset")), (height, []))
+        b.set(safe_after_blocks=10, no_sync=False)
+        b.wait_head(height + 2)
+        self.assertEqual(b.events("reset"), [])
+        self.check_journals()
 
     def test_epochs(self):
         conductor, (a,) = self.epochs("a")
@@ -77,14 +165,13 @@ class L1Test(SimCase):
     def test_unnoticed_l1_reorg_and_reset_on_request(self):
         conductor, (a,) = self.epochs("a", l1_block_ms=1500)
         a.set(l1_notice_ms=-1)
-        height = a.head()
+        a.call("admin_stopSequencer")  # a sequencer would notice
         self.reorg_l1([a], 1)
-        a.wait_head(height + 5)
+        self.wait_l1_block(a)
         self.assertEqual(a.events("reset"), [])
         dead = self.origins(conductor)
         status = a.call("optimism_syncStatus")
         self.assertNotEqual(status["current_l1"]["hash"], status["head_l1"]["hash"])
-        a.call("admin_stopSequencer")
         height = a.head()
         a.set(reset_ms=NEVER_MS)
         self.assertIsNone(a.call("admin_resetDerivationPipeline"))

@@ -165,6 +165,8 @@ static void serve_node(struct sim *s, struct http_request *req)
         gossip_serve_block(s->gossip, req);
     else if (strcmp(path, "/blocks") == 0)
         gossip_serve_range(s->gossip, req);
+    else if (strcmp(path, "/l1") == 0)
+        rpc_serve(s, req, rpc_l1_methods);
     else
         rpc_serve(s, req, rpc_node_methods);
 }
@@ -295,8 +297,11 @@ static int open_files(struct sim *s)
         return rc;
     }
     uint64_t slot_ms = s->cfg.genesis_time * 1000;
-    struct block_plan plan = {.fork = s->cfg.fork, .l1 = l1_next_origin(&s->l1, NULL, slot_ms, 0, clock_wall_ms())};
+    /* The genesis depends neither on the time of this start nor on the reorgs before it. */
+    const struct l1 first_l1 = {.block_time_ms = s->cfg.l1_block_time_ms, .fd = -1};
+    struct block_plan plan = {.fork = s->cfg.fork, .l1 = l1_next_origin(&first_l1, NULL, slot_ms, 0, slot_ms)};
     rc = block_build(NULL, slot_ms, &plan, &s->seed, &genesis);
+    s->genesis = genesis.ref;
     snprintf(path, sizeof path, "%s/blocks", s->cfg.data_dir);
     if (rc == 0)
         rc = chain_open(path, &genesis, on_adopted, s, &s->chain);

@@ -1,6 +1,7 @@
 /* Sets switches and does what is due at once. */
 #include "tests/op_node_simulator/misbehave.h"
 
+#include "shared/base/clock.h"
 #include "shared/base/err.h"
 #include "shared/base/log.h"
 #include "tests/op_node_simulator/derivation.h"
@@ -42,6 +43,7 @@ void misbehave_init(struct misbehave *m)
     m->value[SW_reset_ms] = RESET_MS_DEFAULT;
     m->value[SW_safe_after_blocks] = SAFE_AFTER_BLOCKS_DEFAULT;
     m->value[SW_refuse_invalid] = 1;
+    m->value[SW_l1_rpc_chain_id] = L1_CHAIN_ID;
 }
 
 static void leave_grandchildren(int64_t n)
@@ -114,7 +116,7 @@ static void replace_old(struct sim *s, uint64_t number)
         rc = add_block(s, slot_ms, &plan, &seed, "l1");
     if (rc < 0)
         LOG_ERROR("Cannot replace the block", LOG_U("number", number), LOG_E(rc));
-    journal_write(&s->journal, "sealed", chain_head(s->chain), NULL);
+    journal_write_sealed(&s->journal, chain_head(s->chain));
     sequencer_drop_block(s->sequencer);
     sequencer_wake(s->sequencer);
 }
@@ -157,6 +159,12 @@ static void act(struct sim *s, enum sim_switch sw, int64_t old)
     case SW_l1_replace:
         replace_old(s, (uint64_t)(value > 0 ? value : 0));
         break;
+    case SW_l1_rpc_stuck:
+        if (old == 0) {
+            s->stuck_l1 = s->l1;
+            s->stuck_l1_head = l1_head(&s->l1, clock_wall_ms());
+        }
+        break;
     case SW_grandchildren:
         leave_grandchildren(value);
         break;
@@ -182,6 +190,8 @@ int misbehave_set(struct sim *s, const char *name, int64_t value)
         if (i == SW_payload_bytes && (value < 0 || value > CONFIG_PAYLOAD_BYTES_MAX))
             return OC_ERANGE;
         if (i == SW_l1_reorg && value != 0 && derivation_reorg_l1(s->derivation, value) != 0)
+            return OC_ERANGE;
+        if (i == SW_l1_return && value != 0 && derivation_return_l1(s->derivation) != 0)
             return OC_ERANGE;
         int64_t old = s->mis.value[i];
         s->mis.value[i] = value;

@@ -37,8 +37,12 @@
     X(fork, "replace this many of the newest blocks by others, now, as if this client had always had them")            \
     X(l1_reorg,                                                                                                        \
       "this node's L1 has other blocks in place of the newest N, now; -N: in place of L1 block N and later ones")      \
+    X(l1_return, "this node's L1 takes its newest reorg back, now")                                                    \
+    X(l1_rpc_stuck, "the endpoint /l1 keeps its present head and branch; op-node's own view goes on")                  \
+    X(l1_rpc_chain_id, "what eth_chainId says at /l1 (900)")                                                           \
+    X(follow, "as with --l2.follow.source: only sequencing or another safe block makes op-node leave dead blocks")     \
     X(l1_replace, "L1 has another block in place of this L2 block, now: op-node goes on from that one")                \
-    X(l1_notice_ms, "derivation notices an L1 reorg that much later; below 0: never by itself")                        \
+    X(l1_notice_ms, "derivation notices an L1 reorg that much later; below 0: never. A sequencer still does")          \
     X(reset_ms, "a reset of op-node's derivation takes that long (200)")                                               \
     X(safe_after_blocks, "a block's batch is on L1 that many block times after the block (10)")                        \
     X(el_lost, "the execution client loses this many of the newest blocks, now; op-node notices after 5 s")            \

@@ -116,7 +116,7 @@ static void do_rollup_config(struct sim *s, struct rpc_call *call, struct json_s
 {
     (void)params;
     char l1[HASH_TEXT_BYTES], l2[HASH_TEXT_BYTES], out[1024];
-    const struct block_ref *genesis = chain_oldest(s->chain); /* block 0, unless it is long gone */
+    const struct block_ref *genesis = &s->genesis;
     hash_to_text(genesis->l1.hash, l1);
     hash_to_text(genesis->hash, l2);
     snprintf(out, sizeof out,
@@ -125,11 +125,11 @@ static void do_rollup_config(struct sim *s, struct rpc_call *call, struct json_s
              ",\"system_config\":{\"batcherAddr\":\"0x00000000000000000000000000000000000000b1\","
              "\"overhead\":\"0x%064x\",\"scalar\":\"0x%064x\",\"gasLimit\":30000000}},"
              "\"block_time\":%u,\"max_sequencer_drift\":600,\"seq_window_size\":3600,\"channel_timeout\":300,"
-             "\"l1_chain_id\":900,\"l2_chain_id\":%d,\"batch_inbox_address\":"
+             "\"l1_chain_id\":%d,\"l2_chain_id\":%d,\"batch_inbox_address\":"
              "\"0xff00000000000000000000000000000000000901\",\"deposit_contract_address\":"
              "\"0x00000000000000000000000000000000000000d1\"}",
              l1, genesis->l1.number, l2, s->cfg.genesis_time, 0, 1,
-             s->cfg.block_time_ms < 1000 ? 1 : s->cfg.block_time_ms / 1000, L2_CHAIN_ID);
+             s->cfg.block_time_ms < 1000 ? 1 : s->cfg.block_time_ms / 1000, L1_CHAIN_ID, L2_CHAIN_ID);
     rpc_result(call, out);
 }
 
@@ -335,6 +335,7 @@ static void do_sim_status(struct sim *s, struct rpc_call *call, struct json_span
     cJSON_AddStringToObject(o, "head_hash", hash);
     cJSON_AddNumberToObject(o, "head_slot_ms", (double)head->slot_ms);
     cJSON_AddNumberToObject(o, "oldest", (double)chain_oldest(s->chain)->number);
+    cJSON_AddNumberToObject(o, "l1_confs", s->cfg.l1_confs);
     cJSON_AddNumberToObject(o, "queue_lowest", (double)chain_queue_lowest(s->chain));
     cJSON_AddNumberToObject(o, "commits_failed", (double)sequencer_failed_count(s->sequencer));
     cJSON *switches = cJSON_AddObjectToObject(o, "switches");

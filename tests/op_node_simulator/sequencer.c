@@ -104,6 +104,13 @@ static bool build(struct sequencer *q)
     if (q->built.record != NULL && memcmp(q->built.ref.parent, parent.hash, 32) == 0)
         return true;
     drop_built(q);
+    /* op-node looks at L1 only here, when it begins a block. No reset could leave the oldest one. */
+    if (parent.number > chain_oldest(s->chain)->number &&
+        l1_orphans(&s->l1, &parent, s->cfg.l1_confs, clock_wall_ms())) {
+        LOG_WARN("The next L1 block does not build on the origin of the head", LOG_U("number", parent.number));
+        derivation_reset(s->derivation);
+        return false;
+    }
     int64_t other_size = s->mis.value[SW_payload_bytes];
     uint64_t slot_ms = next_slot_ms(s, &parent);
     struct block_plan plan = {
@@ -279,10 +286,7 @@ static void seal(struct sequencer *q)
         schedule(q);
         return;
     }
-    char l1[HASH_TEXT_BYTES], extra[HASH_TEXT_BYTES + 16];
-    hash_to_text(q->built.ref.l1.hash, l1);
-    snprintf(extra, sizeof extra, "\"l1\":\"%s\"", l1);
-    journal_write(&q->s->journal, "sealed", &q->built.ref, extra);
+    journal_write_sealed(&q->s->journal, &q->built.ref);
     q->tries = 0;
     q->commit_deadline_ms = clock_mono_ms() + q->s->cfg.conductor_timeout_ms;
     if (q->s->mis.value[SW_slow_commit_ms] > 0)

@@ -23,7 +23,10 @@ struct sim {
     uv_loop_t *loop;
     struct journal journal;
     struct chain *chain;
+    struct block_ref genesis;
     struct l1 l1;
+    struct l1 stuck_l1; /* what /l1 shows while l1_rpc_stuck is on */
+    uint64_t stuck_l1_head;
     struct derivation *derivation;
     struct sequencer *sequencer;
     struct gossip *gossip;
@@ -57,8 +60,9 @@ void sim_after(struct sim *s, uint64_t delay_ms, void (*fn)(struct sim *s, void 
 /* Ends the process in good order. */
 void sim_stop(struct sim *s);
 
-/* rpc_node.c, rpc_el.c */
+/* rpc_node.c, rpc_el.c, rpc_l1.c */
 extern const struct rpc_method rpc_node_methods[];
 extern const struct rpc_method rpc_el_methods[];
+extern const struct rpc_method rpc_l1_methods[];
 
 #endif

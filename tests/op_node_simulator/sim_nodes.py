@@ -33,9 +33,9 @@ class RpcError(Exception):
     """The answer was an error."""
 
 
-def rpc(port, method, *params, timeout=10):
+def rpc(port, method, *params, timeout=10, path="/"):
     body = json.dumps({"jsonrpc": "2.0", "id": 7, "method": method, "params": list(params)}).encode()
-    req = urllib.request.Request(f"http://127.0.0.1:{port}/", body, {"Content-Type": "application/json"})
+    req = urllib.request.Request(f"http://127.0.0.1:{port}{path}", body, {"Content-Type": "application/json"})
     with urllib.request.urlopen(req, timeout=timeout) as r:
         answer = json.load(r)
     if "error" in answer:
@@ -141,6 +141,9 @@ class Node:
 
     def call(self, method, *params, timeout=10):
         return rpc(self.rpc_port, method, *params, timeout=timeout)
+
+    def l1(self, method, *params):
+        return rpc(self.rpc_port, method, *params, path="/l1")
 
     def set(self, **switches):
         self.call("sim_set", switches)

@@ -214,6 +214,7 @@ class SimTest(SimCase):
         self.assertGreaterEqual(b.events("adopted")[-1]["t"] - b.events("posted")[-1]["t"], 290)
         b.set(adopt_delay_ms=0)
         # Another block in the place of one that is there is ignored.
+        forced_ms = time.time() * 1000
         a.set(rewind=a.head() - 2)  # it may have built more than three before it stopped
         a.call("admin_startSequencer", a.head_hash())
         a.wait_head(3)
@@ -222,7 +223,7 @@ class SimTest(SimCase):
         self.assertNotEqual(other["executionPayload"]["blockHash"], three["executionPayload"]["blockHash"])
         b.call("admin_postUnsafePayload", other)
         self.assertEqual(b.head_hash(), three["executionPayload"]["blockHash"])
-        self.check_journals()
+        self.check_journals(f"--forced-at={forced_ms}")
 
     def test_boost_health(self):
         _, (a,) = self.with_conductor("a")
