@@ -201,15 +201,16 @@ bool storage_is_deleted(const struct storage *s)
 
 int storage_set_aside(const struct storage *s)
 {
-    char aside[sizeof s->dir + sizeof STORAGE_ASIDE_SUFFIX];
-    snprintf(aside, sizeof aside, "%s%s", s->dir, STORAGE_ASIDE_SUFFIX);
-    DIR *former = opendir(aside);
-    if (former != NULL) {
-        for (const struct dirent *entry; (entry = readdir(former)) != NULL;)
-            (void)unlinkat(dirfd(former), entry->d_name, 0); /* if one stays, rename fails */
-        closedir(former);
+    enum { ASIDE_MAX = 100 };
+    char aside[sizeof s->dir + sizeof ".4294967295" STORAGE_ASIDE_SUFFIX];
+    snprintf(aside, sizeof aside, "%s" STORAGE_ASIDE_SUFFIX, s->dir);
+    /* rename replaces only an empty directory. */
+    for (unsigned next = 2; rename(s->dir, aside) != 0; next++) {
+        if ((errno != ENOTEMPTY && errno != EEXIST && errno != ENOTDIR) || next > ASIDE_MAX)
+            return -errno;
+        snprintf(aside, sizeof aside, "%s.%u" STORAGE_ASIDE_SUFFIX, s->dir, next);
     }
-    return rename(s->dir, aside) != 0 ? -errno : 0;
+    return 0;
 }
 
 void storage_close(struct storage *s)

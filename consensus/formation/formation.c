@@ -4,7 +4,6 @@
 #include "consensus/dispatch_messages.h"
 #include "consensus/formation/founding.h"
 #include "consensus/node.h"
-#include "consensus/requests/leader_view.h"
 #include "shared/base/clock.h"
 #include "shared/base/log.h"
 
@@ -15,6 +14,9 @@
 #define SEEK_AFTER_MS 2000
 #define GIVE_WAY_AFTER_MS 5000
 #define WANTED_TEXT "a cluster expects it at this address, but the leader has not added its new storage yet"
+#define LEFT_ALONE_TEXT                                                                                                \
+    "most voters of its cluster have lost their storage, or belong to different clusters now. It keeps its log, "      \
+    "which has blocks"
 
 void formation_report(struct node *n, const char *name, const char *text)
 {
@@ -47,18 +49,6 @@ static void give_way(struct node *n)
     node_exit(n, rc != 0 ? WORKER_EXIT_CONFIG : WORKER_EXIT_TRY_LATER);
 }
 
-/* The height that another cluster must have reached to replace this log. Without a leader, the log is not applied. If
- * op-node has fewer blocks, the log may be that of an earlier chain. */
-static uint64_t find_height_to_keep(const struct node *n)
-{
-    struct leader_view view;
-    leader_view_take(n, &view);
-    const struct block_id *head = chain_head(&view.chain);
-    if (head == NULL)
-        return node_has_blocks(n);
-    return 1 + (n->self_high > 0 && n->self_high < head->number ? n->self_high : head->number);
-}
-
 /* Returns the founder that this empty server supports, as founding_choose does. */
 static uint64_t choose_founder(const struct node *n, const struct founding_view *v, uint64_t now_ms,
                                char ret_why[TEXT_SIZE])
@@ -79,7 +69,7 @@ static uint64_t choose_founder(const struct node *n, const struct founding_view 
     return 0;
 }
 
-/* The probes also tell a leader that this server wants in. ret_why is set only for an empty server. */
+/* The probes also tell a leader that this server wants in. ret_why: why it is not a member. */
 static void seek_cluster(struct node *n, uint64_t now_ms, char ret_why[TEXT_SIZE])
 {
     struct formation *f = &n->formation;
@@ -94,11 +84,12 @@ static void seek_cluster(struct node *n, uint64_t now_ms, char ret_why[TEXT_SIZE
         v.seen[i] = is_self ? &self : survey_look(&f->survey, n->peers, who, now_ms);
     }
     if (!is_empty) {
-        self.told.height = find_height_to_keep(n);
-        bool is_dead = now_ms >= f->led_ms + GIVE_WAY_AFTER_MS && (n->config.auto_rejoin || !node_has_blocks(n)) &&
-                       founding_must_give_way(&v, node_membership(n));
-        if (is_dead || founding_was_needless(&v))
+        const bool is_leaderless = now_ms >= f->led_ms + GIVE_WAY_AFTER_MS;
+        self.told.height = node_has_blocks(n); /* f->told is a tick old */
+        if ((is_leaderless && founding_must_give_way(&v, node_membership(n))) || founding_was_needless(&v))
             give_way(n);
+        else if (is_leaderless && founding_has_lost_majority(&v, node_membership(n)))
+            snprintf(ret_why, TEXT_SIZE, LEFT_ALONE_TEXT);
         return;
     }
     self.told.founder_id = choose_founder(n, &v, now_ms, ret_why);
@@ -119,7 +110,7 @@ static const char *find_why_outside(const struct node *n, uint64_t now_ms, const
 {
     const struct driver_view view = node_view(n);
     const struct member *self = identity_find_id(view.membership, n->raft_id);
-    if (view.membership->count == 0 && seeking[0] != '\0')
+    if (seeking[0] != '\0')
         return seeking;
     if (!node_cluster_counts(n) && peers_is_wanted(n->peers, now_ms))
         return WANTED_TEXT;

@@ -94,8 +94,7 @@ static bool is_in_cluster_of(const struct sighting *s, const struct sighting *ot
     return s->kind == SIGHTING_MEMBER && identity_is_same_cluster(s->cluster_id, other->cluster_id);
 }
 
-/* Whether so many voters have shown up with another storage or cluster that the rest can never elect a leader. */
-static bool has_lost_majority(const struct founding_view *v, const struct membership *m)
+bool founding_has_lost_majority(const struct founding_view *v, const struct membership *m)
 {
     unsigned voters = configuration_count_voters(m), left = voters;
     for (unsigned i = 0; i < v->list->count; i++) {
@@ -108,24 +107,11 @@ static bool has_lost_majority(const struct founding_view *v, const struct member
     return left <= voters / 2;
 }
 
-/* Whether the server is in another cluster of the same list, which commits blocks and is not behind this server. */
-static bool builds_chain_elsewhere(const struct founding_view *v, const struct sighting *s)
+/* A log with blocks may hold the only copy of an acknowledged one. Another cluster tells only its height, which does
+ * not show that it continues this chain. So such a log stays for an operator. */
+static bool may_leave_log(const struct founding_view *v)
 {
-    return s->kind == SIGHTING_MEMBER && !is_in_cluster_of(s, v->self) && s->told.list_id == v->self->told.list_id &&
-           s->is_growing && s->told.height >= v->self->told.height;
-}
-
-/* Whether a majority of the initial members builds the chain in one other cluster. */
-static bool is_superseded(const struct founding_view *v)
-{
-    for (unsigned i = 0; i < v->list->initial_count; i++) {
-        unsigned count = 0;
-        for (unsigned k = 0; k < v->list->initial_count; k++)
-            count += builds_chain_elsewhere(v, v->seen[k]) && is_in_cluster_of(v->seen[k], v->seen[i]);
-        if (is_majority(v, count))
-            return true;
-    }
-    return false;
+    return v->self->told.height == 0;
 }
 
 bool founding_was_needless(const struct founding_view *v)
@@ -137,11 +123,10 @@ bool founding_was_needless(const struct founding_view *v)
             return false;
         has_elder |= s->kind == SIGHTING_MEMBER && s->told.height > 0;
     }
-    return has_elder;
+    return may_leave_log(v) && has_elder;
 }
 
-/* A log with blocks may hold the newest acknowledged one. It stays for an operator, until the chain has gone on. */
 bool founding_must_give_way(const struct founding_view *v, const struct membership *m)
 {
-    return has_lost_majority(v, m) && (v->self->told.height == 0 || is_superseded(v));
+    return may_leave_log(v) && founding_has_lost_majority(v, m);
 }

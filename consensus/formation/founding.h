@@ -8,7 +8,7 @@
 #include "consensus/formation/sighting.h"
 #include "shared/config/member_list.h"
 
-/* The listed servers as one of them sees them, itself included. */
+/* The listed servers as a server sees them. It need not be listed itself. */
 struct founding_view {
     const struct member_list *list;
     const struct sighting *seen[CLUSTER_SERVERS_MAX]; /* in the order of the list */
@@ -25,9 +25,14 @@ uint64_t founding_choose(const struct founding_view *v, char ret_why[TEXT_SIZE])
 bool founding_is_due(const struct founding_view *v, uint64_t chosen_ms, uint64_t now_ms);
 void founding_make_membership(const struct founding_view *v, struct membership *ret);
 
+/* Whether so many voters have shown up with another storage or cluster that the rest can never elect a leader. */
+bool founding_has_lost_majority(const struct founding_view *v, const struct membership *m);
+
+/* The two reasons to start again without the log. Neither holds for a log with blocks. */
+
 /* Whether this server's cluster has no block yet, and a listed server has turned up with a cluster that has. */
 bool founding_was_needless(const struct founding_view *v);
-/* For a server whose cluster has these members and no leader: whether it should start again without its log. */
+/* For a server whose cluster has these members and no leader: whether that cluster is dead. */
 bool founding_must_give_way(const struct founding_view *v, const struct membership *m);
 
 #endif

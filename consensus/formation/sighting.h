@@ -18,7 +18,6 @@ struct sighting {
     uint64_t raft_id;
     uint8_t cluster_id[CLUSTER_ID_BYTES];
     struct frame_formation told;
-    bool is_growing;         /* its cluster was seen to commit a block */
     char problem[TEXT_SIZE]; /* why it is absent */
 };
 

@@ -18,9 +18,6 @@ static bool is_meant(const struct listed_member *who, const struct frame_hello *
 
 static void take_hello(struct sighting *s, const struct frame_hello *h)
 {
-    /* A height of 1 stands for blocks that are not applied yet. */
-    s->is_growing = identity_is_same_cluster(s->cluster_id, h->cluster_id) &&
-                    (s->is_growing || (s->told.height > 1 && h->formation.height > s->told.height));
     s->kind = identity_has_cluster(h->cluster_id) ? SIGHTING_MEMBER
               : h->membership_index > 0           ? SIGHTING_ALONE
                                                   : SIGHTING_EMPTY;

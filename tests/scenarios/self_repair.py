@@ -155,7 +155,7 @@ def the_list_has_a_wrong_name(s):
 @scenario(form=False, flags=ACTIVE)
 def old_disks_of_another_cluster(s):
     """A chain gets a new cluster, which --raft.start-active does not start. Then two nodes start with their disks of the
-    old cluster. They are the majority, so the third sets its log aside and joins them."""
+    old cluster. They are the majority and go on. The third keeps its log, and joins them when an operator has emptied it."""
     s.c.sim_extra.append("--sim=safe_after_blocks=10000")
     begin(s)
     s.c.stop()
@@ -173,10 +173,42 @@ def old_disks_of_another_cluster(s):
         empty_disk(n)
         (n.dir / "old").rename(n.raft_dir)
     start(s, *s.c.nodes)
-    wait_outside(third, "different clusters")
-    wait_one_cluster(*s.c.nodes, timeout=60)
+    s.wait_moving(5, 60)
+    wait_outside(third, "It keeps its log")
+    assert "move its storage directory away" in third.ctl("doctor", code=4)
+    time.sleep(6)
+    assert not list(third.raft_dir.glob("*.former"))
+    returns(s, "the third is emptied", third, lambda: replace(s, third))
+
+
+@scenario(form=False, nodes=4, flags=BY_HAND, block_time_ms=500, node_flags={0: ACTIVE})
+def the_list_names_another_chain(s):
+    """A chain has moved from a blue machine to three green ones, whose list still names only the blue one. That one starts
+    a new chain. Then green has no majority for a while. Its logs stay, and its chain goes on."""
+    blue, *green = s.c.nodes
+    s.flags.append(listed([blue]))
+    start(s, *s.c.nodes)
+    s.c.wait_blocks(2, 40)
+    for n in green:
+        blue.ctl("add-voter", n.name, n.consensus_addr)
+    s.wait_ready(*green)
+    blue.stop()
+    s.c.wait_sequencer(not_this=blue).ctl("--yes", "remove", blue.name)
+    time.sleep(6)  # until green no longer calls for it
+    first_life = blue.dir.rename(s.c.dir / "blue")
+    s.node_sim[0] = ["--sim=gossip_drop_in=100", "--sim=gossip_drop_out=100", "--sim=no_sync=1"]
+    s.start(blue)
+    cl.wait_for(lambda: (blue.try_status() or {}).get("unsafe_head"), 40, "the new chain")
+    for n in green[:2]:
+        n.kill_tree()
+    time.sleep(7)
+    assert not list(green[2].raft_dir.glob("*.former")), "a log with blocks was set aside"
+    blue.stop()
+    shutil.rmtree(blue.dir)  # the journals must tell of one chain
+    first_life.rename(blue.dir)
+    start(s, *green[:2])
+    wait_one_cluster(*green)
     s.wait_moving()
-    assert list(third.raft_dir.glob("*.former/*.log"))
 
 
 @scenario(form=False, flags=ACTIVE)
@@ -232,9 +264,14 @@ def a_minority_forms_a_needless_cluster(s):
     wait_one_cluster(*two)
     time.sleep(1)
     assert all(n.call("conductor_paused") for n in two)
+    earlier = two[0].raft_dir / f"{two[0].name}.former" / "earlier.log"
+    earlier.parent.mkdir()
+    earlier.touch()
     start(s, *rest)
     wait_one_cluster(*s.c.nodes)
     s.wait_moving()
+    assert earlier.exists(), "a storage that was set aside before was deleted"
+    assert (two[0].raft_dir / f"{two[0].name}.2.former").is_dir()
 
 
 @scenario(form=False, flags=ACTIVE)

@@ -419,11 +419,16 @@ void doctor_judge_cluster(struct doctor_report *r, const cJSON *status)
         return;
     }
     if (field_text(status, "outside")[0] != '\0') {
-        doctor_add(r, DOCTOR_ERROR, "member",
-                   "if this lasts, look at conductorctl status on the other nodes. If their leader is paused, resume "
-                   "it. If it has a wrong address for this node, or none, run conductorctl add-voter there. If they "
-                   "have no leader, see 'A majority is lost for good' in operations.md",
-                   "this node is not a member: %s", field_text(status, "outside"));
+        doctor_add(
+            r, DOCTOR_ERROR, "member",
+            strstr(field_text(status, "outside"), "keeps its log") != NULL
+                ? "look at conductorctl status on the other nodes. If their cluster continues this chain, stop this "
+                  "conductor, move its storage directory away, and start it. If not, this log may have the only copy "
+                  "of some blocks: see 'A majority is lost for good' in operations.md"
+                : "if this lasts, look at conductorctl status on the other nodes. If their leader is paused, resume "
+                  "it. If it has a wrong address for this node, or none, run conductorctl add-voter there. If they "
+                  "have no leader, see 'A majority is lost for good' in operations.md",
+            "this node is not a member: %s", field_text(status, "outside"));
         return;
     }
     if (c.voters == 0) {

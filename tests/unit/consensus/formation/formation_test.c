@@ -37,9 +37,7 @@ static struct sighting sighting_of(char letter, uint64_t id)
         ['O'] = {.kind = SIGHTING_MEMBER, .cluster_id = {OURS}, .told = {LIST_ID, 0, 5}},
         ['R'] = {.kind = SIGHTING_MEMBER, .cluster_id = {OURS}, .raft_id = NEW_ID, .told = {LIST_ID, 0, 5}},
         ['t'] = {.kind = SIGHTING_MEMBER, .cluster_id = {THEIRS}, .raft_id = NEW_ID, .told = {LIST_ID, 0, 0}},
-        ['T'] = {.kind = SIGHTING_MEMBER, .cluster_id = {THEIRS}, .told = {LIST_ID, 0, 5}, .is_growing = true},
-        ['S'] = {.kind = SIGHTING_MEMBER, .cluster_id = {THEIRS}, .told = {LIST_ID, 0, 4}, .is_growing = true},
-        ['X'] = {.kind = SIGHTING_MEMBER, .cluster_id = {THEIRS}, .told = {LIST_ID + 1, 0, 5}, .is_growing = true},
+        ['T'] = {.kind = SIGHTING_MEMBER, .cluster_id = {THEIRS}, .told = {LIST_ID, 0, 5}},
     };
     struct sighting s = table[(unsigned char)letter];
     s.raft_id += id;
@@ -94,9 +92,8 @@ static void a_log_is_left_only_when_its_cluster_is_dead(void **state)
         unsigned voters;
         bool gives_way;
     } cases[] = {{"tot--", 3, true},  {"non--", 3, true},  {"to0--", 3, false}, {"to---", 3, false},
-                 {"RoR--", 3, false}, {"nOn--", 3, false}, {"tOt--", 3, false}, {"TOT--", 3, true},
-                 {"TOn--", 3, false}, {"XOX--", 3, false}, {"TOT--", 5, false}, {"TOTT-", 5, true},
-                 {"SOS--", 3, false}};
+                 {"RoR--", 3, false}, {"nOn--", 3, false}, {"tOt--", 3, false}, {"TOT--", 3, false},
+                 {"TOn--", 3, false}, {"ToT--", 5, false}, {"ToTT-", 5, true},  {"TOTT-", 5, false}};
     struct membership m = FIVE;
     (void)state;
     for (size_t i = 0; i < COUNT(cases); i++) {
@@ -109,6 +106,19 @@ static void a_log_is_left_only_when_its_cluster_is_dead(void **state)
     assert_false(founding_was_needless(view_of_b("OoT--")));
     assert_false(founding_was_needless(view_of_b("?oT--")));
     assert_false(founding_was_needless(view_of_b("oOT--")));
+    assert_true(founding_has_lost_majority(view_of_b("TOTT-"), &FIVE));
+}
+
+static void a_server_that_is_not_listed_keeps_its_blocks(void **state)
+{
+    const struct sighting with_blocks = sighting_of('O', NEW_ID), without = sighting_of('o', NEW_ID);
+    struct founding_view v = *view_of_b("TTT--");
+    (void)state;
+    v.self = &with_blocks;
+    assert_false(founding_was_needless(&v));
+    assert_false(founding_must_give_way(&v, &FIVE));
+    v.self = &without;
+    assert_true(founding_was_needless(&v));
 }
 
 static void a_leader_takes_in_only_who_belongs(void **state)
@@ -154,6 +164,7 @@ int main(void)
         cmocka_unit_test(a_founder_needs_an_empty_majority_and_no_cluster),
         cmocka_unit_test(a_majority_waits_a_moment_for_the_rest),
         cmocka_unit_test(a_log_is_left_only_when_its_cluster_is_dead),
+        cmocka_unit_test(a_server_that_is_not_listed_keeps_its_blocks),
         cmocka_unit_test(a_leader_takes_in_only_who_belongs),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
