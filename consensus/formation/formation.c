@@ -35,6 +35,17 @@ void formation_on_probed(void *node, const struct frame_hello *hello)
         n->formation.probed_ms[listed - n->config.listed.members] = clock_mono_ms();
 }
 
+/* A server that has become a member no longer asks to be one. Otherwise it would return if it were removed at once,
+ * because what was seen of it before lives for some seconds. */
+static void forget_probes_of_members(struct node *n)
+{
+    for (unsigned i = 0; i < n->config.listed.count; i++) {
+        const struct member *m = identity_find_name(node_membership(n), n->config.listed.members[i].name);
+        if (m != NULL && peers_is_connected(n->peers, m->id))
+            n->formation.probed_ms[i] = 0;
+    }
+}
+
 static void give_way(struct node *n)
 {
     int rc = storage_set_aside(n->storage);
@@ -149,6 +160,7 @@ void formation_tick(struct node *n, uint64_t now_ms)
     }
     const struct driver_view view = node_view(n);
     char seeking[TEXT_SIZE] = "";
+    forget_probes_of_members(n);
     if (view.leader_ready)
         formation_start_repair(n, now_ms);
     else

@@ -192,9 +192,13 @@ def the_list_names_another_chain(s):
     for n in green:
         blue.ctl("add-voter", n.name, n.consensus_addr)
     s.wait_ready(*green)
+    s.transfer(blue, green[0])
+    green[0].wait_leading()
+    green[0].call("conductor_removeServer", blue.name, 0)
+    time.sleep(1)
     blue.stop()
-    s.c.wait_sequencer(not_this=blue).ctl("--yes", "remove", blue.name)
-    time.sleep(6)  # until green no longer calls for it
+    time.sleep(5)  # until green no longer calls for it
+    assert len(green[0].status()["servers"]) == 3, "the removed node was added again"
     first_life = blue.dir.rename(s.c.dir / "blue")
     s.node_sim[0] = ["--sim=gossip_drop_in=100", "--sim=gossip_drop_out=100", "--sim=no_sync=1"]
     s.start(blue)
