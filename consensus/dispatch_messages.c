@@ -4,7 +4,6 @@
 #include "consensus/load_certificates.h"
 #include "consensus/node.h"
 #include "consensus/requests/adopt_head.h"
-#include "consensus/requests/rewind_head.h"
 #include "shared/base/clock.h"
 #include "shared/base/err.h"
 #include "shared/base/log.h"
@@ -177,12 +176,6 @@ static int on_supervisor_message(void *ctx, struct chan_msg *msg)
         return 0;
     case MSG_PERMIT:
         commit_set_permit(n, msg->body);
-        return 0;
-    case MSG_BAD_HASH:
-        rewind_on_bad_hash(n, msg->body);
-        return 0;
-    case MSG_LEFT_BLOCKS:
-        rewind_on_left_blocks(n, msg->body, clock_mono_ms());
         return 0;
     case MSG_SELF_RECORD:
         node_take_self_record(n, msg->body);

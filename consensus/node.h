@@ -4,7 +4,6 @@
 
 #include "consensus/disk/storage.h"
 #include "consensus/formation/formation.h"
-#include "consensus/head/block_history.h"
 #include "consensus/head/payload_window.h"
 #include "consensus/peers/peers.h"
 #include "consensus/publish_status.h"
@@ -12,8 +11,8 @@
 #include "consensus/requests/commit_payload.h"
 #include "consensus/requests/export.h"
 #include "consensus/requests/members.h"
+#include "consensus/requests/move_head.h"
 #include "consensus/requests/refused_block.h"
-#include "consensus/requests/rewind_head.h"
 #include "consensus/requests/transfer_leadership.h"
 #include "shared/config/worker_config.h"
 #include "shared/worker/worker.h"
@@ -33,9 +32,7 @@ struct node {
     int64_t certificate_expires_s;     /* unix time; 0: no TLS */
     struct storage *storage;
     struct window *window;
-    struct block_history history;
-    struct block_history l1_blocks; /* that the chain builds on */
-    struct rebuilt_block rebuilt;
+    struct head_watch head_watch;
     struct driver *driver;
     struct peers *peers;
     struct commits commits;
@@ -57,10 +54,7 @@ struct node {
     uint64_t head_changed_ms;          /* when the state machine last changed, or the start */
     struct block_id self_head;         /* of this node's op-node */
     uint64_t self_high, self_moved_ms; /* the highest block that it had, and when it got that */
-    uint64_t alone_ms;     /* since when only this node's op-node can tell that L1 has reorganised; 0: it is not so */
-    uint64_t derived_ms;   /* since when op-nodes have other blocks from L1 than consensus; 0: they do not */
-    bool is_set_back;      /* the head was set back to an older block */
-    uint64_t logged_index; /* the last entry of the log at the start: entries up to it are no news */
+    uint64_t logged_index;             /* the last entry of the log at the start: entries up to it are no news */
     uint64_t rewinds_total, rewound_blocks_total;
     bool is_started, is_exiting;
     bool has_logged_block; /* also if it is not applied yet */
@@ -111,6 +105,10 @@ const struct membership *node_membership(const struct node *n);
  * formed one by a needless --raft.bootstrap can still be added to the real one. */
 bool node_cluster_counts(const struct node *n);
 bool node_has_blocks(const struct node *n);
+/* How many of the newest blocks this node can give to op-node. */
+uint64_t node_kept_count(const struct node *n);
+/* The level that the cluster may use (level.h). Once the log has entries of a level, every member must know it. */
+unsigned node_level(const struct node *n);
 /* Gets a member's name, or "" if it is unknown. */
 void node_server_name(const struct node *n, uint64_t id, char ret_name[SERVER_ID_SIZE]);
 struct driver_view node_view(const struct node *n);

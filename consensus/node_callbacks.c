@@ -1,6 +1,8 @@
 /* The callbacks of Raft and of the peers. */
 #include "consensus/node.h"
 
+#include "consensus/requests/leader_view.h"
+#include "consensus/requests/report_move.h"
 #include "shared/base/clock.h"
 #include "shared/base/err.h"
 #include "shared/base/log.h"
@@ -61,41 +63,24 @@ static void io_send(void *ctx, uint64_t peer_id, const struct wire_msg *msg)
     peers_send(n->peers, peer_id, msg);
 }
 
-/* A payload does not name the parent of its L1 origin. But the origins of a chain have consecutive numbers. */
-static void note_l1_block(struct block_history *l1_blocks, const struct l1_origin *origin)
-{
-    const uint8_t *parent_hash = block_history_find(l1_blocks, origin->number - 1);
-    struct block_id block = {.number = origin->number};
-    memcpy(block.hash, origin->hash, HASH_SIZE);
-    if (origin->is_known)
-        block_history_note(l1_blocks, &block, parent_hash != NULL ? parent_hash : origin->hash);
-}
-
-/* From that one of the window on. */
-static void note_blocks(struct node *n, unsigned first)
-{
-    const struct window_item *item;
-    for (unsigned i = first; (item = window_at(n->window, i)) != NULL; i++) {
-        block_history_note(&n->history, &item->block, item->parent_hash);
-        note_l1_block(&n->l1_blocks, &item->origin);
-    }
-}
-
 static enum proposal_result apply_proposal(struct node *n, uint64_t index, struct entry *e)
 {
     const struct block_id *head = window_head(n->window);
-    uint64_t before = head != NULL ? head->number : 0;
+    const struct block_id before = head != NULL ? *head : (struct block_id){0};
     struct msg_head_event rewind;
-    bool is_rewind = rewind_prepare(n, e, &rewind);
+    struct leader_view view;
+    bool is_rewind = report_move_prepare(n, e, &rewind);
     enum proposal_result result = window_apply(n->window, index, e);
-    if (result != PROPOSAL_ACCEPTED)
+    if (result != PROPOSAL_ACCEPTED || block_id_equal(&before, window_head(n->window)))
         return result;
-    note_blocks(n, window_count(n->window) - 1);
     n->head_changed_ms = clock_mono_ms();
-    n->is_set_back = window_head(n->window)->number < before; /* then op-nodes may still have the newer blocks */
     /* What happened before this server was added is no news either. */
-    if (is_rewind && index > n->logged_index && identity_find_id(node_view(n).committed_membership, n->raft_id) != NULL)
-        rewind_report(n, &rewind);
+    if (is_rewind && index > n->logged_index &&
+        identity_find_id(node_view(n).committed_membership, n->raft_id) != NULL) {
+        leader_view_take(n, &view);
+        move_head_judge(n, &view, n->head_changed_ms); /* the page must not show the old verdict with the new head */
+        report_move_rewind(n, &rewind);
+    }
     return result;
 }
 
@@ -123,9 +108,7 @@ static int io_restore(void *ctx, const struct snapshot *s)
     struct node *n = ctx;
     n->is_dirty = true;
     n->head_changed_ms = clock_mono_ms();
-    int rc = window_restore(n->window, s);
-    note_blocks(n, 0);
-    return rc;
+    return window_restore(n->window, s);
 }
 
 /* Limits the log lines, because the sender tries again and again. */

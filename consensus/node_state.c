@@ -2,8 +2,8 @@
 #include "consensus/node.h"
 
 #include "consensus/entries/identity.h"
+#include "consensus/entries/level.h"
 #include "consensus/requests/leader_view.h"
-#include "consensus/requests/rewind_head.h"
 #include "consensus/silent_supervisor.h"
 #include "shared/base/clock.h"
 #include "shared/base/err.h"
@@ -35,6 +35,17 @@ bool node_has_blocks(const struct node *n)
     return n->has_logged_block || window_head(n->window) != NULL;
 }
 
+uint64_t node_kept_count(const struct node *n)
+{
+    return window_count(n->window) > 0 ? window_count(n->window) - (window_at(n->window, 0)->record == NULL) : 0;
+}
+
+unsigned node_level(const struct node *n)
+{
+    unsigned announced = peers_proposal_level(n->peers), used = chain_record_level(window_record(n->window));
+    return used > LEVEL_COMMON && used > announced ? used : announced;
+}
+
 void node_server_name(const struct node *n, uint64_t id, char ret_name[SERVER_ID_SIZE])
 {
     const struct member *m = identity_find_id(node_membership(n), id);
@@ -52,7 +63,7 @@ int node_check_leader(const struct node *n)
 
 int node_propose(struct node *n, struct entry *e, struct proposal *p, uint64_t *ret_index, uint64_t *ret_term)
 {
-    if (proposal_kind_level(p->kind) > peers_proposal_level(n->peers))
+    if (proposal_kind_level(p->kind) > node_level(n))
         return OC_EVERSION;
     p->proposer = n->raft_id;
     proposal_entry_seal(e, p);
@@ -117,6 +128,8 @@ void node_take_self_record(struct node *n, const struct msg_self_record *record)
     n->commits.is_paused = record->paused != 0;
     n->is_stopped = record->reason == READY_STOPPED;
     n->self_head = record->unsafe_head;
+    n->head_watch.builds_anew_ns = record->builds_anew_ns;
+    n->head_watch.is_l1_head_news = record->is_l1_head_news != 0;
     if (record->unsafe_head.number > n->self_high) {
         n->self_high = record->unsafe_head.number;
         n->self_moved_ms = clock_mono_ms();
@@ -124,8 +137,7 @@ void node_take_self_record(struct node *n, const struct msg_self_record *record)
     driver_set_turn(n->driver, clock_mono_ms(), turn_of(record));
     driver_set_preferred(n->driver, find_preferred(n, record->priority, clock_mono_ms()));
     leader_view_take(n, &view);
-    refused_block_look(n, &view, clock_mono_ms());
-    rewind_on_derived(n, &view, clock_mono_ms());
+    move_head_look(n, &view, clock_mono_ms());
 }
 
 void node_tick(struct node *n)

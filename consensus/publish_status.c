@@ -48,19 +48,11 @@ static void fill_servers(const struct node *n, const struct driver_view *view, s
     }
 }
 
-/* Whether consensus gave op-node's head up, or has another block at its height. */
-static bool is_op_node_elsewhere(const struct node *n)
-{
-    const struct window_item *ours = window_find_number(n->window, n->self_head.number);
-    if (ours != NULL) /* it may be one that was given up, and built again */
-        return n->self_head.number != 0 && !block_id_equal(&ours->block, &n->self_head);
-    return n->self_head.number != 0 && given_up_blocks_have(&n->commits.given_up, n->self_head.hash);
-}
-
 void publish_page(struct node *n)
 {
     const struct driver_view view = node_view(n);
     const struct block_id *head = window_head(n->window);
+    const struct head_watch *watch = &n->head_watch;
     struct page_consensus page = {
         .state = view.state,
         .leader_ready = view.leader_ready,
@@ -79,7 +71,12 @@ void publish_page(struct node *n)
         .rewound_blocks_total = n->rewound_blocks_total,
         .refused = n->refused.block,
         .majority_head = n->refused.parent,
-        .op_node_left = is_op_node_elsewhere(n),
+        .chain = watch->chain,
+        .placement = watch->placement,
+        .placed_head = watch->placed_head,
+        .unproven = watch->unproven,
+        .kept_count = node_kept_count(n),
+        .kept_bytes = window_bytes(n->window),
         .commits_total = n->commits.ok_total,
         .commits_failed_total = n->commits.failed_total,
         .last_commit_us = n->commits.last_us,
@@ -88,7 +85,7 @@ void publish_page(struct node *n)
         .disk_bytes = storage_disk_bytes(n->storage),
         .certificate_expires_s = (uint64_t)n->certificate_expires_s,
         .tls_refused_total = peers_tls_refused_total(n->peers),
-        .level = peers_proposal_level(n->peers),
+        .level = node_level(n),
         .highest_level = LEVEL_HIGHEST,
         .head_valid = head != NULL,
     };

@@ -1,51 +1,70 @@
 #include "consensus/head/chain.h"
 
-#include <string.h>
-
-static void push(struct chain *t, const struct chain_block *block)
+void chain_init(struct chain *c, const struct chain_record *record)
 {
-    if (t->count == CHAIN_BLOCKS_MAX)
-        memmove(t->blocks, t->blocks + 1, --t->count * sizeof t->blocks[0]);
-    t->blocks[t->count++] = *block;
+    const struct block_id *head = chain_record_head(record);
+    c->record = record;
+    c->record_end = UINT64_MAX;
+    c->has_head = head != NULL;
+    c->is_moving = false;
+    c->head = head != NULL ? *head : (struct block_id){0};
+    c->count = 0;
 }
 
-void chain_init(struct chain *t, const struct window *w)
+const struct block_id *chain_head(const struct chain *c)
 {
-    unsigned n = window_count(w);
-    t->count = 0;
-    for (unsigned i = n > CHAIN_BLOCKS_MAX ? n - CHAIN_BLOCKS_MAX : 0; i < n; i++) {
-        const struct window_item *item = window_at(w, i);
-        struct chain_block block = {.block = item->block, .parent_known = item->record != NULL, .origin = item->origin};
-        memcpy(block.parent_hash, item->parent_hash, HASH_SIZE);
-        push(t, &block);
-    }
+    return c->has_head ? &c->head : NULL;
 }
 
-enum proposal_result chain_apply(struct chain *t, struct entry *e)
+const uint8_t *chain_hash(const struct chain *c, uint64_t number)
+{
+    if (!c->has_head || number > c->head.number)
+        return NULL;
+    if (c->head.number - number < c->count)
+        return c->pending[c->count - 1 - (c->head.number - number)];
+    return number < c->record_end || c->record_end == UINT64_MAX ? chain_record_hash(c->record, number) : NULL;
+}
+
+bool chain_has(const struct chain *c, uint64_t number, const uint8_t hash[HASH_SIZE])
+{
+    const uint8_t *ours = chain_hash(c, number);
+    return ours != NULL && memcmp(ours, hash, HASH_SIZE) == 0;
+}
+
+static void push(struct chain *c, uint64_t number, const uint8_t hash[HASH_SIZE])
+{
+    if (number < c->record_end)
+        c->record_end = number;
+    if (c->count == CHAIN_PENDING_MAX)
+        memmove(c->pending, c->pending + 1, --c->count * sizeof c->pending[0]);
+    memcpy(c->pending[c->count++], hash, HASH_SIZE);
+    memcpy(c->head.hash, hash, HASH_SIZE);
+    c->head.number = number;
+    c->has_head = true;
+}
+
+/* Keeps the blocks up to this one. If the chain does not have it, it begins anew there. */
+static void go_to(struct chain *c, uint64_t number, const uint8_t hash[HASH_SIZE])
+{
+    if (chain_has(c, number, hash))
+        c->count = c->head.number - number < c->count ? c->count - 1 - (unsigned)(c->head.number - number) : 0;
+    else
+        c->record_end = c->count = 0;
+    push(c, number, hash);
+}
+
+enum proposal_result chain_apply(struct chain *c, struct entry *e)
 {
     struct proposal p;
-    enum proposal_result result = proposal_accept(e, chain_head(t), &p);
+    enum proposal_result result = proposal_accept(e, chain_head(c), &p);
     if (result != PROPOSAL_ACCEPTED)
         return result;
-    while (t->count > 0 && proposal_displaces(&p, chain_head(t)))
-        t->count--;
-    if (proposal_adds_block(&p, t->count == 0)) {
-        struct chain_block block = {.block = p.block, .parent_known = p.record != NULL, .origin = p.origin};
-        memcpy(block.parent_hash, p.parent_hash, HASH_SIZE);
-        push(t, &block);
+    c->is_moving |= p.kind >= PROPOSAL_ADOPT;
+    if (p.record == NULL || p.block.number == 0) {
+        go_to(c, p.block.number, p.block.hash);
+    } else {
+        go_to(c, p.block.number - 1, p.parent_hash);
+        push(c, p.block.number, p.block.hash);
     }
     return PROPOSAL_ACCEPTED;
-}
-
-const struct block_id *chain_head(const struct chain *t)
-{
-    return t->count > 0 ? &t->blocks[t->count - 1].block : NULL;
-}
-
-const struct chain_block *chain_find_number(const struct chain *t, uint64_t number)
-{
-    for (unsigned i = t->count; i-- > 0;)
-        if (t->blocks[i].block.number == number)
-            return &t->blocks[i];
-    return NULL;
 }

@@ -46,7 +46,7 @@ struct chain_record *chain_record_new(void)
         return NULL;
     r->hashes = (struct series){.item_bytes = HASH_SIZE, .max = RECORD_BLOCKS_MAX};
     r->epochs = (struct series){.item_bytes = sizeof(struct epoch), .max = RECORD_BLOCKS_MAX};
-    r->given_up = (struct series){.item_bytes = sizeof(struct block_id), .max = RECORD_GIVEN_UP_MAX};
+    r->given_up = (struct series){.item_bytes = sizeof(struct given_up), .max = RECORD_GIVEN_UP_MAX};
     if (series_reserve(&r->hashes, 1) == 0 && series_reserve(&r->epochs, 1) == 0 &&
         series_reserve(&r->given_up, 1) == 0)
         return r;
@@ -124,12 +124,23 @@ const struct epoch *chain_record_epoch_of(const struct chain_record *r, uint64_t
     return count > 0 && chain_record_hash(r, number) != NULL ? series_at(&r->epochs, count - 1) : NULL;
 }
 
-bool chain_record_gave_up(const struct chain_record *r, const struct block_id *block)
+const struct epoch *chain_record_epoch_on(const struct chain_record *r, const struct block_id *origin)
 {
-    for (size_t i = r->given_up.count; i-- > 0;)
-        if (block_id_equal(series_at(&r->given_up, i), block))
-            return !chain_record_has(r, block);
-    return false;
+    const struct epoch *e;
+    for (size_t back = 0; back < ORIGINS_ASKED_MAX && (e = chain_record_epoch_back(r, back)) != NULL; back++)
+        if (hash_is_known(origin->hash) && block_id_equal(&e->origin, origin))
+            return e;
+    return NULL;
+}
+
+enum rewind_reason chain_record_gave_up(const struct chain_record *r, const struct block_id *block)
+{
+    for (size_t i = chain_record_has(r, block) ? 0 : r->given_up.count; i-- > 0;) {
+        const struct given_up *g = series_at(&r->given_up, i);
+        if (block_id_equal(&g->block, block))
+            return (enum rewind_reason)g->reason;
+    }
+    return REWIND_NONE;
 }
 
 /* ---- changes ---- */
@@ -162,16 +173,16 @@ static void go_to(struct chain_record *r, const struct block_id *block)
     add_block(r, block, &(struct l1_origin){0});
 }
 
-/* Notes the blocks that go when this one becomes the head. Below another block of the same height, it is not known
- * which ones do. */
-static void note_given_up(struct chain_record *r, const struct block_id *head)
+/* Below another block of the same height, it is not known which blocks go. Those are not noted. */
+static void note_given_up(struct chain_record *r, const struct proposal *p)
 {
     size_t count = r->hashes.count < RECORD_GIVEN_UP_MAX ? r->hashes.count : RECORD_GIVEN_UP_MAX;
+    struct given_up g = {.reason = p->reason != REWIND_NONE ? p->reason : REWIND_MAJORITY}; /* level 1 names none */
     for (size_t back = count; back-- > 0;) {
-        struct block_id block = {.number = r->head.number - back};
-        memcpy(block.hash, chain_record_hash(r, block.number), HASH_SIZE);
-        if (block.number >= head->number && !block_id_equal(&block, head))
-            series_push(&r->given_up, &block);
+        g.block.number = r->head.number - back;
+        memcpy(g.block.hash, chain_record_hash(r, g.block.number), HASH_SIZE);
+        if (g.block.number >= p->block.number && !block_id_equal(&g.block, &p->block))
+            series_push(&r->given_up, &g);
     }
 }
 
@@ -187,7 +198,7 @@ void chain_record_apply(struct chain_record *r, const struct proposal *p)
     if (p->evidence.kind == EVIDENCE_OPERATOR && !chain_record_has(r, &p->block))
         r->id = (struct chain_id){0}; /* the operator may have begun another chain */
     if (p->kind >= PROPOSAL_ADOPT)
-        note_given_up(r, &p->block);
+        note_given_up(r, p);
     if (p->record == NULL || p->block.number == 0) {
         go_to(r, &p->block);
         return;

@@ -42,8 +42,10 @@ bool chain_record_has(const struct chain_record *r, const struct block_id *block
 const struct epoch *chain_record_epoch_of(const struct chain_record *r, uint64_t number);
 /* The newest epoch is number 0; NULL: there are not so many. */
 const struct epoch *chain_record_epoch_back(const struct chain_record *r, size_t back);
-/* Whether this block was in the chain, was given up, and has not come back. */
-bool chain_record_gave_up(const struct chain_record *r, const struct block_id *block);
+/* The epoch on this L1 block, if it is one of the newest ORIGINS_ASKED_MAX. Else NULL. */
+const struct epoch *chain_record_epoch_on(const struct chain_record *r, const struct block_id *origin);
+/* Why this block was given up. REWIND_NONE: it was not, or it has come back. */
+enum rewind_reason chain_record_gave_up(const struct chain_record *r, const struct block_id *block);
 
 /* The record as one part of a snapshot. NULL: out of memory. */
 struct entry *chain_record_save(const struct chain_record *r);

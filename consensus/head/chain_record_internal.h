@@ -10,13 +10,18 @@ struct series {
     size_t item_bytes, count, room, max;
 };
 
+struct given_up {
+    struct block_id block;
+    uint64_t reason; /* enum rewind_reason */
+};
+
 struct chain_record {
     struct chain_id id;
     unsigned level;
     struct block_id head;
     struct series hashes;   /* of the blocks up to the head */
     struct series epochs;   /* struct epoch. The first may begin below the oldest hash */
-    struct series given_up; /* struct block_id */
+    struct series given_up; /* struct given_up */
 };
 
 /* Makes room for `count` items. Returns 0, OC_ERANGE or -ENOMEM. */

@@ -31,18 +31,19 @@ static void copy_epoch(void *to, const void *from)
     memcpy(to, &e, sizeof e);
 }
 
-static void copy_block(void *to, const void *from)
+static void copy_given_up(void *to, const void *from)
 {
-    struct block_id b;
-    memcpy(&b, from, sizeof b);
-    b.number = htole64(b.number);
-    memcpy(to, &b, sizeof b);
+    struct given_up g;
+    memcpy(&g, from, sizeof g);
+    g.block.number = htole64(g.block.number);
+    g.reason = htole64(g.reason);
+    memcpy(to, &g, sizeof g);
 }
 
 static size_t part_bytes(size_t hashes, size_t epochs, size_t given_up)
 {
     return sizeof(struct header) + hashes * HASH_SIZE + epochs * sizeof(struct epoch) +
-           given_up * sizeof(struct block_id);
+           given_up * sizeof(struct given_up);
 }
 
 struct entry *chain_record_save(const struct chain_record *r)
@@ -62,8 +63,8 @@ struct entry *chain_record_save(const struct chain_record *r)
     at = mempcpy(at, r->hashes.items, r->hashes.count * HASH_SIZE);
     for (size_t i = 0; i < r->epochs.count; i++, at += sizeof(struct epoch))
         copy_epoch(at, series_at(&r->epochs, i));
-    for (size_t i = 0; i < r->given_up.count; i++, at += sizeof(struct block_id))
-        copy_block(at, series_at(&r->given_up, i));
+    for (size_t i = 0; i < r->given_up.count; i++, at += sizeof(struct given_up))
+        copy_given_up(at, series_at(&r->given_up, i));
     return part;
 }
 
@@ -74,6 +75,9 @@ static bool is_consistent(const struct chain_record *r)
         if (e->is_whole > 1 || e->first > r->head.number || (i > 0 && e[-1].first >= e->first))
             return false;
     }
+    for (size_t i = 0; i < r->given_up.count; i++)
+        if (((const struct given_up *)series_at(&r->given_up, i))->reason > UINT8_MAX)
+            return false;
     return r->hashes.count > 0 ? r->hashes.count - 1 <= r->head.number : r->epochs.count == 0;
 }
 
@@ -94,8 +98,8 @@ static int read_part(struct chain_record *r, const struct header *h, const uint8
     at += r->hashes.count * HASH_SIZE;
     for (size_t i = 0; i < r->epochs.count; i++, at += sizeof(struct epoch))
         copy_epoch(series_at(&r->epochs, i), at);
-    for (size_t i = 0; i < r->given_up.count; i++, at += sizeof(struct block_id))
-        copy_block(series_at(&r->given_up, i), at);
+    for (size_t i = 0; i < r->given_up.count; i++, at += sizeof(struct given_up))
+        copy_given_up(series_at(&r->given_up, i), at);
     r->level = le16toh(h->level);
     r->id = (struct chain_id){.l1_id = le64toh(h->id.l1_id), .l2_id = le64toh(h->id.l2_id)};
     memcpy(r->id.genesis, h->id.genesis, HASH_SIZE);

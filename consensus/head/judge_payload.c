@@ -45,28 +45,30 @@ static bool may_replace(const struct judge_input *in)
 static enum acknowledgement worst_displaced(const struct judge_input *in, uint64_t number)
 {
     enum acknowledgement worst = ACK_NEVER;
-    for (unsigned i = in->chain->count; i-- > 0 && in->chain->blocks[i].block.number >= number;) {
-        enum acknowledgement s = acknowledgements_get(in->acknowledgements, in->term, in->chain->blocks[i].block.hash);
+    for (const uint8_t *hash; worst != ACK_YES && (hash = chain_hash(in->chain, number)) != NULL; number++) {
+        enum acknowledgement s = acknowledgements_get(in->acknowledgements, in->term, hash);
         if (s < worst)
             worst = s;
     }
     return worst;
 }
 
+/* Whether the chain has a block of this height. The oldest hash does not count: it may only be a parent's. */
+static bool is_recorded(const struct judge_input *in, const struct block_id *head)
+{
+    return in->block.number == head->number || chain_hash(in->chain, in->block.number - 1) != NULL;
+}
+
 /* The block is at or below the head's height, and the chain does not have it. */
 static void judge_conflicting(const struct judge_input *in, struct judge_verdict *v, const struct block_id *head)
 {
-    const struct chain_block *ours = chain_find_number(in->chain, in->block.number);
-    const struct chain_block *parent = in->block.number > 0 ? chain_find_number(in->chain, in->block.number - 1) : NULL;
-    if (ours == NULL) {
+    if (!is_recorded(in, head)) {
         answer(v, JUDGE_CONFLICT, OC_ECONFLICT,
                "payload %" PRIu64 " is older than all blocks that are kept (the unsafe head is %" PRIu64 ")",
                in->block.number, head->number);
         return;
     }
-    bool linked = parent != NULL ? memcmp(parent->block.hash, in->parent_hash, HASH_SIZE) == 0
-                                 : ours->parent_known && memcmp(ours->parent_hash, in->parent_hash, HASH_SIZE) == 0;
-    if (!linked) {
+    if (!chain_has(in->chain, in->block.number - 1, in->parent_hash)) {
         answer(v, JUDGE_CONFLICT, OC_ECONFLICT,
                "payload %" PRIu64 " is on another branch: the chain of the unsafe head %" PRIu64 " does not have its "
                "parent",
@@ -112,6 +114,8 @@ static void judge_first(const struct judge_input *in, struct judge_verdict *v)
 {
     for (unsigned i = 0; i < in->members->count; i++) {
         const struct member_head *m = &in->members->of[i];
+        if (m->is_foreign)
+            continue;
         if (!m->has_told && !(m->is_placeholder && in->block.number == 1)) {
             answer(v, JUDGE_WAIT, OC_ENOTYET,
                    "there is no unsafe head yet, and not all members have reported theirs. To decide without them, use "
@@ -131,7 +135,7 @@ static void judge_first(const struct judge_input *in, struct judge_verdict *v)
 void judge_payload(const struct judge_input *in, struct judge_verdict *v)
 {
     const struct block_id *head = chain_head(in->chain);
-    const struct chain_block *ours = chain_find_number(in->chain, in->block.number);
+    enum rewind_reason gone = chain_record_gave_up(in->chain->record, &in->block);
     memset(v, 0, sizeof *v);
     if (in->transferring)
         answer(v, JUDGE_WAIT, OC_ETRANSFER, "%s", err_text(OC_ETRANSFER));
@@ -140,11 +144,11 @@ void judge_payload(const struct judge_input *in, struct judge_verdict *v)
     else if (in->is_held && !is_permitted(in))
         answer(v, JUDGE_WAIT, OC_ENOTYET,
                "this cluster is new, and its op-node may sequence for another one. If not, use conductorctl resume");
-    else if (given_up_blocks_have(in->given_up, in->block.hash) && !may_replace(in))
+    else if (gone != REWIND_NONE && gone != REWIND_OPERATOR && !may_replace(in)) /* an operator may want it again */
         answer(v, JUDGE_REFUSE, OC_ECONFLICT, "payload %" PRIu64 " was given up", in->block.number);
     else if (head == NULL)
         judge_first(in, v);
-    else if (ours != NULL && block_id_equal(&ours->block, &in->block))
+    else if (is_recorded(in, head) && chain_has(in->chain, in->block.number, in->block.hash))
         v->answer = JUDGE_SAME;
     else if (in->block.number <= head->number)
         judge_conflicting(in, v, head);

@@ -5,7 +5,6 @@
 
 #include "consensus/head/acknowledgements.h"
 #include "consensus/head/chain.h"
-#include "consensus/head/given_up_blocks.h"
 #include "consensus/head/member_heads.h"
 
 struct judge_permit {
@@ -21,7 +20,6 @@ struct judge_input {
     bool is_held; /* the cluster is new, and no operator has resumed it or this node */
     const struct chain *chain;
     const struct acknowledgements *acknowledgements;
-    const struct given_up_blocks *given_up;
     const struct member_heads *members;
     struct judge_permit permit;
     struct block_id block;

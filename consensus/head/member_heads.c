@@ -1,110 +1,87 @@
 #include "consensus/head/member_heads.h"
 
-#include <string.h>
+bool member_heads_are_majority(const struct member_heads *m, member_set set)
+{
+    unsigned count = 0;
+    for (unsigned i = 0; i < m->count; i++)
+        count += (set >> i & 1) != 0 && m->of[i].counts;
+    return count > m->voters / 2;
+}
 
-bool member_heads_have(const struct member_heads *m, const struct block_id *block)
+const struct member_head *member_heads_self(const struct member_heads *m)
 {
     for (unsigned i = 0; i < m->count; i++)
-        if (m->of[i].reported && block_id_equal(&m->of[i].head, block))
+        if (m->of[i].is_self)
+            return &m->of[i];
+    return NULL;
+}
+
+const struct l1_view *member_heads_endpoint(const struct member_heads *m, const struct member_head *member)
+{
+    const struct chain_facts *f = &member->facts;
+    bool is_right = m->chain.l1_id == 0 || f->endpoint_id == m->chain.l1_id;
+    return f->endpoint_state == L1_ENDPOINT_ANSWERS && is_right ? &f->endpoint : NULL;
+}
+
+/* The chain of the op-nodes that stand on its blocks, if they agree. Before the first block: that of a majority. */
+static struct chain_id find_chain(const struct member_heads *m, const struct chain_record *record)
+{
+    struct chain_id found = {0};
+    if (chain_id_is_known(chain_record_id(record)))
+        return *chain_record_id(record);
+    for (const struct member_head *a = m->of; a < m->of + m->count; a++) {
+        unsigned same = 0;
+        for (const struct member_head *b = m->of; b < m->of + m->count; b++)
+            same += b->voter && b->is_heard && memcmp(&a->facts.chain, &b->facts.chain, sizeof found) == 0;
+        bool has_say = chain_record_head(record) != NULL ? chain_record_has(record, &a->head) : same > m->voters / 2;
+        if (!has_say || !a->is_heard || !chain_id_is_known(&a->facts.chain))
+            continue;
+        if (chain_id_differs(&found, &a->facts.chain))
+            return (struct chain_id){0};
+        found = a->facts.chain;
+    }
+    return found;
+}
+
+/* An op-node that several voters share speaks through this node, or else through the first of them. */
+static bool is_echo(const struct member_heads *m, const struct member_head *a)
+{
+    for (const struct member_head *b = m->of; b < m->of + m->count; b++)
+        if (a != b && a->facts.node_id != 0 && a->facts.node_id == b->facts.node_id && b->voter && b->is_heard &&
+            !a->is_self && (b->is_self || b < a))
             return true;
     return false;
 }
 
-/* Whether all voters have reported, and none of their op-nodes has that block. */
-static bool is_nowhere(const struct member_heads *m, const struct block_id *block)
+void member_heads_weigh(struct member_heads *m, const struct chain_record *record)
 {
+    m->voters = 0;
+    m->l1_number = 0;
     for (unsigned i = 0; i < m->count; i++)
-        if (m->of[i].voter &&
-            (!m->of[i].reported || m->of[i].head.number > block->number || block_id_equal(&m->of[i].head, block)))
-            return false;
-    return true;
-}
-
-static bool has_majority(const struct member_heads *m, const struct block_id *block)
-{
-    unsigned voters = 0, same = 0;
-    for (unsigned i = 0; i < m->count; i++) {
-        voters += m->of[i].voter;
-        same += m->of[i].voter && m->of[i].reported && block_id_equal(&m->of[i].head, block);
+        m->voters += m->of[i].voter;
+    m->chain = find_chain(m, record);
+    for (struct member_head *a = m->of; a < m->of + m->count; a++) {
+        const struct l1_view *endpoint = member_heads_endpoint(m, a);
+        a->is_foreign = chain_id_differs(&m->chain, &a->facts.chain);
+        a->counts = a->voter && a->is_heard && !a->is_foreign && !is_echo(m, a);
+        if (a->counts && a->facts.node_l1.head.number > m->l1_number)
+            m->l1_number = a->facts.node_l1.head.number;
+        if (a->counts && endpoint != NULL && endpoint->head.number > m->l1_number)
+            m->l1_number = endpoint->head.number;
     }
-    return same > voters / 2;
 }
 
-bool member_heads_find_parent_of_bad(const struct member_heads *m, const struct chain *chain,
-                                     const struct block_id *bad_block, struct block_id *ret_parent)
-{
-    const struct chain_block *ours = chain_find_number(chain, bad_block->number);
-    if (ours == NULL || !block_id_equal(&ours->block, bad_block) || !ours->parent_known || bad_block->number == 0 ||
-        !is_nowhere(m, bad_block))
-        return false;
-    ret_parent->number = bad_block->number - 1;
-    memcpy(ret_parent->hash, ours->parent_hash, HASH_SIZE);
-    return true;
-}
-
-bool member_heads_find_adoptable(const struct member_heads *m, const struct chain *chain,
-                                 const struct given_up_blocks *given_up, struct block_id *ret_head)
-{
-    const struct block_id *head = chain_head(chain);
-    for (unsigned i = 0; head != NULL && i < m->count; i++) {
-        const struct block_id *theirs = &m->of[i].head;
-        bool fits = theirs->number > head->number || (theirs->number == head->number && is_nowhere(m, head));
-        if (theirs->number > 0 && fits && has_majority(m, theirs) && !given_up_blocks_have(given_up, theirs->hash)) {
-            *ret_head = *theirs;
-            return true;
-        }
-    }
-    return false;
-}
-
-bool member_heads_find_refusing(const struct member_heads *m, const struct chain *chain, struct block_id *ret_head)
-{
-    const struct block_id *head = chain_head(chain);
-    for (unsigned i = 0; head != NULL && i < m->count; i++) {
-        const struct block_id *theirs = &m->of[i].head;
-        const struct chain_block *next = chain_find_number(chain, theirs->number + 1);
-        unsigned voters = 0, refusing = 0;
-        for (unsigned k = 0; k < m->count; k++) {
-            const struct member_head *other = &m->of[k];
-            voters += other->voter;
-            refusing += other->voter && other->reported && other->refuses && block_id_equal(&other->head, theirs);
-        }
-        /* The chain may no longer have the next block: it keeps only the newest ones. */
-        if (refusing > voters / 2 && theirs->number < head->number &&
-            (next == NULL || !next->parent_known || memcmp(next->parent_hash, theirs->hash, HASH_SIZE) == 0)) {
-            *ret_head = *theirs;
-            return true;
-        }
-    }
-    return false;
-}
-
-bool member_heads_find_far_behind(const struct member_heads *m, const struct chain *chain, struct block_id *ret_head)
+bool member_heads_find_all_below(const struct member_heads *m, uint64_t number, struct block_id *ret_head)
 {
     struct block_id highest = {0};
-    unsigned first = chain->count; /* of the blocks that consensus can give them */
-    while (first > 0 && chain->blocks[first - 1].parent_known)
-        first--;
-    if (chain->count == 0)
-        return false;
-    uint64_t lowest = first < chain->count ? chain->blocks[first].block.number - 1 : chain_head(chain)->number;
-    for (unsigned i = 0; i < m->count; i++) {
-        if (!m->of[i].voter)
+    for (const struct member_head *a = m->of; a < m->of + m->count; a++) {
+        if (!a->voter || a->is_foreign)
             continue;
-        if (!m->of[i].has_told || m->of[i].head.number >= lowest)
+        if (!a->has_told || a->head.number >= number)
             return false;
-        if (m->of[i].head.number > highest.number)
-            highest = m->of[i].head;
+        if (a->head.number > highest.number)
+            highest = a->head;
     }
     *ret_head = highest;
     return highest.number != 0;
-}
-
-bool member_heads_can_go_on(const struct member_heads *m, const struct chain *chain)
-{
-    const struct block_id *head = chain_head(chain);
-    for (unsigned i = 0; head != NULL && i < m->count; i++)
-        if (m->of[i].voter && m->of[i].reported && m->of[i].head.number > 0 && m->of[i].head.number <= head->number)
-            return true;
-    return false;
 }

@@ -1,53 +1,49 @@
-/* The unsafe heads that the members' op-nodes report, and what they mean for the head of consensus. Pure. */
+/* What the members report about their op-nodes and about L1, and whose word counts. Pure. */
 #ifndef OC_CONSENSUS_HEAD_MEMBER_HEADS_H
 #define OC_CONSENSUS_HEAD_MEMBER_HEADS_H
 
-#include "consensus/head/chain.h"
-#include "consensus/head/given_up_blocks.h"
+#include "consensus/head/chain_record.h"
 
 struct member_head {
+    uint64_t id; /* for Raft */
     bool is_self;
     bool voter;
     bool is_placeholder; /* an initial member that has never started */
+    bool is_heard;       /* its report is recent */
     bool has_told;       /* its head is known, however old the report is */
-    bool reported;       /* and the report is recent */
-    bool is_down;        /* its op-node does not answer */
-    struct block_id head;
-    bool refuses;              /* its op-node does not take the next block */
-    struct block_id went_back; /* see msg_self_record; all zero: it did not */
-    struct block_id safe_head; /* all zero: not known */
+    bool answers;        /* its op-node does */
+    bool refuses;        /* its op-node does not take the next block */
+    struct block_id head, safe_head;
+    struct block_id went_back, went_back_from; /* see msg_self_record */
+    struct chain_facts facts;
+    /* Set by member_heads_weigh: */
+    bool is_foreign; /* its op-node follows another chain */
+    bool counts;     /* a voter that is heard, is not foreign, and has an op-node of its own or none */
 };
 
 struct member_heads {
     unsigned count; /* all configured members, this one included */
     struct member_head of[CLUSTER_SERVERS_MAX];
+    /* Set by member_heads_weigh: */
+    unsigned voters;
+    struct chain_id chain; /* by the record; until that names one, by the op-nodes */
+    uint64_t l1_number;    /* the highest L1 head of all that count */
 };
 
-/* Whether a member reports this block as its head. */
-bool member_heads_have(const struct member_heads *m, const struct block_id *block);
+/* A set of members: bit i is of[i]. */
+typedef uint32_t member_set;
 
-/* The hash of the block `bad_block` does not match its contents. Finds its parent, which is the head to go back to.
- * False unless the chain has the block, and all voters' op-nodes are known not to have it. */
-bool member_heads_find_parent_of_bad(const struct member_heads *m, const struct chain *chain,
-                                     const struct block_id *bad_block, struct block_id *ret_parent);
+/* Call it when all reports are filled in. */
+void member_heads_weigh(struct member_heads *m, const struct chain_record *record);
 
-/* Finds the head that a majority of the voters report, if consensus must adopt it. There are two such cases:
- * - It is above the chain's head: under an override, the chain went on without consensus.
- * - It is at the same height, and no voter's op-node has the chain's head. op-node gave up on that block before it was
- *   committed, and cannot be made to replace a block by another one of the same height.
- * False if there is no such head, if consensus gave it up before, or if the chain has no head yet: the first head needs
- * all members or an operator. */
-bool member_heads_find_adoptable(const struct member_heads *m, const struct chain *chain,
-                                 const struct given_up_blocks *given_up, struct block_id *ret_head);
+/* Whether these are more than half of the configured voters, heard or not. Only members that count do. */
+bool member_heads_are_majority(const struct member_heads *m, member_set set);
+/* NULL: this node is no member. */
+const struct member_head *member_heads_self(const struct member_heads *m);
+/* What this member's --l1.rpc shows; NULL: it has none that counts. */
+const struct l1_view *member_heads_endpoint(const struct member_heads *m, const struct member_head *member);
 
-/* Finds the head of a majority of the voters whose op-nodes do not take the next block of the chain. */
-bool member_heads_find_refusing(const struct member_heads *m, const struct chain *chain, struct block_id *ret_head);
-
-/* If the op-nodes of all voters lack more blocks than the chain keeps, finds the highest of their heads. */
-bool member_heads_find_far_behind(const struct member_heads *m, const struct chain *chain, struct block_id *ret_head);
-
-/* Whether a voter's op-node is not above the chain's head, and so can build on it. If an operator went back to an older
- * block, the cluster then stays there. */
-bool member_heads_can_go_on(const struct member_heads *m, const struct chain *chain);
+/* If the op-nodes of all voters are below this block, finds the highest of their heads. */
+bool member_heads_find_all_below(const struct member_heads *m, uint64_t number, struct block_id *ret_head);
 
 #endif

@@ -6,9 +6,6 @@
 #include "shared/base/err.h"
 #include "shared/base/log.h"
 
-#include <inttypes.h>
-#include <stdio.h>
-
 static void finish(void *ctx, struct log_wait *w, int rc)
 {
     struct node *n = ctx;
@@ -20,42 +17,12 @@ static void finish(void *ctx, struct log_wait *w, int rc)
         members_answer(n, w->request_id, rc, NULL);
 }
 
-/* How many acknowledged blocks are given up for this head, at most. */
-static uint64_t count_given_up(const struct chain *chain, const struct block_id *wanted)
-{
-    const struct block_id *present = chain_head(chain);
-    const struct chain_block *there = chain_find_number(chain, wanted->number);
-    if (present == NULL || wanted->number > present->number)
-        return 0;
-    return present->number - wanted->number + !(there != NULL && block_id_equal(&there->block, wanted));
-}
-
-static int check(const struct node *n, const struct leader_view *leader, const struct msg_adopt_head *req,
-                 char text[TEXT_SIZE])
-{
-    uint64_t given_up = count_given_up(&leader->chain, &req->head);
-    if (!member_heads_have(&leader->members, &req->head)) {
-        snprintf(text, TEXT_SIZE,
-                 "no member reports block %" PRIu64 " with that hash as its op-node's unsafe head. It must stay the "
-                 "head until it is adopted: see conductorctl status",
-                 req->head.number);
-        return OC_EUNKNOWN;
-    }
-    if (given_up == 0 || req->is_forced || refused_block_is_above(n, &req->head))
-        return 0;
-    snprintf(text, TEXT_SIZE,
-             "block %" PRIu64 " is not above the unsafe head, %" PRIu64 ": up to %" PRIu64
-             " acknowledged blocks would be given up. To give them up, use --force",
-             req->head.number, chain_head(&leader->chain)->number, given_up);
-    return OC_ECONFLICT;
-}
-
 void adopt_head_request(struct node *n, const struct chan_msg *msg)
 {
     const struct msg_adopt_head *req = msg->body;
     struct log_wait *w = &n->adoption;
     struct leader_view leader;
-    char text[TEXT_SIZE] = "";
+    struct head_verdict verdict = {0};
     int rc = node_check_leader(n);
     if (rc == 0 && !node_view(n).leader_ready)
         rc = OC_ETRANSFER;
@@ -68,12 +35,21 @@ void adopt_head_request(struct node *n, const struct chan_msg *msg)
         chain_head(&leader.chain) != NULL ? *chain_head(&leader.chain) : (struct block_id){0};
     if (block_id_equal(&before, &req->head))
         goto out; /* it is the head already */
-    rc = check(n, &leader, req, text);
+    /* Blocks that no op-node can use need no --force. */
+    bool is_useless = refused_block_is_above(n, &req->head);
+    judge_head(&(struct head_case){.record = leader.chain.record,
+                                   .members = &leader.members,
+                                   .ordered = &req->head,
+                                   .is_forced = req->is_forced != 0 || is_useless},
+               &verdict);
+    if (is_useless && n->refused.block.number != 0)
+        verdict.reason = REWIND_INVALID;
+    rc = verdict.rc;
+    /* The judge has not seen pending entries. They may put blocks in the way. */
+    if (rc == 0 && verdict.evidence.kind == EVIDENCE_DESCENDS && leader.chain.count > 0)
+        rc = OC_ETRANSFER;
     if (rc == 0)
-        rc = leader_view_propose_head(
-            n, &leader, &req->head,
-            refused_block_is_above(n, &req->head) && n->refused.block.number != 0 ? REWIND_INVALID : REWIND_OPERATOR,
-            &w->index, &w->term);
+        rc = move_head_propose(n, &leader, &verdict, &w->index, &w->term);
     if (rc != 0)
         goto out;
     LOG_WARN("Adopting the unsafe head that an operator has chosen", LOG_U("number", req->head.number),
@@ -85,5 +61,5 @@ void adopt_head_request(struct node *n, const struct chan_msg *msg)
     log_wait_start(&n->waits, w);
     return;
 out:
-    members_answer(n, msg->request_id, rc, text);
+    members_answer(n, msg->request_id, rc, verdict.text);
 }

@@ -3,7 +3,6 @@
 #include "consensus/dispatch_messages.h"
 #include "consensus/node.h"
 #include "consensus/requests/leader_view.h"
-#include "consensus/requests/rewind_head.h"
 #include "shared/base/clock.h"
 #include "shared/base/err.h"
 #include "shared/base/fd.h"
@@ -39,7 +38,8 @@ static void finish(void *ctx, struct log_wait *w, int rc)
     const char *text = rc == OC_EDEADLINE ? "the payload was not committed before its deadline" : NULL;
     p->stamps.quorum = w->quorum_ns;
     p->stamps.applied = clock_mono_ns();
-    if (rc == 0 && (p->same ? window_find_hash(n->window, p->block.hash) == NULL : w->result != PROPOSAL_ACCEPTED)) {
+    if (rc == 0 &&
+        (p->same ? !chain_record_has(window_record(n->window), &p->block) : w->result != PROPOSAL_ACCEPTED)) {
         rc = OC_ECONFLICT;
         text = "the unsafe head moved before the payload was applied";
     }
@@ -86,26 +86,25 @@ static int take_record(struct chan_msg *msg, const struct msg_commit *req, const
     return rc ? rc : fd_pread_all(msg->fd, proposal_entry_record(e), req->len, 0);
 }
 
-/* Tells the supervisor what is wrong with op-node's head, so that the supervisor can correct it. */
-static void tell_supervisor(struct node *n, const struct judge_input *in, const struct leader_view *leader,
-                            const struct judge_verdict *verdict, const struct l1_origin *origin)
+/* Tells the supervisor what is wrong with op-node's head, so that it can correct that. The block may also be evidence.
+ */
+static void note_misfit(struct node *n, const struct judge_input *in, const struct leader_view *leader, bool is_gap,
+                        const struct payload_view *payload)
 {
     const struct block_id *head = chain_head(in->chain);
-    switch (verdict->answer) {
-    case JUDGE_CONFLICT:
-        LOG_WARN("op-node left the chain of the consensus head", LOG_U("head", head->number),
-                 LOG_U("refused", in->block.number), LOG_HASH("hash", in->block.hash));
-        rewind_on_refused(n, leader, &in->block, in->parent_hash, origin);
-        break;
-    case JUDGE_GAP:
-        LOG_WARN("op-node is ahead of the consensus head", LOG_U("head", head->number),
-                 LOG_U("refused", in->block.number), LOG_HASH("hash", in->block.hash));
-        leader_view_report(n, leader, HEAD_AHEAD, &in->block);
-        leader_view_adopt_head(n, leader); /* then op-node's next try may succeed */
-        break;
-    default:
-        break;
-    }
+    const struct l1_origin origin = l1_origin_read(payload);
+    struct rebuilt_block rebuilt = {.parent.number = in->block.number - 1, .origin.number = origin.number};
+    const struct msg_head_event event = {.term = in->term,
+                                         .kind = is_gap ? HEAD_AHEAD : HEAD_ABANDONED,
+                                         .from_number = is_gap ? head->number : in->block.number,
+                                         .head = *head,
+                                         .block = in->block};
+    LOG_WARN(is_gap ? "op-node is ahead of the consensus head" : "op-node left the chain of the consensus head",
+             LOG_U("head", head->number), LOG_U("refused", in->block.number), LOG_HASH("hash", in->block.hash));
+    memcpy(rebuilt.parent.hash, in->parent_hash, HASH_SIZE);
+    memcpy(rebuilt.origin.hash, origin.hash, HASH_SIZE);
+    channels_send_supervisor(n->channels, MSG_HEAD_EVENT, 0, &event, -1);
+    move_head_on_refused(n, leader, &rebuilt, in->received_ns);
 }
 
 /* A new cluster may also be led by a member that was paused before it joined. */
@@ -118,7 +117,6 @@ static void judge(struct node *n, const struct block_id *block, const struct pay
                   uint64_t received_ns, struct judge_verdict *verdict)
 {
     struct driver_view view = node_view(n);
-    struct l1_origin origin = l1_origin_read(payload);
     struct leader_view leader;
     struct judge_input in = {
         .term = view.term,
@@ -127,7 +125,6 @@ static void judge(struct node *n, const struct block_id *block, const struct pay
         .is_held = is_held(n),
         .chain = &leader.chain,
         .acknowledgements = &n->commits.acknowledgements,
-        .given_up = &n->commits.given_up,
         .members = &leader.members,
         .permit = n->commits.permit,
         .block = *block,
@@ -137,7 +134,8 @@ static void judge(struct node *n, const struct block_id *block, const struct pay
     memcpy(in.parent_hash, payload->header.parent_hash, HASH_SIZE);
     leader_view_take(n, &leader);
     judge_payload(&in, verdict);
-    tell_supervisor(n, &in, &leader, verdict, &origin);
+    if (verdict->answer == JUDGE_CONFLICT || verdict->answer == JUDGE_GAP)
+        note_misfit(n, &in, &leader, verdict->answer == JUDGE_GAP, payload);
 }
 
 /* Proposes the entry, or a barrier if the chain has the block already. Notes that a caller now waits for the block. */

@@ -24,7 +24,6 @@ struct commit {
 struct commits {
     struct commit in_flight[COMMITS_IN_FLIGHT_MAX];
     struct acknowledgements acknowledgements;
-    struct given_up_blocks given_up;
     struct judge_permit permit;
     bool is_idle;   /* this node's op-node is not known to sequence, and the node is not paused */
     bool is_paused; /* the node is paused: its op-node may sequence for another cluster */

@@ -2,7 +2,6 @@
 
 #include "consensus/dispatch_messages.h"
 #include "consensus/node.h"
-#include "consensus/requests/leader_view.h"
 #include "shared/base/clock.h"
 #include "shared/base/err.h"
 #include "shared/base/fd.h"
@@ -44,7 +43,7 @@ static int begin_copy(const struct window *w, struct payload_export *job)
     while (first > 0 && window_at(w, first - 1)->record != NULL &&
            window_at(w, first - 1)->block.number > req->above_number)
         first--;
-    unsigned oldest = req->with_oldest != 0 ? 0 : first;
+    unsigned oldest = first;
     while (oldest < first && window_at(w, oldest)->record == NULL)
         oldest++;
     if (oldest == end)
@@ -146,12 +145,6 @@ void export_request(struct node *n, const struct chan_msg *msg)
         if (req->is_local != 0) {
             on_barrier(n, &job->wait, 0);
             return;
-        }
-        /* If the chain went on without consensus, adopt its head. The barrier comes after that in the log. */
-        if (node_view(n).leader_ready) {
-            struct leader_view leader;
-            leader_view_take(n, &leader);
-            leader_view_adopt_head(n, &leader);
         }
         rc = driver_barrier(n->driver, clock_mono_ms(), &job->wait.index, &job->wait.term);
     }

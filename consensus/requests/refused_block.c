@@ -39,10 +39,13 @@ static void log_lost(const struct refused_block *r, const struct leader_view *v)
 }
 
 /* While op-nodes adopt blocks, the reported heads only lag. While one resets, its head is not known for a moment. */
-static bool have_lost_all(struct refused_block *r, const struct leader_view *v, uint64_t now_ms)
+static bool have_lost_all(struct node *n, const struct leader_view *v, uint64_t now_ms)
 {
+    struct refused_block *r = &n->refused;
+    const struct block_id *head = chain_record_head(v->chain.record);
     struct block_id highest;
-    if (!member_heads_find_far_behind(&v->members, &v->chain, &highest))
+    if (head == NULL || head->number < node_kept_count(n) ||
+        !member_heads_find_all_below(&v->members, head->number - node_kept_count(n), &highest))
         return false;
     if (!block_id_equal(&highest, &r->highest))
         r->highest_ms = now_ms;
@@ -54,20 +57,17 @@ void refused_block_look(struct node *n, const struct leader_view *v, uint64_t no
 {
     struct refused_block *r = &n->refused;
     struct driver_view view = node_view(n);
-    struct block_id parent;
-    uint64_t index, term;
-    bool is_refused = member_heads_find_refusing(&v->members, &v->chain, &parent);
-    if (!have_lost_all(r, v, now_ms) && !is_refused) {
+    const struct head_verdict *verdict = &n->head_watch.verdict;
+    struct block_id parent = verdict->head;
+    bool is_refused = verdict->evidence.kind == EVIDENCE_REFUSED;
+    if (!have_lost_all(n, v, now_ms) && !is_refused) {
         r->block = r->parent = (struct block_id){0};
         return;
     }
     if (!is_refused)
         parent = r->highest;
     if (!block_id_equal(&parent, &r->parent)) {
-        const struct chain_block *next = chain_find_number(&v->chain, parent.number + 1);
-        r->block = (struct block_id){.number = is_refused ? parent.number + 1 : 0};
-        if (is_refused && next != NULL)
-            r->block = next->block;
+        r->block = is_refused ? verdict->evidence.lost : (struct block_id){0};
         r->parent = parent;
         r->since_ms = now_ms;
         r->logged_ms = 0;
@@ -81,8 +81,11 @@ void refused_block_look(struct node *n, const struct leader_view *v, uint64_t no
         else
             log_lost(r, v);
     }
-    if (is_refused && n->config.drop_refused != 0 && now_ms >= r->since_ms + PATIENCE_MS)
-        (void)leader_view_propose_head(n, v, &parent, REWIND_INVALID, &index, &term);
+}
+
+bool refused_block_has_lasted(const struct node *n, const struct block_id *parent, uint64_t now_ms)
+{
+    return block_id_equal(&n->refused.parent, parent) && now_ms >= n->refused.since_ms + PATIENCE_MS;
 }
 
 bool refused_block_is_above(const struct node *n, const struct block_id *parent)

@@ -72,6 +72,18 @@ struct chain_facts {
     struct l1_view endpoint;   /* only with L1_ENDPOINT_ANSWERS */
 };
 
+/* L1 is final after 96 blocks at most. */
+#define ORIGINS_ASKED_MAX 128
+
+/* What consensus wants to know from healthd. */
+struct msg_question {
+    uint64_t ancestor_number; /* see chain_facts.ancestor; 0: none */
+    uint64_t l1_id;           /* of the chain */
+    uint64_t l1_news;         /* changes when a member has learnt something about L1: then ask the endpoint again */
+    uint64_t first_origin, origin_count;
+    uint8_t origins[ORIGINS_ASKED_MAX][HASH_SIZE]; /* the newest ones of the chain, oldest first */
+};
+
 /* ---- conclusions ---- */
 
 /* These numbers are stored in the log. */
@@ -98,11 +110,12 @@ struct evidence {
 
 /* Where an op-node's head is, by the record of the chain and by what the members report. */
 enum placement {
-    PLACED_ON_CHAIN, /* at the head, below it, or on a block that consensus has not heard of yet */
-    PLACED_IN_DOUBT, /* it went back to the end of an epoch, and nothing shows yet whether L1 still has the next one */
-    PLACED_LEFT,     /* it is below blocks that must go */
-    PLACED_DOOMED,   /* on a block that must go, and has not gone yet */
-    PLACED_ASTRAY,   /* on a block that was given up, or on another block than the chain has at that height */
+    PLACED_ON_CHAIN,  /* at the head, below it, or on a block that consensus has not heard of yet */
+    PLACED_IN_DOUBT,  /* it went back to the end of an epoch, and nothing shows yet whether L1 still has the next one */
+    PLACED_LEFT,      /* it is below blocks that must go */
+    PLACED_DOOMED,    /* on a block that must go, and has not gone yet */
+    PLACED_DEAD,      /* on a block that was given up because of L1 */
+    PLACED_ELSEWHERE, /* on one that was given up for another reason, or on another block than the chain has there */
 };
 
 #endif

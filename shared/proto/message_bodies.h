@@ -105,8 +105,8 @@ struct msg_export {
     uint64_t above_number;
     struct block_id up_to; /* end with this block, and fail if the chain does not have it. Number 0: the head */
     uint64_t deadline_mono_ns;
-    uint32_t is_local;    /* take what this node has, without a barrier; it need not lead */
-    uint32_t with_oldest; /* also the oldest payload: see msg_node_cmd.must_compare */
+    uint32_t is_local; /* take what this node has, without a barrier; it need not lead */
+    uint32_t reserved;
 };
 
 struct msg_export_result {
@@ -125,21 +125,6 @@ struct msg_permit {
     uint64_t term;
     uint32_t is_granted;
     uint32_t reserved;
-};
-
-/* The hash of this block does not match its contents, so no op-node built it. */
-struct msg_bad_hash {
-    uint64_t term;
-    struct block_id block;
-};
-
-/* op-node went back from `had` to `stands`, perhaps because of a reorg of L1. */
-struct msg_left_blocks {
-    uint64_t term;
-    uint32_t has_compared; /* it went back because it was told to compare its blocks with L1 */
-    uint32_t reserved;
-    struct block_id had;
-    struct block_id stands;
 };
 
 /* Why blocks that consensus had were given up. */
@@ -163,14 +148,11 @@ enum head_event {
 /* The unsafe head of consensus does not match op-node's chain, or was changed because of that. */
 struct msg_head_event {
     uint64_t term;
-    uint64_t from_number;   /* the lowest height at which op-node's chain differs, or the payload's height */
-    uint32_t kind;          /* enum head_event */
-    uint32_t reason;        /* REWOUND: enum rewind_reason */
-    uint32_t may_be_l1;     /* ABANDONED: a reorg of L1 can be the cause … */
-    uint32_t is_l1;         /* … and is, as far as this op-node knows */
-    struct block_id head;   /* of consensus, before the change */
-    struct block_id block;  /* the refused payload, or the new head */
-    struct block_id parent; /* ABANDONED: of the refused payload */
+    uint64_t from_number;  /* the lowest height at which op-node's chain differs, or the payload's height */
+    uint32_t kind;         /* enum head_event */
+    uint32_t reason;       /* REWOUND: enum rewind_reason */
+    struct block_id head;  /* of consensus, before the change */
+    struct block_id block; /* the refused payload, or the new head */
     /* REWOUND: the first block that was given up, and the L1 block that it builds on. All zero: not known. */
     struct block_id first, lost_l1;
     struct evidence evidence;  /* REWOUND, ADOPTED. EVIDENCE_NONE: the entry is of a level that stores none */
@@ -197,7 +179,7 @@ enum ready_reason {
     /* Peers are told these. Older versions read them as READY_UNKNOWN. */
     READY_RIVAL,        /* its cluster is new, and a sequencer outside of it builds the same chain */
     READY_NO_RPC,       /* its rpcd is down or keeps exiting, so op-node cannot commit */
-    READY_COMPARING,    /* its op-node went back, and compares its blocks with L1 */
+    READY_COMPARING,    /* its op-node went back, and consensus waits for evidence */
     READY_OTHER_BRANCH, /* its op-node is on blocks that consensus does not have */
     READY_REFUSES,      /* its op-node has got the next block of consensus, and does not take it */
     READY_OTHER_CHAIN,  /* its op-node follows another chain */
@@ -218,11 +200,14 @@ struct msg_self_record {
     /* All zero: not known, or the member has an older version. */
     struct block_id unsafe_origin; /* the L1 block that the unsafe head builds on */
     struct block_id safe_head;
-    struct block_id went_back; /* where op-node went back to in the last minute, perhaps because of a reorg of L1 */
+    struct block_id went_back; /* where op-node went back to lately, although its client had lost nothing */
     struct block_id went_back_from;
     uint64_t priority;            /* --raft.priority while it can take over at once, else 0 */
     struct block_id acknowledged; /* consensus fills it in on a leader: see leader_view_find_acknowledged() */
     struct chain_facts facts;
+    /* Not for peers. The blocks that the sequencer sends from then on were built on facts.node_l1.head. 0: not sure. */
+    uint64_t builds_anew_ns;
+    uint64_t is_l1_head_news; /* that head is known to be as new as op-node's reason for going back */
 };
 
 /* ---- op-node ---- */
@@ -268,13 +253,13 @@ struct msg_health {
     struct block_id safe_head;
     uint64_t safe_timestamp;
     struct block_id l1_head;
-    uint64_t l1_timestamp; /* of l1_head, in seconds */
-    uint64_t derived_l1;   /* the number of the L1 block that op-node has read the batches up to */
-    uint64_t l1_breaks;    /* grows when the newest L1 block does not build on the one before: L1 has reorganised … */
-    uint64_t l1_gaps;      /* … and when it may have, because op-node has not seen the blocks between them */
+    uint64_t status_ns;     /* when op-node was last asked for a status that it answered */
+    uint64_t l1_timestamp;  /* of l1_head, in seconds */
+    uint64_t derived_l1;    /* the number of the L1 block that op-node has read the batches up to */
+    uint64_t l1_has_broken; /* since op-node's origin last moved on, an L1 head has contradicted an earlier one */
     struct block_id el_head;
     uint64_t peer_count;
-    /* The last time that op-node left blocks on purpose: the newest of them, and where it went back to. */
+    /* The last time that op-node left blocks that its client had not lost: the newest, and where it went back to. */
     uint64_t left_count; /* how often; 0: never */
     struct block_id left_head, left_for;
     struct chain_facts facts;
@@ -298,8 +283,10 @@ enum node_verb {
     NODE_CMD_STOP,      /* admin_stopSequencer */
     NODE_CMD_TAKEOVER,  /* post the missing payloads, wait until op-node has adopted them, start */
     NODE_CMD_ADOPT,     /* the same, but do not start */
-    NODE_CMD_COMPARE,   /* make op-node compare its blocks with L1; do not wait for the result */
+    NODE_CMD_RESET,     /* admin_resetDerivationPipeline, if `head` is still the L1 origin of op-node's head */
+    NODE_CMD_RESTART,   /* stop the sequencer, and start it on op-node's own head if that is still `head` */
     NODE_CMD_FOLLOW,    /* post the missing payloads to an op-node that does not sequence */
+    NODE_CMD_CANCEL,    /* post no more payloads; has no answer */
     NODE_CMD_CHECK      /* run a full health check now; the answer is HEALTH */
 };
 
@@ -309,8 +296,6 @@ struct msg_node_cmd {
     struct block_id head;
     uint64_t deadline_mono_ns;
     uint64_t record_count; /* in the fd, ascending by number */
-    uint32_t must_compare; /* TAKEOVER, ADOPT: when op-node has the head, it must compare its blocks with L1 */
-    uint32_t reserved;
 };
 
 enum node_rc {
@@ -323,7 +308,7 @@ enum node_rc {
     NODE_GAP,         /* payloads below the window are missing */
     NODE_TIMEOUT,     /* the deadline passed */
     NODE_BAD_HASH,    /* the hash of a posted block does not match its contents */
-    NODE_LEFT_BLOCKS, /* it had the consensus head, compared its blocks with L1, and went back to `head` */
+    NODE_LEFT_BLOCKS, /* op-node went back to `head` during the command */
     NODE_RC_COUNT
 };
 
@@ -332,7 +317,7 @@ struct msg_node_result {
     uint32_t rc;               /* enum node_rc */
     uint32_t sequencer_active; /* enum node_tristate after the call */
     uint32_t posted_count;
-    struct block_id head; /* op-node's unsafe head after the call; STOP: op-node's answer; MADE_UP: the bad block */
+    struct block_id head; /* op-node's unsafe head after the call; STOP: op-node's answer; BAD_HASH: the bad block */
     uint64_t duration_us;
     char text[TEXT_SIZE];
 };

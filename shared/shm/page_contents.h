@@ -58,7 +58,6 @@ struct page_consensus {
     uint64_t rewound_blocks_total; /* … and how many */
     struct block_id refused;       /* a majority of the op-nodes does not take this block; all zero: none */
     struct block_id majority_head; /* the head to go back to: see conductor_status */
-    uint64_t op_node_left;         /* this node's op-node is on blocks that consensus does not have */
     struct chain_id chain;         /* that this cluster sequences */
     uint64_t placement;            /* enum placement, of … */
     struct block_id placed_head;   /* … this head of this node's op-node */

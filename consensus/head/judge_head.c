@@ -1,0 +1,193 @@
+#include "consensus/head/judge_head.h"
+
+#include "consensus/head/l1_evidence.h"
+#include "shared/base/err.h"
+
+#include <inttypes.h>
+#include <stddef.h>
+#include <stdio.h>
+
+/* Each rule looks at what one member claims. It fills in the verdict with all members that claim the same. */
+typedef void (*rule_fn)(const struct head_case *c, const struct member_head *claimant, struct head_verdict *v);
+
+/* The members whose op-nodes answer, and that report this block at that offset of struct member_head. */
+static member_set find_same(const struct member_heads *m, size_t offset, const struct block_id *block)
+{
+    member_set set = 0;
+    for (unsigned i = 0; i < m->count; i++)
+        if (m->of[i].answers && block_id_equal((const void *)((const char *)&m->of[i] + offset), block))
+            set |= 1u << i;
+    return hash_is_known(block->hash) ? set : 0;
+}
+#define SAME(members, field, block) find_same(members, offsetof(struct member_head, field), block)
+
+/* All zero if the record does not have it. */
+static struct block_id recorded(const struct chain_record *r, uint64_t number)
+{
+    struct block_id block = {0};
+    const uint8_t *hash = chain_record_hash(r, number);
+    if (hash != NULL) {
+        block.number = number;
+        memcpy(block.hash, hash, HASH_SIZE);
+    }
+    return block;
+}
+
+/* ---- blocks go ---- */
+
+/* A safe head that was given up is old news: its op-node has not noticed the reorg of L1 yet. */
+static void rule_derived(const struct head_case *c, const struct member_head *a, struct head_verdict *v)
+{
+    const struct block_id *head = chain_record_head(c->record), *safe = &a->safe_head;
+    const struct block_id *theirs = safe->number <= head->number ? safe : &a->facts.ancestor;
+    const struct block_id ours = recorded(c->record, safe->number <= head->number ? safe->number : head->number);
+    if (ours.number == 0 || theirs->number != ours.number || block_id_equal(theirs, &ours) ||
+        chain_record_gave_up(c->record, safe) == REWIND_L1_REORG)
+        return;
+    *v = (struct head_verdict){.evidence = {.kind = EVIDENCE_DERIVED, .lost = ours, .found = *safe},
+                               .reason = REWIND_MAJORITY,
+                               .head = *safe,
+                               .witnesses = SAME(c->members, safe_head, safe)};
+    if (theirs != safe)
+        v->witnesses &= SAME(c->members, facts.ancestor, theirs);
+}
+
+static void rule_bad_hash(const struct head_case *c, const struct member_head *a, struct head_verdict *v)
+{
+    const struct block_id *bad = &a->facts.invalid, parent = recorded(c->record, bad->number - 1);
+    if (chain_record_has(c->record, bad) && hash_is_known(parent.hash))
+        *v = (struct head_verdict){.evidence = {.kind = EVIDENCE_BAD_HASH, .lost = *bad},
+                                   .reason = REWIND_BAD_HASH,
+                                   .head = parent,
+                                   .witnesses = SAME(c->members, facts.invalid, bad)};
+}
+
+static void rule_refused(const struct head_case *c, const struct member_head *a, struct head_verdict *v)
+{
+    const struct block_id next = recorded(c->record, a->head.number + 1);
+    if (!chain_record_has(c->record, &a->head) || !hash_is_known(next.hash))
+        return;
+    *v = (struct head_verdict){.evidence = {.kind = EVIDENCE_REFUSED, .lost = next},
+                               .reason = REWIND_INVALID,
+                               .head = a->head,
+                               .witnesses = SAME(c->members, head, &a->head)};
+    for (unsigned i = 0; i < c->members->count; i++)
+        if (!c->members->of[i].refuses)
+            v->witnesses &= ~(1u << i);
+}
+
+/* ---- the chain went on without consensus ---- */
+
+static void find_descendant(const struct head_case *c, const struct block_id *block, member_set have,
+                            struct head_verdict *v)
+{
+    const struct block_id *head = chain_record_head(c->record);
+    if (block->number > head->number)
+        *v = (struct head_verdict){.evidence = {.kind = EVIDENCE_DESCENDS, .found = *block},
+                                   .reason = REWIND_MAJORITY,
+                                   .head = *block,
+                                   .witnesses = have & SAME(c->members, facts.ancestor, head)};
+}
+
+static bool can_anybody_go_on(const struct head_case *c)
+{
+    for (const struct member_head *a = c->members->of; a < c->members->of + c->members->count; a++)
+        if (a->counts && chain_record_has(c->record, &a->head))
+            return true;
+    return false;
+}
+
+/* Blocks that were given up come back in two cases only, and only if no op-node can go on without them: an operator has
+ * chosen a head that nobody has any more, or L1 has returned to its old branch and made them safe. */
+static void rule_higher_head(const struct head_case *c, const struct member_head *a, struct head_verdict *v)
+{
+    enum rewind_reason gone = chain_record_gave_up(c->record, &a->head);
+    if (gone == REWIND_NONE || (gone == REWIND_OPERATOR && !can_anybody_go_on(c)))
+        find_descendant(c, &a->head, SAME(c->members, head, &a->head), v);
+}
+
+static void rule_higher_safe_head(const struct head_case *c, const struct member_head *a, struct head_verdict *v)
+{
+    if (chain_record_gave_up(c->record, &a->safe_head) == REWIND_NONE || !can_anybody_go_on(c))
+        find_descendant(c, &a->safe_head, SAME(c->members, safe_head, &a->safe_head), v);
+}
+
+/* ---- an operator ---- */
+
+static void judge_order(const struct head_case *c, struct head_verdict *v)
+{
+    const struct block_id *head = chain_record_head(c->record), *wanted = c->ordered;
+    const struct block_id *other = NULL; /* what the wanted block has in place of the head */
+    bool descends = head == NULL;
+    *v = (struct head_verdict){.reason = REWIND_OPERATOR, .head = *wanted, .evidence.found = *wanted};
+    for (unsigned i = 0; i < c->members->count; i++) {
+        const struct member_head *a = &c->members->of[i];
+        if (!a->is_heard || !block_id_equal(&a->head, wanted) || !hash_is_known(wanted->hash))
+            continue;
+        v->witnesses |= 1u << i;
+        if (head == NULL || wanted->number <= head->number || a->facts.ancestor.number != head->number)
+            continue;
+        descends |= block_id_equal(&a->facts.ancestor, head);
+        other = &a->facts.ancestor;
+    }
+    if (v->witnesses == 0) {
+        v->rc = OC_EUNKNOWN;
+        snprintf(v->text, sizeof v->text,
+                 "no member reports block %" PRIu64 " with that hash as its op-node's unsafe head. It must stay the "
+                 "head until it is adopted: see conductorctl status",
+                 wanted->number);
+    } else if (descends || c->is_forced) {
+        v->evidence.kind = descends ? EVIDENCE_DESCENDS : EVIDENCE_OPERATOR;
+        if (!descends && (other != NULL || wanted->number <= head->number))
+            v->evidence.lost = *head;
+    } else if (wanted->number > head->number) {
+        v->rc = OC_ECONFLICT;
+        snprintf(v->text, sizeof v->text,
+                 "block %" PRIu64 " %s the unsafe head, %" PRIu64 ": acknowledged blocks %s be given up. To give them "
+                 "up, use --force",
+                 wanted->number, other != NULL ? "does not build on" : "is not known to build on", head->number,
+                 other != NULL ? "would" : "might");
+    } else {
+        v->rc = OC_ECONFLICT;
+        snprintf(v->text, sizeof v->text,
+                 "block %" PRIu64 " is not above the unsafe head, %" PRIu64 ": up to %" PRIu64
+                 " acknowledged blocks would be given up. To give them up, use --force",
+                 wanted->number, head->number, head->number - wanted->number + !chain_record_has(c->record, wanted));
+    }
+}
+
+/* ---- the judge ---- */
+
+static void judge_reports(const struct head_case *c, struct head_verdict *v)
+{
+    /* The first rule that a majority supports decides. */
+    static const rule_fn RULES[] = {l1_evidence_by_hash, l1_evidence_by_sequencer, rule_derived,         rule_bad_hash,
+                                    rule_refused,        rule_higher_head,         rule_higher_safe_head};
+    for (size_t i = 0; i < sizeof RULES / sizeof RULES[0] && chain_record_head(c->record) != NULL; i++) {
+        for (const struct member_head *a = c->members->of; a < c->members->of + c->members->count; a++) {
+            v->witnesses = 0;
+            RULES[i](c, a, v);
+            if (member_heads_are_majority(c->members, v->witnesses))
+                return;
+        }
+    }
+    *v = (struct head_verdict){0};
+}
+
+void judge_head(const struct head_case *c, struct head_verdict *v)
+{
+    unsigned count = 0;
+    if (c->ordered != NULL)
+        judge_order(c, v);
+    else
+        judge_reports(c, v);
+    v->evidence.voters = c->members->voters;
+    for (unsigned i = 0; i < c->members->count; i++)
+        if ((v->witnesses >> i & 1) != 0 && (c->members->of[i].counts || c->ordered != NULL))
+            v->evidence.witnesses[count++] = c->members->of[i].id;
+}
+
+bool head_verdict_is_by_l1(const struct head_verdict *v)
+{
+    return v->reason == REWIND_L1_REORG || v->evidence.kind == EVIDENCE_DERIVED;
+}

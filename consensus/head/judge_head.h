@@ -1,0 +1,41 @@
+/* The one judge of every move of the head that is not a commit. Pure: it reads the record of the chain and what the
+ * members report, and no clock. So silence, a timeout or a lower head can prove nothing.
+ *
+ * Acknowledged blocks go only if a majority of the configured voters gives the same positive evidence (enum
+ * evidence_kind), or if an operator says so. l1_evidence.h has the rules for a reorg of L1. A verdict only permits a
+ * move: consensus/requests/move_head.c chooses the moment. tests/model checks these rules. */
+#ifndef OC_CONSENSUS_HEAD_JUDGE_HEAD_H
+#define OC_CONSENSUS_HEAD_JUDGE_HEAD_H
+
+#include "consensus/head/member_heads.h"
+
+/* A block that this node's sequencer has built on op-node's present L1 head, in place of an acknowledged one. */
+struct rebuilt_block {
+    struct block_id parent, origin; /* all zero: there is none */
+    bool is_head_news;              /* else op-node may have met another branch of L1 since it saw that head */
+};
+
+struct head_case {
+    const struct chain_record *record;
+    const struct member_heads *members;
+    struct rebuilt_block rebuilt;
+    const struct block_id *ordered; /* the head that an operator asks for; NULL: nobody asks */
+    bool is_forced;                 /* the operator knows that blocks may go */
+};
+
+struct head_verdict {
+    struct evidence evidence; /* EVIDENCE_NONE: the head stays */
+    enum rewind_reason reason;
+    struct block_id head; /* the new one */
+    member_set witnesses;
+    int rc; /* why an operator's order is refused */
+    char text[TEXT_SIZE];
+};
+
+/* EVIDENCE_REFUSED is no proof: act on it only with --raft.drop-refused-blocks. */
+void judge_head(const struct head_case *c, struct head_verdict *ret_verdict);
+
+/* Whether the verdict says that L1 has no place for some blocks. Then op-nodes leave them by themselves. */
+bool head_verdict_is_by_l1(const struct head_verdict *v);
+
+#endif

@@ -1,0 +1,113 @@
+#include "consensus/head/l1_evidence.h"
+
+/* Whether that view has this epoch's origin: it has confirmed it, or a later origin of the chain. */
+static bool view_confirms(const struct chain_record *r, const struct l1_view *view, const struct epoch *e)
+{
+    return view->confirmed.number >= e->origin.number && chain_record_epoch_on(r, &view->confirmed) != NULL;
+}
+
+/* An endpoint that has an opinion is newer than op-node, which may ask only every 12 s. */
+static const struct l1_view *view_of(const struct head_case *c, const struct member_head *m, const struct epoch *e)
+{
+    const struct l1_view *endpoint = member_heads_endpoint(c->members, m);
+    bool has_opinion = endpoint != NULL && (view_confirms(c->record, endpoint, e) ||
+                                            chain_record_epoch_on(c->record, &endpoint->lost) != NULL);
+    return has_opinion ? endpoint : &m->facts.node_l1;
+}
+
+/* The epoch that begins right above this block of the chain; NULL: none does. */
+static const struct epoch *epoch_above(const struct chain_record *r, const struct block_id *block)
+{
+    const struct epoch *e = chain_record_has(r, block) ? chain_record_epoch_of(r, block->number + 1) : NULL;
+    return e != NULL && e->is_whole != 0 && e->first == block->number + 1 ? e : NULL;
+}
+
+/* ---- by hash ---- */
+
+static void find_by_hash(const struct head_case *c, const struct l1_view *claim, struct head_verdict *v)
+{
+    const struct epoch *e = chain_record_epoch_on(c->record, &claim->lost);
+    const uint8_t *last_good = e != NULL && e->is_whole != 0 ? chain_record_hash(c->record, e->first - 1) : NULL;
+    bool is_current = false;
+    if (last_good == NULL || !hash_is_known(claim->instead) || memcmp(claim->instead, claim->lost.hash, HASH_SIZE) == 0)
+        return;
+    *v = (struct head_verdict){.evidence = {.kind = EVIDENCE_L1_HASH, .lost = e->origin, .found = e->origin},
+                               .reason = REWIND_L1_REORG,
+                               .head.number = e->first - 1};
+    memcpy(v->head.hash, last_good, HASH_SIZE);
+    memcpy(v->evidence.found.hash, claim->instead, HASH_SIZE);
+    for (unsigned i = 0; i < c->members->count; i++) {
+        const struct l1_view *view = view_of(c, &c->members->of[i], e);
+        /* Members ask at different moments, so one may lack the newest block. But not all of them may. */
+        if (!block_id_equal(&view->lost, &e->origin) || memcmp(view->instead, claim->instead, HASH_SIZE) != 0 ||
+            view->confirmed.number + 1 != e->origin.number ||
+            chain_record_epoch_on(c->record, &view->confirmed) == NULL || view->head.number + 1 < c->members->l1_number)
+            continue;
+        v->witnesses |= 1u << i;
+        is_current |= c->members->of[i].counts && view->head.number >= c->members->l1_number;
+    }
+    if (!is_current)
+        v->witnesses = 0;
+}
+
+void l1_evidence_by_hash(const struct head_case *c, const struct member_head *claimant, struct head_verdict *v)
+{
+    find_by_hash(c, &claimant->facts.endpoint, v);
+    if (!member_heads_are_majority(c->members, v->witnesses))
+        find_by_hash(c, &claimant->facts.node_l1, v);
+}
+
+/* ---- by the sequencer ---- */
+
+/* Whether both views have the same block at this height or above. */
+static bool share_head(const struct l1_view *a, const struct l1_view *b, uint64_t number)
+{
+    const struct l1_view *low = a->head.number < b->head.number ? a : b, *high = low == a ? b : a;
+    bool is_parent =
+        low->head.number + 1 == high->head.number && memcmp(low->head.hash, high->parent_hash, HASH_SIZE) == 0;
+    return low->head.number >= number && hash_is_known(low->head.hash) &&
+           (is_parent || block_id_equal(&a->head, &b->head));
+}
+
+/* Only from blocks that the chain still has: else it has merely followed an earlier verdict. */
+static bool went_back_to(const struct chain_record *r, const struct member_head *m, const struct block_id *block)
+{
+    return block_id_equal(&m->went_back, block) && chain_record_has(r, &m->went_back_from);
+}
+
+void l1_evidence_by_sequencer(const struct head_case *c, const struct member_head *claimant, struct head_verdict *v)
+{
+    const struct rebuilt_block *block = &c->rebuilt;
+    const struct l1_view *own = &claimant->facts.node_l1;
+    const struct epoch *e = claimant->is_self ? epoch_above(c->record, &block->parent) : NULL;
+    if (e == NULL || !hash_is_known(block->origin.hash) || block_id_equal(&block->origin, &e->origin) ||
+        !went_back_to(c->record, claimant, &block->parent) || view_confirms(c->record, view_of(c, claimant, e), e) ||
+        own->head.number + 1 < c->members->l1_number)
+        return;
+    bool is_named = block->origin.number == e->origin.number && block->is_head_news;
+    *v = (struct head_verdict){.evidence = {.kind = is_named ? EVIDENCE_NEW_ORIGIN : EVIDENCE_WENT_BACK,
+                                            .lost = e->origin,
+                                            .found = is_named ? block->origin : own->head},
+                               .reason = REWIND_L1_REORG,
+                               .head = block->parent};
+    for (unsigned i = 0; i < c->members->count; i++) {
+        const struct member_head *m = &c->members->of[i];
+        const struct l1_view *endpoint = member_heads_endpoint(c->members, m);
+        bool shares = share_head(own, &m->facts.node_l1, e->origin.number) ||
+                      (endpoint != NULL && share_head(own, endpoint, e->origin.number));
+        if (shares && !view_confirms(c->record, view_of(c, m, e), e) &&
+            (is_named || went_back_to(c->record, m, &block->parent)))
+            v->witnesses |= 1u << i;
+    }
+}
+
+bool l1_evidence_may_explain(const struct head_case *c, const struct member_head *m)
+{
+    const struct epoch *e = chain_record_epoch_of(c->record, m->head.number + 1);
+    if (!went_back_to(c->record, m, &m->head))
+        return false;
+    if (e == NULL || !hash_is_known(e->origin.hash)) /* the record cannot tell */
+        return true;
+    bool builds_on_it = m->is_self && block_id_equal(&c->rebuilt.origin, &e->origin);
+    return epoch_above(c->record, &m->head) != NULL && !builds_on_it && !view_confirms(c->record, view_of(c, m, e), e);
+}

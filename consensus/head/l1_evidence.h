@@ -1,0 +1,25 @@
+/* The judge's rules for a reorg of L1 (judge_head.h). A reorg takes whole epochs, so the chain goes back to the last
+ * block before the first lost origin. Pure.
+ *
+ * By hash: the members have asked L1, and name another block in place of that origin. Each confirms the origin before
+ * it, and none is stuck behind the others. op-node's own L1 heads count too, if they happen to cover both origins.
+ *
+ * By the sequencer, for members that cannot ask: an L1 head stands for all blocks below it. The leader's op-node has
+ * gone back, and has built a block on its L1 head that does not use the origin. The witnesses have that L1 head too,
+ * and have not seen the origin on the way to it: their heads broke or skipped. The depth comes from the block, if it
+ * names another hash for the origin. Else all witnesses must have gone back to its parent.
+ *
+ * The second rule takes the leader's word for what lies below the shared head. It proves nothing if that op-node gets
+ * its head from one branch and older blocks from another. Neither rule can see below the beginning of the record. */
+#ifndef OC_CONSENSUS_HEAD_L1_EVIDENCE_H
+#define OC_CONSENSUS_HEAD_L1_EVIDENCE_H
+
+#include "consensus/head/judge_head.h"
+
+void l1_evidence_by_hash(const struct head_case *c, const struct member_head *claimant, struct head_verdict *v);
+void l1_evidence_by_sequencer(const struct head_case *c, const struct member_head *claimant, struct head_verdict *v);
+
+/* Whether a reorg of L1 can be why this member's op-node stands where it went back to, as far as the member knows. */
+bool l1_evidence_may_explain(const struct head_case *c, const struct member_head *member);
+
+#endif

@@ -1,0 +1,21 @@
+#include "consensus/head/placement.h"
+
+#include "consensus/head/l1_evidence.h"
+
+enum placement placement_find(const struct head_case *c, const struct head_verdict *v, const struct member_head *m)
+{
+    enum rewind_reason gone = chain_record_gave_up(c->record, &m->head);
+    bool is_other = chain_record_hash(c->record, m->head.number) != NULL && !chain_record_has(c->record, &m->head);
+    if (!hash_is_known(m->head.hash) || m->is_foreign)
+        return PLACED_ON_CHAIN;
+    /* The derived block is all that the verdict knows. An op-node that has come as far has left the others. */
+    if (v->evidence.kind == EVIDENCE_DERIVED)
+        return block_id_equal(&m->safe_head, &v->head) || is_other ? PLACED_LEFT : PLACED_DOOMED;
+    if (gone == REWIND_L1_REORG || gone == REWIND_MAJORITY)
+        return PLACED_DEAD;
+    if (gone != REWIND_NONE || is_other)
+        return PLACED_ELSEWHERE;
+    if (head_verdict_is_by_l1(v))
+        return m->head.number <= v->head.number ? PLACED_LEFT : PLACED_DOOMED;
+    return l1_evidence_may_explain(c, m) ? PLACED_IN_DOUBT : PLACED_ON_CHAIN;
+}

@@ -1,0 +1,159 @@
+#include "consensus/requests/move_head.h"
+
+#include "consensus/head/placement.h"
+#include "consensus/node.h"
+#include "consensus/requests/ask_healthd.h"
+#include "consensus/requests/leader_view.h"
+#include "consensus/requests/report_move.h"
+#include "shared/base/clock.h"
+#include "shared/base/log.h"
+
+#include <errno.h>
+
+/* The chain stands still if the head has not changed for this time. */
+#define STANDSTILL_MS 10000
+/* A higher head is adopted only if this node's op-node has got no new block for this time. Otherwise another sequencer
+ * still builds blocks. The adopted head would be out of date at once, and a second sequencer would start there. */
+#define ADOPT_STILL_MS 5000
+/* op-node needs up to this long to notice a reorg of L1 and to reset. Until then, its safe head may be out of date. */
+#define NOTICE_MS 60000
+
+static int propose(struct node *n, const struct leader_view *v, struct proposal *p, uint64_t *ret_index,
+                   uint64_t *ret_term)
+{
+    struct entry *e = proposal_entry_new_bare(p->kind);
+    if (e == NULL)
+        return -ENOMEM;
+    p->expected_valid = v->chain.has_head;
+    p->expected = v->chain.head;
+    int rc = node_propose(n, e, p, ret_index, ret_term);
+    if (rc != 0)
+        entry_unref(e);
+    return rc;
+}
+
+int move_head_propose(struct node *n, const struct leader_view *v, const struct head_verdict *verdict,
+                      uint64_t *ret_index, uint64_t *ret_term)
+{
+    struct proposal p = {
+        .kind = PROPOSAL_MOVE, .block = verdict->head, .reason = verdict->reason, .evidence = verdict->evidence};
+    bool is_back = v->chain.has_head && verdict->head.number <= v->chain.head.number;
+    if (node_level(n) < proposal_kind_level(p.kind))
+        p.kind = PROPOSAL_REWIND;
+    if (p.kind == PROPOSAL_REWIND && (!is_back || node_level(n) < proposal_kind_level(p.kind)))
+        p = (struct proposal){.kind = PROPOSAL_ADOPT, .block = verdict->head};
+    return propose(n, v, &p, ret_index, ret_term);
+}
+
+/* ---- every member ---- */
+
+static struct block_id find_unproven(const struct head_case *c, const struct head_verdict *verdict)
+{
+    for (const struct member_head *m = c->members->of; m < c->members->of + c->members->count; m++)
+        if (m->counts && placement_find(c, verdict, m) == PLACED_IN_DOUBT)
+            return m->head;
+    return (struct block_id){0};
+}
+
+void move_head_judge(struct node *n, const struct leader_view *v, uint64_t now_ms)
+{
+    struct head_watch *w = &n->head_watch;
+    struct head_case c = {.record = v->chain.record, .members = &v->members};
+    const struct member_head *self = member_heads_self(&v->members);
+    if (w->builds_anew_ns != 0 && w->rebuilt_ns >= w->builds_anew_ns)
+        c.rebuilt = w->rebuilt;
+    c.rebuilt.is_head_news = w->is_l1_head_news;
+    judge_head(&c, &w->verdict);
+    /* A block on the origin in question speaks against a reorg, whenever op-node has built it. */
+    c.rebuilt =
+        self != NULL && block_id_equal(&w->rebuilt.parent, &self->head) ? w->rebuilt : (struct rebuilt_block){0};
+    enum placement placement = self != NULL ? placement_find(&c, &w->verdict, self) : PLACED_ON_CHAIN;
+    n->is_dirty |= placement != w->placement || (self != NULL && hash_is_known(self->went_back.hash));
+    w->placement = placement;
+    w->placed_head = n->self_head;
+    w->unproven = now_ms >= n->head_changed_ms + STANDSTILL_MS ? find_unproven(&c, &w->verdict) : (struct block_id){0};
+    w->chain = v->members.chain;
+}
+
+/* ---- the leader ---- */
+
+/* A sequencer whose commit is refused seals the same block again, and does not look at L1. So blocks that L1 has no
+ * place for go only when the leader's op-node has left them. If it never does, another node takes over. */
+static bool is_due(const struct node *n, const struct leader_view *v, bool is_sequencing, uint64_t now_ms)
+{
+    const struct head_verdict *verdict = &n->head_watch.verdict;
+    bool comes_back = chain_record_gave_up(v->chain.record, &verdict->head) == REWIND_L1_REORG;
+    if (head_verdict_is_by_l1(verdict))
+        return n->head_watch.placement == PLACED_LEFT;
+    switch (verdict->evidence.kind) {
+    case EVIDENCE_BAD_HASH:
+        return true;
+    case EVIDENCE_REFUSED:
+        return n->config.drop_refused != 0 && refused_block_has_lasted(n, &verdict->head, now_ms);
+    case EVIDENCE_DESCENDS:
+        return (is_sequencing || !n->commits.is_paused) && v->chain.count == 0 &&
+               now_ms >= n->self_moved_ms + ADOPT_STILL_MS &&
+               now_ms >= n->head_changed_ms + (comes_back ? NOTICE_MS : STANDSTILL_MS);
+    default:
+        return false;
+    }
+}
+
+static void log_unproven(struct node *n, uint64_t now_ms)
+{
+    struct head_watch *w = &n->head_watch;
+    if (!hash_is_known(w->unproven.hash) || now_ms < w->unproven_logged_ms + STANDSTILL_MS)
+        return;
+    w->unproven_logged_ms = now_ms;
+    LOG_ERROR("An op-node went back, but no majority can tell whether L1 has reorganised. If it has, give the newer "
+              "blocks up with conductorctl adopt-head NUMBER HASH --force. Setting --l1.rpc avoids this",
+              LOG_U("number", w->unproven.number), LOG_HASH("hash", w->unproven.hash));
+}
+
+/* This is also the first entry of level 3, so it is written even if no op-node says which chain it follows. */
+static bool must_name_chain(const struct node *n, const struct leader_view *v)
+{
+    unsigned level = proposal_kind_level(PROPOSAL_NAME_CHAIN);
+    return v->chain.has_head && node_level(n) >= level &&
+           (chain_record_level(v->chain.record) < level ||
+            memcmp(&v->members.chain, chain_record_id(v->chain.record), sizeof v->members.chain) != 0);
+}
+
+static void lead(struct node *n, const struct leader_view *v, bool is_sequencing, uint64_t now_ms)
+{
+    const struct head_verdict *verdict = &n->head_watch.verdict;
+    struct proposal name = {.kind = PROPOSAL_NAME_CHAIN, .block = v->chain.head, .chain = v->members.chain};
+    uint64_t index, term;
+    if (node_check_leader(n) != 0 || !node_view(n).leader_ready || v->chain.is_moving)
+        return;
+    log_unproven(n, now_ms);
+    if (is_due(n, v, is_sequencing, now_ms)) {
+        const struct head_verdict copy = *verdict; /* a cluster of one may apply the entry, and judge again, at once */
+        if (move_head_propose(n, v, &copy, &index, &term) == 0 && copy.evidence.kind == EVIDENCE_DESCENDS)
+            report_move_adoption(n, &v->chain.head, &copy);
+    } else if (must_name_chain(n, v)) {
+        (void)propose(n, v, &name, &index, &term);
+    }
+}
+
+void move_head_look(struct node *n, const struct leader_view *v, uint64_t now_ms)
+{
+    struct head_watch *w = &n->head_watch;
+    move_head_judge(n, v, now_ms);
+    refused_block_look(n, v, now_ms);
+    safe_mark_update(&w->safe, v->chain.record, &v->members);
+    n->safe_number = w->safe.safe;
+    chain_record_forget_below(window_record(n->window), w->safe.final);
+    ask_healthd(n, v, now_ms);
+    lead(n, v, false, now_ms);
+}
+
+void move_head_on_refused(struct node *n, const struct leader_view *v, const struct rebuilt_block *block,
+                          uint64_t received_ns)
+{
+    uint64_t now_ms = clock_mono_ms();
+    n->head_watch.rebuilt = *block;
+    n->head_watch.rebuilt_ns = received_ns;
+    move_head_judge(n, v, now_ms);
+    lead(n, v, true, now_ms);
+}

@@ -1,0 +1,43 @@
+/* Puts the members' reports before the judge (judge_head.h), and carries out its verdict at a moment that strands no
+ * op-node. Every member judges, so that it knows where its own op-node stands. Only the leader proposes. */
+#ifndef OC_CONSENSUS_REQUESTS_MOVE_HEAD_H
+#define OC_CONSENSUS_REQUESTS_MOVE_HEAD_H
+
+#include "consensus/head/judge_head.h"
+#include "consensus/head/safe_mark.h"
+
+#include <stdint.h>
+
+struct leader_view;
+struct node;
+
+struct head_watch {
+    /* What this node has seen: */
+    struct rebuilt_block rebuilt; /* the last refused block … */
+    uint64_t rebuilt_ns;          /* … and when it arrived */
+    uint64_t builds_anew_ns;      /* see msg_self_record */
+    bool is_l1_head_news;
+    /* What follows from it: */
+    struct head_verdict verdict;
+    enum placement placement;
+    struct block_id placed_head;
+    struct block_id unproven; /* see page_consensus */
+    uint64_t unproven_logged_ms;
+    struct chain_id chain;
+    struct safe_mark safe;
+    struct msg_question question; /* the last one that was sent */
+};
+
+/* Judges, and does what follows. Call it several times a second. */
+void move_head_look(struct node *n, const struct leader_view *v, uint64_t now_ms);
+/* Only judges. Call it when the head has moved without a commit. */
+void move_head_judge(struct node *n, const struct leader_view *v, uint64_t now_ms);
+/* A block was refused, because it does not fit the head. If the verdict lets the head move, op-node's next try
+ * succeeds. */
+void move_head_on_refused(struct node *n, const struct leader_view *v, const struct rebuilt_block *block,
+                          uint64_t received_ns);
+/* Proposes the verdict's head, in the entry that the cluster's level allows. Returns 0 or a negative code. */
+int move_head_propose(struct node *n, const struct leader_view *v, const struct head_verdict *verdict,
+                      uint64_t *ret_index, uint64_t *ret_term);
+
+#endif
