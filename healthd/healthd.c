@@ -1,5 +1,6 @@
 #include "healthd/healthd.h"
 
+#include "healthd/l1_watch.h"
 #include "healthd/monitor.h"
 #include "healthd/op_node_commands.h"
 #include "shared/base/clock.h"
@@ -11,6 +12,8 @@ struct healthd {
     struct healthd_output output;
     struct monitor *monitor;
     struct commands *commands;
+    struct l1_watch *l1; /* NULL: there is no --l1.rpc */
+    bool is_witness;
 };
 
 static void on_health(void *ctx, const struct page_health *page)
@@ -31,7 +34,7 @@ static const char *rc_text(uint32_t rc)
 
 static const char *verb_text(uint32_t verb)
 {
-    static const char *const names[] = {"", "start", "stop", "takeover", "adopt", "compare", "follow"};
+    static const char *const names[] = {"", "start", "stop", "takeover", "adopt", "reset", "restart", "follow"};
     return verb < sizeof names / sizeof names[0] ? names[verb] : "unknown";
 }
 
@@ -43,6 +46,8 @@ static void on_result(void *ctx, uint64_t request_id, const struct msg_node_resu
     LOG_AT(level, "op-node command done", LOG_S("command", verb_text(r->verb)), LOG_S("result", rc_text(r->rc)),
            LOG_U("took_us", r->duration_us), LOG_U("posted", r->posted_count), LOG_U("head", r->head.number),
            LOG_HASH("hash", r->head.hash), LOG_S("text", r->text));
+    if (r->rc == NODE_BAD_HASH)
+        monitor_note_invalid(d->monitor, &r->head);
     /* Update the page before sending the result, because the supervisor may read the page when it gets the result. */
     monitor_note_command(d->monitor, (enum node_tristate)r->sequencer_active,
                          r->verb != NODE_CMD_ADOPT && commands_may_be_active(d->commands), clock_mono_ns());
@@ -53,6 +58,12 @@ static void on_status(void *ctx, const struct node_status *status)
 {
     struct healthd *d = ctx;
     monitor_note_status(d->monitor, status, clock_mono_ns());
+}
+
+static void on_l1(void *ctx, enum l1_endpoint state, uint64_t chain_id, const struct l1_view *view)
+{
+    struct healthd *d = ctx;
+    monitor_note_endpoint(d->monitor, state, chain_id, view);
 }
 
 static void on_lost(void *ctx)
@@ -70,7 +81,9 @@ struct healthd *healthd_new(struct http *http, const struct config_healthd *conf
     d->output = *output;
     d->commands = commands_new(http, config->node_rpc, &events);
     d->monitor = monitor_new(http, config, clock_mono_ns(), on_health, d);
-    if (d->commands == NULL || d->monitor == NULL) {
+    d->l1 = config->l1_rpc[0] != '\0' ? l1_watch_new(http, config->l1_rpc, on_l1, d) : NULL;
+    d->is_witness = config->is_witness != 0;
+    if (d->commands == NULL || d->monitor == NULL || (d->l1 == NULL && config->l1_rpc[0] != '\0')) {
         healthd_free(d);
         return NULL;
     }
@@ -86,7 +99,21 @@ void healthd_free(struct healthd *d)
         return;
     commands_free(d->commands);
     monitor_free(d->monitor);
+    l1_watch_free(d->l1);
     free(d);
+}
+
+static void take_command(struct healthd *d, uint64_t request_id, const struct msg_node_cmd *cmd, int fd,
+                         uint64_t now_ns)
+{
+    if (cmd->verb == NODE_CMD_CHECK) {
+        monitor_request_check(d->monitor);
+    } else if (cmd->verb == NODE_CMD_CANCEL) {
+        monitor_note_invalid(d->monitor, &(struct block_id){0}); /* a sound block may come with the same hash */
+        commands_cancel_posts(d->commands, now_ns);
+    } else {
+        commands_submit(d->commands, request_id, cmd, fd, now_ns);
+    }
 }
 
 void healthd_take(struct healthd *d, enum msg_type type, uint64_t request_id, const void *body, int fd)
@@ -99,22 +126,22 @@ void healthd_take(struct healthd *d, enum msg_type type, uint64_t request_id, co
         monitor_node_event(d->monitor, event->up != 0, event->node_incarnation, now_ns);
     } else if (type == MSG_CLOCK) {
         monitor_set_clock(d->monitor, ((const struct msg_clock *)body)->is_trusted != 0);
+    } else if (type == MSG_HEALTH_QUESTION) {
+        monitor_take_question(d->monitor, body);
+        if (d->l1 != NULL)
+            l1_watch_ask(d->l1, body);
     } else if (type == MSG_NODE_CMD) {
-        const struct msg_node_cmd *cmd = body;
-        if (cmd->verb == NODE_CMD_CHECK)
-            monitor_request_check(d->monitor);
-        else
-            commands_submit(d->commands, request_id, cmd, fd, now_ns);
-        if (cmd->verb == NODE_CMD_COMPARE || cmd->must_compare != 0)
-            monitor_note_comparison(d->monitor, now_ns);
+        take_command(d, request_id, body, fd, now_ns);
     }
 }
 
 uint64_t healthd_tick(struct healthd *d, uint64_t now_ns)
 {
     uint64_t commands_ns = commands_tick(d->commands, now_ns);
-    uint64_t monitor_ns = monitor_tick(d->monitor, now_ns);
-    return commands_ns < monitor_ns ? commands_ns : monitor_ns;
+    uint64_t monitor_ns = d->is_witness ? UINT64_MAX : monitor_tick(d->monitor, now_ns);
+    uint64_t l1_ns = d->l1 != NULL ? l1_watch_tick(d->l1, now_ns) : UINT64_MAX;
+    uint64_t next_ns = commands_ns < monitor_ns ? commands_ns : monitor_ns;
+    return l1_ns < next_ns ? l1_ns : next_ns;
 }
 
 bool healthd_is_idle(const struct healthd *d)

@@ -131,7 +131,7 @@ int main(void)
     if (code != 0)
         return code;
     sandbox_enter(&(struct sandbox_needs){.urls = {l.config.node_rpc, l.config.execution_rpc, l.config.supervisor_rpc,
-                                                   l.config.el_p2p_rpc, l.config.boost_next_url}});
+                                                   l.config.el_p2p_rpc, l.config.boost_next_url, l.config.l1_rpc}});
     if (curl_global_init(CURL_GLOBAL_DEFAULT) == CURLE_OK)
         l.http = http_new();
     if (l.http != NULL) {

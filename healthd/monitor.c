@@ -1,5 +1,6 @@
 #include "healthd/monitor.h"
 
+#include "healthd/node_facts.h"
 #include "shared/base/clock.h"
 #include "shared/base/log.h"
 #include "shared/proto/health_text.h"
@@ -22,20 +23,20 @@ struct monitor {
     monitor_health_fn health;
     void *ctx;
     struct page_health page;
-    struct step_back step_back;
+    struct node_facts facts;
 
     struct round *round; /* NULL: none is in progress */
     struct round *pulse; /* beside `round` */
     bool node_down;      /* the managed op-node has exited */
     bool has_answered;   /* op-node has answered a command since the round began */
     bool clock_distrusted;
-    bool el_seen;                  /* the execution client has answered before */
-    unsigned el_silent_checks;     /* in a row */
-    bool l1_had_gap, l1_had_break; /* at the newest L1 block: see note_l1_head() */
+    bool el_seen;              /* the execution client has answered before */
+    unsigned el_silent_checks; /* in a row */
     bool light_wanted;
     bool full_wanted;
     struct check_el_head el_head;
-    uint64_t next_full_ns, next_light_ns, next_probe_ns, next_pulse_ns;
+    uint64_t next_full_ns, next_light_ns, next_probe_ns, next_pulse_ns, next_identity_ns;
+    uint64_t round_begun_ns;
     uint64_t fast_until_ns;     /* until then, probe every MONITOR_PROBE_FAST_MS */
     uint64_t next_loss_ns;      /* until then, ignore lost connections */
     uint64_t head_moved_ns;     /* when the unsafe head last changed */
@@ -53,13 +54,12 @@ static void emit(struct monitor *m, bool full, uint64_t now_ns)
     m->health(m->ctx, &m->page);
 }
 
-static void on_left(void *ctx, const struct block_id *had, const struct block_id *stands)
+/* News that says nothing about op-node's health. */
+static void emit_facts(struct monitor *m)
 {
-    struct monitor *m = ctx;
-    m->page.last.left_count++;
-    m->page.last.left_head = *had;
-    m->page.last.left_for = *stands;
-    emit(m, false, clock_mono_ns());
+    m->page.last.is_full_check = 0;
+    m->page.last.sequence++;
+    m->health(m->ctx, &m->page);
 }
 
 struct monitor *monitor_new(struct http *h, const struct config_healthd *config, uint64_t now_ns,
@@ -72,7 +72,6 @@ struct monitor *monitor_new(struct http *h, const struct config_healthd *config,
     m->config = config;
     m->health = health;
     m->ctx = ctx;
-    m->step_back = (struct step_back){.http = h, .execution_rpc = config->execution_rpc, .left = on_left, .ctx = m};
     /* Not unhealthy before the first check. */
     m->page.last = (struct msg_health){
         .healthy = 1,
@@ -93,7 +92,6 @@ void monitor_free(struct monitor *m)
     if (m == NULL)
         return;
     round_cancel(m->round);
-    step_back_forget(&m->step_back);
     round_cancel(m->pulse);
     free(m);
 }
@@ -119,23 +117,8 @@ void monitor_note_loss(struct monitor *m, uint64_t now_ns)
     if (m->node_down || now_ns < m->next_loss_ns)
         return;
     m->next_loss_ns = now_ns + MONITOR_LOSS_EVERY_MS * MS_NS;
+    m->next_identity_ns = 0; /* another process may answer now */
     m->full_wanted = true;
-}
-
-/* Until op-node hears of the next L1 block, it may compare its blocks with L1 blocks that it remembers. So a reorg
- * counts again then. */
-static void note_l1_head(struct monitor *m, const struct node_status *s)
-{
-    struct msg_health *h = &m->page.last;
-    if (s->l1_head.number == 0 || block_id_equal(&h->l1_head, &s->l1_head)) /* it is not known while op-node resets */
-        return;
-    bool builds_on = h->l1_head.number == 0 || memcmp(h->l1_head.hash, s->l1_parent_hash, HASH_SIZE) == 0;
-    bool is_gap = !builds_on && s->l1_head.number > h->l1_head.number + 1, is_break = !builds_on && !is_gap;
-    h->l1_gaps += m->l1_had_gap;
-    h->l1_breaks += m->l1_had_break || is_break;
-    m->l1_had_gap = is_gap;
-    m->l1_had_break = is_break;
-    h->l1_head = s->l1_head;
 }
 
 static void take_status(struct monitor *m, const struct node_status *s, uint64_t now_ns)
@@ -149,10 +132,11 @@ static void take_status(struct monitor *m, const struct node_status *s, uint64_t
     h->unsafe_timestamp = s->unsafe_timestamp;
     h->unsafe_origin = s->unsafe_origin;
     h->safe_head = s->safe_head;
-    note_l1_head(m, s);
+    if (s->l1_head.number != 0)
+        h->l1_head = s->l1_head;
     h->derived_l1 = s->derived_l1.number;
     h->l1_timestamp = s->l1_timestamp;
-    step_back_look(&m->step_back, s, check_knows_loss(&m->el_head), now_ns);
+    node_facts_take_status(&m->facts, s, h);
     h->safe_timestamp = s->safe_timestamp;
 }
 
@@ -204,9 +188,19 @@ static bool el_is_gone(struct monitor *m, const struct round_facts *f, uint64_t 
 
 static bool el_has_lost_blocks(struct monitor *m, const struct round_facts *f)
 {
-    if (f->check.sync.ok && node_status_is_blank(&f->status)) /* op-node resets, perhaps because of that */
-        return check_knows_loss(&m->el_head);
-    return check_lost_blocks(&m->el_head, f->check.sync.ok ? f->status.unsafe_head.number : 0, f->el_number);
+    if (!f->check.sync.ok || !node_status_is_blank(&f->status)) /* else op-node resets, perhaps because of that */
+        (void)check_lost_blocks(&m->el_head, f->check.sync.ok ? f->status.unsafe_head.number : 0, f->el_number);
+    m->facts.may_have_lost |= m->el_head.lost_count > 0 || (m->el_seen && !f->el_answered);
+    return check_knows_loss(&m->el_head);
+}
+
+static void take_identity(struct monitor *m, const struct round_facts *f, uint64_t now_ns)
+{
+    if (f->identity_answers < 2)
+        return;
+    m->page.last.facts.chain = f->chain;
+    m->page.last.facts.node_id = f->node_id;
+    m->next_identity_ns = now_ns + MONITOR_IDENTITY_MS * MS_NS;
 }
 
 static void take_full(struct monitor *m, const struct round_facts *f, uint64_t now_ns)
@@ -234,6 +228,8 @@ static void take_full(struct monitor *m, const struct round_facts *f, uint64_t n
     if (f->el_head.number != 0)
         h->el_head = f->el_head;
     h->peer_count = f->check.peer_count;
+    h->facts.ancestor = f->ancestor;
+    take_identity(m, f, now_ns);
     if (v.reason == HEALTH_OK)
         m->page.checks_ok_total++;
     else
@@ -248,13 +244,16 @@ static void on_round(void *ctx, enum round_kind kind, const struct round_facts *
     bool was_reachable = h->node_reachable != 0;
     bool fast = now_ns < m->fast_until_ns;
     m->round = NULL;
-    /* Other nodes may lead op-node back to the blocks that it leaves. Do not miss that it left them. */
-    m->next_light_ns = now_ns + (step_back_is_told(&m->step_back) ? MONITOR_WATCH_MS : MONITOR_LIGHT_MS) * MS_NS;
+    m->next_light_ns = now_ns + MONITOR_LIGHT_MS * MS_NS;
     m->next_probe_ns = now_ns + (fast ? MONITOR_PROBE_FAST_MS : MONITOR_PROBE_SLOW_MS) * MS_NS;
     if (f->check.sync.ok && !m->has_answered) /* else a command has read a newer status */
         take_status(m, &f->status, now_ns);
-    if (!f->check.sync.ok) /* it may be another process now, whose client lost blocks */
-        step_back_forget(&m->step_back);
+    if (f->check.sync.ok) {
+        h->status_ns = m->round_begun_ns;
+    } else { /* it may be another process now, whose client lost blocks */
+        m->facts.may_have_lost = true;
+        m->next_identity_ns = 0;
+    }
     if (kind != ROUND_PROBE)
         take_active(m, f->active);
     if (kind == ROUND_FULL) {
@@ -280,6 +279,10 @@ static void on_pulse(void *ctx, enum round_kind kind, const struct round_facts *
     bool has_fallen_silent = !f->check.sync.ok && h->node_reachable != 0;
     (void)kind;
     m->pulse = NULL;
+    /* A sequencer that went back, or has a new L1 head, may be waiting for consensus. */
+    m->light_wanted |= f->check.sync.ok && !node_status_is_blank(&f->status) &&
+                       (f->status.unsafe_head.number < m->facts.head.number ||
+                        (f->status.l1_head.number != 0 && !block_id_equal(&f->status.l1_head, &h->l1_head)));
     if (m->el_head.lost_count == 1)
         m->next_pulse_ns = 0; /* look again at once */
     if (!has_fallen_silent && is_useless == (h->el_useless != 0))
@@ -304,6 +307,7 @@ static void start_round(struct monitor *m, enum round_kind kind, uint64_t now_ns
     uint64_t timeout_ms = kind == ROUND_FULL ? full_timeout_ms(m) : PROBE_TIMEOUT_MS;
     m->round_generation = m->active_generation;
     m->has_answered = false;
+    m->round_begun_ns = now_ns;
     if (kind == ROUND_FULL) {
         m->full_wanted = false;
         m->next_full_ns = now_ns + m->config->interval_ms * MS_NS;
@@ -314,7 +318,12 @@ static void start_round(struct monitor *m, enum round_kind kind, uint64_t now_ns
     if (m->round == NULL) {
         m->next_light_ns = m->next_probe_ns = now_ns + MONITOR_LIGHT_MS * MS_NS;
         LOG_ERROR("health check could not be started: out of memory");
+        return;
     }
+    if (kind == ROUND_FULL && now_ns >= m->next_identity_ns)
+        round_ask_identity(m->round, timeout_ms);
+    if (kind == ROUND_FULL && m->facts.question.ancestor_number != 0)
+        round_ask_ancestor(m->round, m->facts.question.ancestor_number);
 }
 
 static uint64_t tick_pulse(struct monitor *m, uint64_t now_ns)
@@ -365,7 +374,8 @@ void monitor_node_event(struct monitor *m, bool up, uint32_t incarnation, uint64
     m->active_generation++;
     m->full_wanted = false;
     m->light_wanted = false;
-    step_back_forget(&m->step_back);
+    m->facts.may_have_lost = true;
+    m->next_identity_ns = 0;
     h->node_incarnation = incarnation;
     h->node_reachable = 0;
     h->node_gone = !up;
@@ -386,9 +396,26 @@ void monitor_node_event(struct monitor *m, bool up, uint32_t incarnation, uint64
     emit(m, true, now_ns);
 }
 
-void monitor_note_comparison(struct monitor *m, uint64_t now_ns)
+void monitor_take_question(struct monitor *m, const struct msg_question *question)
 {
-    step_back_note_told(&m->step_back, now_ns);
+    const struct l1_view before = m->page.last.facts.node_l1;
+    m->full_wanted |= question->ancestor_number != 0 && question->ancestor_number != m->facts.question.ancestor_number;
+    node_facts_take_question(&m->facts, question, &m->page.last);
+    if (memcmp(&before, &m->page.last.facts.node_l1, sizeof before) != 0)
+        emit_facts(m);
+}
+
+void monitor_note_endpoint(struct monitor *m, enum l1_endpoint state, uint64_t chain_id, const struct l1_view *view)
+{
+    m->page.last.facts.endpoint_state = state;
+    m->page.last.facts.endpoint_id = chain_id;
+    m->page.last.facts.endpoint = *view;
+    emit_facts(m);
+}
+
+void monitor_note_invalid(struct monitor *m, const struct block_id *block)
+{
+    m->page.last.facts.invalid = *block;
 }
 
 void monitor_note_status(struct monitor *m, const struct node_status *status, uint64_t now_ns)

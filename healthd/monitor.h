@@ -6,7 +6,6 @@
 #define OC_HEALTHD_MONITOR_H
 
 #include "healthd/monitor_round.h"
-#include "healthd/step_back.h"
 
 #include "shared/shm/page_contents.h"
 
@@ -21,8 +20,8 @@
 #define MONITOR_LOSS_EVERY_MS 2000
 /* How often to read the head and the sequencer's state. */
 #define MONITOR_LIGHT_MS 1000
-/* The same while op-node may compare its blocks with L1. */
-#define MONITOR_WATCH_MS 100
+/* How often to ask op-node who it is, if it has answered all the time. */
+#define MONITOR_IDENTITY_MS 30000
 /* How often a sequencing op-node and its execution client must show that they are alive. */
 #define MONITOR_PULSE_MS 500
 
@@ -58,8 +57,11 @@ void monitor_note_command(struct monitor *m, enum node_tristate active, bool may
 /* Stores the status that a command has read from op-node. The next check publishes it. */
 void monitor_note_status(struct monitor *m, const struct node_status *status, uint64_t now_ns);
 
-/* op-node is told to compare its blocks with L1. */
-void monitor_note_comparison(struct monitor *m, uint64_t now_ns);
+/* These publish facts for consensus (chain_facts.h), if they have changed. */
+void monitor_take_question(struct monitor *m, const struct msg_question *question);
+void monitor_note_endpoint(struct monitor *m, enum l1_endpoint state, uint64_t chain_id, const struct l1_view *view);
+/* The same, with the next report. All zero: no block is known to be invalid. */
+void monitor_note_invalid(struct monitor *m, const struct block_id *block);
 
 const struct page_health *monitor_page(const struct monitor *m);
 

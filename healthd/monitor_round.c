@@ -1,5 +1,6 @@
 #include "healthd/monitor_round.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -111,15 +112,24 @@ static void read_syncing(struct round *r, const struct rpc_answer *a)
         current >= highest;
 }
 
-static void read_el_head(struct round_facts *f, const struct rpc_answer *a)
+static bool read_el_block(const struct rpc_answer *a, struct block_id *ret)
 {
-    struct block_id head = {0};
-    if (a->rc == NODE_OK &&
-        rpc_get_quantity(cJSON_GetObjectItemCaseSensitive(a->result, "number"), &head.number) == 0 &&
-        rpc_get_hash(cJSON_GetObjectItemCaseSensitive(a->result, "hash"), head.hash) == 0) {
-        f->el_head = head;
-        f->el_number = head.number;
-    }
+    struct block_id block;
+    if (a->rc != NODE_OK ||
+        rpc_get_quantity(cJSON_GetObjectItemCaseSensitive(a->result, "number"), &block.number) != 0 ||
+        rpc_get_hash(cJSON_GetObjectItemCaseSensitive(a->result, "hash"), block.hash) != 0)
+        return false;
+    *ret = block;
+    return true;
+}
+
+static void read_identity(struct round_facts *f, enum round_call which, const struct rpc_answer *a)
+{
+    f->identity_answers += a->rc == NODE_OK || a->rc == NODE_REFUSED;
+    if (a->rc == NODE_OK && which == CALL_CHAIN)
+        f->chain = node_status_read_chain(a->result);
+    else if (a->rc == NODE_OK)
+        f->node_id = node_status_read_id(a->result);
 }
 
 static bool is_to_node(enum round_call which)
@@ -162,12 +172,20 @@ static void on_answer(void *ctx, const struct rpc_answer *a)
         break;
     case CALL_EL_HEAD:
         read_el_contact(f, a);
-        read_el_head(f, a);
+        if (read_el_block(a, &f->el_head))
+            f->el_number = f->el_head.number;
         break;
     case CALL_EL_NUMBER:
         read_el_contact(f, a);
         if (a->rc == NODE_OK)
             (void)rpc_get_quantity(a->result, &f->el_number);
+        break;
+    case CALL_CHAIN:
+    case CALL_SELF:
+        read_identity(f, slot->which, a);
+        break;
+    case CALL_ANCESTOR:
+        (void)read_el_block(a, &f->ancestor);
         break;
     case CALL_COUNT:
     default:
@@ -289,6 +307,19 @@ struct round *round_start(struct http *h, const struct config_healthd *config, e
         return NULL;
     }
     return r;
+}
+
+void round_ask_identity(struct round *r, uint64_t timeout_ms)
+{
+    start_call(r, CALL_CHAIN, r->config->node_rpc, "optimism_rollupConfig", "[]", timeout_ms);
+    start_call(r, CALL_SELF, r->config->node_rpc, "opp2p_self", "[]", timeout_ms);
+}
+
+void round_ask_ancestor(struct round *r, uint64_t number)
+{
+    char params[48];
+    snprintf(params, sizeof params, "[\"0x%" PRIx64 "\",false]", number);
+    start_call(r, CALL_ANCESTOR, r->config->execution_rpc, "eth_getBlockByNumber", params, EL_TIMEOUT_MS);
 }
 
 void round_cancel(struct round *r)

@@ -29,6 +29,9 @@ enum round_call {
     CALL_EL_SYNCING,
     CALL_EL_HEAD,
     CALL_EL_NUMBER,
+    CALL_CHAIN,
+    CALL_SELF,
+    CALL_ANCESTOR,
     CALL_COUNT
 };
 
@@ -43,6 +46,11 @@ struct round_facts {
     unsigned el_late;   /* how many of these timed out */
     struct block_id el_head;
     uint64_t el_number; /* of el_head; UINT64_MAX: not known. ROUND_PULSE reads only this */
+    /* Only if they were asked for: */
+    unsigned identity_answers; /* of two. An error is an answer */
+    struct chain_id chain;
+    uint64_t node_id;
+    struct block_id ancestor;
 };
 
 struct round;
@@ -53,6 +61,10 @@ typedef void (*round_done_fn)(void *ctx, enum round_kind kind, const struct roun
  * stay valid. Returns NULL if out of memory. */
 struct round *round_start(struct http *h, const struct config_healthd *config, enum round_kind kind,
                           uint64_t timeout_ms, round_done_fn done, void *ctx);
+
+/* Add calls to a round that has just been started: who op-node is, and its client's block of that number. */
+void round_ask_identity(struct round *r, uint64_t timeout_ms);
+void round_ask_ancestor(struct round *r, uint64_t number);
 
 /* Ends a round without calling its callback. Accepts NULL. */
 void round_cancel(struct round *r);

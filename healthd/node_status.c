@@ -35,6 +35,7 @@ int node_status_parse(const cJSON *result, struct node_status *ret)
     const cJSON *unsafe = cJSON_GetObjectItemCaseSensitive(result, "unsafe_l2");
     const cJSON *safe = cJSON_GetObjectItemCaseSensitive(result, "safe_l2");
     struct node_status s = {.unsafe_origin = get_optional_block(unsafe, "l1origin"),
+                            .finalized_head = get_optional_block(result, "finalized_l2"),
                             .l1_head = get_optional_block(result, "head_l1"),
                             .derived_l1 = get_optional_block(result, "current_l1")};
     if (get_block(unsafe, &s.unsafe_head) != 0 || get_integer(unsafe, "timestamp", &s.unsafe_timestamp) != 0 ||
@@ -49,8 +50,29 @@ int node_status_parse(const cJSON *result, struct node_status *ret)
     return 0;
 }
 
+struct chain_id node_status_read_chain(const cJSON *config)
+{
+    struct chain_id chain;
+    const struct block_id genesis = get_optional_block(cJSON_GetObjectItemCaseSensitive(config, "genesis"), "l2");
+    if (get_integer(config, "l1_chain_id", &chain.l1_id) != 0 ||
+        get_integer(config, "l2_chain_id", &chain.l2_id) != 0 || chain.l2_id == 0 || !hash_is_known(genesis.hash))
+        return (struct chain_id){0};
+    memcpy(chain.genesis, genesis.hash, HASH_SIZE);
+    return chain;
+}
+
+uint64_t node_status_read_id(const cJSON *self)
+{
+    const char *peer_id = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(self, "peerID"));
+    uint64_t sum = UINT64_C(0xcbf29ce484222325); /* FNV-1a */
+    if (peer_id == NULL || *peer_id == '\0')
+        return 0;
+    for (; *peer_id != '\0'; peer_id++)
+        sum = (sum ^ (uint8_t)*peer_id) * UINT64_C(0x100000001b3);
+    return sum;
+}
+
 bool node_status_is_blank(const struct node_status *s)
 {
-    static const uint8_t zero[HASH_SIZE];
-    return memcmp(s->unsafe_head.hash, zero, sizeof zero) == 0;
+    return !hash_is_known(s->unsafe_head.hash);
 }

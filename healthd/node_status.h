@@ -13,6 +13,7 @@ struct node_status {
     uint64_t unsafe_timestamp;     /* seconds */
     struct block_id safe_head;
     uint64_t safe_timestamp;
+    struct block_id finalized_head;
     struct block_id l1_head;
     uint8_t l1_parent_hash[HASH_SIZE]; /* of l1_head */
     uint64_t l1_timestamp;
@@ -21,6 +22,10 @@ struct node_status {
 
 /* Returns 0 or OC_ESYNTAX. */
 int node_status_parse(const cJSON *result, struct node_status *ret);
+
+/* Read optimism_rollupConfig and opp2p_self. All zero: the answer does not say. */
+struct chain_id node_status_read_chain(const cJSON *rollup_config);
+uint64_t node_status_read_id(const cJSON *self);
 
 /* Whether op-node has no unsafe head yet. It reports zeros until its engine is initialised. */
 bool node_status_is_blank(const struct node_status *s);

@@ -126,6 +126,23 @@ void commands_submit(struct commands *c, uint64_t request_id, const struct msg_n
     }
 }
 
+void commands_cancel_posts(struct commands *c, uint64_t now_ns)
+{
+    static const char WHY[] = "consensus gave blocks up";
+    struct job waiting[COMMANDS_QUEUE_MAX];
+    size_t count = c->queued;
+    memcpy(waiting, c->queue, sizeof waiting);
+    c->queued = 0;
+    for (size_t i = 0; i < count; i++) {
+        if (waiting[i].records == NULL)
+            c->queue[c->queued++] = waiting[i];
+        else
+            refuse_job(c, &waiting[i], NODE_REFUSED, WHY, now_ns);
+    }
+    if (c->busy && c->job.records != NULL && c->stage != STAGE_START) /* a stop follows a start */
+        command_finish(c, NODE_REFUSED, NODE_DONT_KNOW, WHY, now_ns);
+}
+
 void commands_node_down(struct commands *c, uint64_t now_ns)
 {
     struct job waiting[COMMANDS_QUEUE_MAX];

@@ -3,8 +3,10 @@
  *   TAKEOVER  posts the payloads that op-node lacks, waits until op-node has adopted them, then starts the sequencer
  *   ADOPT     like TAKEOVER, but for a sequencer that is already running
  *   FOLLOW    like ADOPT, but for an op-node that does not sequence
- *   COMPARE   makes op-node compare its blocks with L1 (compare_with_l1.h). TAKEOVER and ADOPT can do this, too: then
- *             they wait for the result, and end if op-node goes back
+ *   RESET     makes op-node leave blocks that L1 has no place for, unless it has done so meanwhile
+ *   RESTART   stops the sequencer, and starts it on op-node's own head, where its commits are refused. Only op-node
+ *             bears that: other clients gossip a refused block, or never let go of it. They are told apart by their
+ *             answer to a second stop
  *   STOP      stops the sequencer. Cancels all other commands. If op-node is just starting the sequencer, STOP first
  *             waits a moment for the answer. */
 #ifndef OC_HEALTHD_OP_NODE_COMMANDS_H
@@ -38,6 +40,9 @@ void commands_free(struct commands *c); /* does not report results; accepts NULL
 /* Queues a command. `fd` has the payloads (-1: none). The caller keeps it. If the command is refused, `result` is
  * called at once. */
 void commands_submit(struct commands *c, uint64_t request_id, const struct msg_node_cmd *cmd, int fd, uint64_t now_ns);
+
+/* Consensus has given blocks up. Ends the commands that have blocks to post. */
+void commands_cancel_posts(struct commands *c, uint64_t now_ns);
 
 /* Does what is due. Returns the time by which it must be called again. */
 uint64_t commands_tick(struct commands *c, uint64_t now_ns);

@@ -2,14 +2,13 @@
 #ifndef OC_HEALTHD_OP_NODE_COMMANDS_INTERNAL_H
 #define OC_HEALTHD_OP_NODE_COMMANDS_INTERNAL_H
 
-#include "healthd/compare_with_l1.h"
 #include "healthd/jsonrpc.h"
 #include "healthd/op_node_commands.h"
 #include "healthd/payloads.h"
 
 #define MS_NS UINT64_C(1000000)
 
-enum stage { STAGE_READ, STAGE_POST, STAGE_COMPARE, STAGE_START, STAGE_STOP };
+enum stage { STAGE_READ, STAGE_POST, STAGE_RESET, STAGE_START, STAGE_STOP };
 
 struct job {
     uint64_t request_id;
@@ -35,9 +34,10 @@ struct commands {
     uint64_t cancel_ns;         /* when to cancel the job, because a STOP waits; 0: never */
     struct block_id head;       /* op-node's last known unsafe head */
     size_t next_post, post_end; /* the records to post */
-    struct comparison comparison;
-    uint64_t progress_ns; /* time of the last post or change of the head */
-    unsigned failures;    /* in a row */
+    bool has_read;              /* `head` is from this job */
+    bool has_stopped;           /* RESTART: op-node has answered a stop with success */
+    uint64_t progress_ns;       /* time of the last post or change of the head */
+    unsigned failures;          /* in a row */
     uint32_t posted_count;
     char text[TEXT_SIZE]; /* of the last failure */
 };

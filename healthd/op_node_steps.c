@@ -70,41 +70,26 @@ static void post_next(struct commands *c, uint64_t now_ns)
 /* ---- answers ---- */
 
 /* op-node has the consensus head. */
-static void on_adopted(struct commands *c, const struct node_status *status, uint64_t now_ns)
+static void on_adopted(struct commands *c, uint64_t now_ns)
 {
-    if (c->job.cmd.must_compare != 0) {
-        comparison_start(&c->comparison, status, now_ns);
-        call_now(c, STAGE_COMPARE, now_ns);
-    } else if (c->job.cmd.verb == NODE_CMD_TAKEOVER || c->job.cmd.verb == NODE_CMD_START) {
+    if (c->job.cmd.verb == NODE_CMD_TAKEOVER || c->job.cmd.verb == NODE_CMD_START) {
         call_now(c, STAGE_START, now_ns);
-    } else {
-        if (c->job.cmd.verb == NODE_CMD_ADOPT) /* this is for an op-node whose sequencer is already running */
-            c->may_be_active = true;
-        command_finish(c, NODE_OK, NODE_DONT_KNOW, "", now_ns);
+        return;
     }
+    if (c->job.cmd.verb == NODE_CMD_ADOPT) /* this is for an op-node whose sequencer is already running */
+        c->may_be_active = true;
+    command_finish(c, NODE_OK, NODE_DONT_KNOW, "", now_ns);
 }
 
-/* Returns false if op-node has compared its blocks, and kept them all, and the command goes on. */
-static bool is_comparing(struct commands *c, const struct node_status *status, uint64_t now_ns)
+/* RESET and RESTART rest on where op-node stood a moment ago. */
+static void act_if_still_there(struct commands *c, const struct node_status *status, uint64_t now_ns)
 {
-    char text[TEXT_SIZE];
-    switch (comparison_look(&c->comparison, status, &c->job.cmd.head, now_ns)) {
-    case COMPARISON_RUNS:
-        read_later(c, now_ns);
-        return true;
-    case COMPARISON_WENT_BACK:
-        snprintf(text, sizeof text, "op-node compared its blocks with L1, and went back to %" PRIu64, c->head.number);
-        command_finish(c, NODE_LEFT_BLOCKS, NODE_DONT_KNOW, text, now_ns);
-        return true;
-    case COMPARISON_KEPT:
-    default:
-        c->job.cmd.must_compare = 0;
-        c->comparison.is_running = false;
-        if (c->job.cmd.verb != NODE_CMD_ADOPT)
-            return false;
-        on_adopted(c, status, now_ns); /* the running sequencer may have built more blocks meanwhile */
-        return true;
-    }
+    bool is_reset = c->job.cmd.verb == NODE_CMD_RESET;
+    if (node_status_is_blank(status) ||
+        !block_id_equal(is_reset ? &status->unsafe_origin : &status->unsafe_head, &c->job.cmd.head))
+        command_finish(c, NODE_LEFT_BLOCKS, NODE_DONT_KNOW, "op-node has moved meanwhile", now_ns);
+    else
+        call_now(c, is_reset ? STAGE_RESET : STAGE_START, now_ns);
 }
 
 static void on_read(void *ctx, const struct rpc_answer *a)
@@ -126,23 +111,22 @@ static void on_read(void *ctx, const struct rpc_answer *a)
     c->failures = 0;
     if (status.unsafe_head.number != c->head.number)
         c->progress_ns = now_ns;
-    bool went_back = c->posted_count > 0 && status.unsafe_head.number < c->head.number;
+    bool is_known = !node_status_is_blank(&status);
+    bool went_back = c->has_read && (!is_known || status.unsafe_head.number < c->head.number);
     c->head = status.unsafe_head;
-    if (went_back && c->job.cmd.verb == NODE_CMD_FOLLOW) { /* L1 may have lost the blocks: do not post them again */
-        command_finish(c, NODE_LEFT_BLOCKS, NODE_DONT_KNOW, "op-node went back", now_ns);
+    c->has_read = is_known;
+    if (c->job.cmd.verb == NODE_CMD_RESET || c->job.cmd.verb == NODE_CMD_RESTART) {
+        act_if_still_there(c, &status, now_ns);
         return;
     }
-    if (c->comparison.is_running && is_comparing(c, &status, now_ns))
-        return;
-    if (c->job.cmd.must_compare != 0 && c->job.cmd.verb != NODE_CMD_ADOPT &&
-        status.unsafe_head.number > c->job.cmd.head.number) {
-        on_adopted(c, &status, now_ns); /* it may be ahead with blocks that L1 has lost */
+    if (went_back) { /* L1 may have lost the blocks: do not post them again */
+        command_finish(c, NODE_LEFT_BLOCKS, NODE_DONT_KNOW, "op-node went back", now_ns);
         return;
     }
     catch_up_decide(&status, c->job.cmd.head_valid ? &c->job.cmd.head : NULL, c->job.records, &step);
     switch (step.act) {
     case CATCH_UP_ADOPTED:
-        on_adopted(c, &status, now_ns);
+        on_adopted(c, now_ns);
         return;
     case CATCH_UP_FAIL:
         command_finish(c, step.rc, NODE_DONT_KNOW, step.text, now_ns);
@@ -211,33 +195,12 @@ static void on_woken(void *ctx, const struct rpc_answer *a)
     c->waking = NULL;
 }
 
-/* op-node does not begin to compare until it gets a payload, or hears of the next L1 block. By default, that can take
- * 12 s. It ignores the oldest payload, because it has that block. */
-static void wake_derivation(struct commands *c)
-{
-    char *params = payloads_count(c->job.records) > 0 ? post_params(payloads_get(c->job.records, 0)) : NULL;
-    rpc_cancel(c->waking);
-    c->waking = params != NULL
-                    ? rpc_start(c->http, c->url, "admin_postUnsafePayload", params, WAKE_TIMEOUT_MS, on_woken, c)
-                    : NULL;
-    free(params);
-}
-
-static void on_compare(void *ctx, const struct rpc_answer *a)
+/* op-node begins when it hears of the next L1 block. */
+static void on_reset(void *ctx, const struct rpc_answer *a)
 {
     struct commands *c = ctx;
-    uint64_t now_ns = clock_mono_ns();
     c->call = NULL;
-    if (a->rc == NODE_OK)
-        wake_derivation(c);
-    if (a->rc == NODE_OK && c->job.cmd.verb == NODE_CMD_COMPARE)
-        command_finish(c, NODE_OK, NODE_DONT_KNOW, "", now_ns);
-    else if (a->rc == NODE_OK)
-        read_later(c, now_ns);
-    else if (rpc_is_unknown_method(a))
-        command_finish(c, NODE_REFUSED, NODE_DONT_KNOW, a->text, now_ns);
-    else
-        retry_or_fail(c, a->rc == NODE_REFUSED ? NODE_REFUSED : NODE_UNREACHABLE, a->text, STAGE_COMPARE, now_ns);
+    command_finish(c, a->rc, NODE_DONT_KNOW, a->text, clock_mono_ns());
 }
 
 /* After admin_startSequencer, op-node builds no block until its event loop gets an event, which can take two block
@@ -275,20 +238,35 @@ static void on_start(void *ctx, const struct rpc_answer *a)
     }
 }
 
+/* op-node refuses to stop twice. kona-node and base-consensus do not. */
+static void go_on_with_restart(struct commands *c, bool was_idle, uint64_t now_ns)
+{
+    bool has_stopped = c->has_stopped;
+    c->has_stopped = true;
+    if (was_idle || !has_stopped)
+        call_now(c, was_idle ? STAGE_READ : STAGE_STOP, now_ns);
+    else
+        command_finish(c, NODE_REFUSED, NODE_NO, "this client may not sequence on another head than consensus has",
+                       now_ns);
+}
+
 static void on_stop(void *ctx, const struct rpc_answer *a)
 {
     struct commands *c = ctx;
     uint64_t now_ns = clock_mono_ns();
     struct block_id stopped_at = {0};
     c->call = NULL;
-    if (a->rc == NODE_OK) {
+    bool was_idle =
+        a->rc == NODE_REFUSED && (strstr(a->text, "not running") != NULL || strstr(a->text, "already stopped") != NULL);
+    if (c->job.cmd.verb == NODE_CMD_RESTART && (a->rc == NODE_OK || was_idle)) {
+        go_on_with_restart(c, was_idle, now_ns);
+    } else if (a->rc == NODE_OK) {
         if (rpc_get_hash(a->result, stopped_at.hash) == 0 &&
             memcmp(stopped_at.hash, c->head.hash, sizeof stopped_at.hash) == 0)
             stopped_at.number = c->head.number;
         c->head = stopped_at;
         command_finish(c, NODE_OK, NODE_NO, "", now_ns);
-    } else if (a->rc == NODE_REFUSED &&
-               (strstr(a->text, "not running") != NULL || strstr(a->text, "already stopped") != NULL)) {
+    } else if (was_idle) {
         command_finish(c, NODE_ALREADY, NODE_NO, a->text, now_ns);
     } else {
         command_finish(c, a->rc, NODE_DONT_KNOW, a->text, now_ns);
@@ -321,8 +299,8 @@ void command_make_call(struct commands *c, uint64_t now_ns)
             c->call = rpc_start(c->http, c->url, "admin_postUnsafePayload", params, left_ms, on_post, c);
         free(params);
         break;
-    case STAGE_COMPARE:
-        c->call = rpc_start(c->http, c->url, "admin_resetDerivationPipeline", "[]", left_ms, on_compare, c);
+    case STAGE_RESET:
+        c->call = rpc_start(c->http, c->url, "admin_resetDerivationPipeline", "[]", left_ms, on_reset, c);
         break;
     case STAGE_START:
         start_params(c, hash, sizeof hash);
@@ -349,11 +327,9 @@ void command_begin(struct commands *c, const struct job *job, uint64_t now_ns)
     c->failures = 0;
     c->posted_count = 0;
     c->text[0] = '\0';
-    c->comparison = (struct comparison){0};
-    if (job->cmd.verb == NODE_CMD_STOP)
+    c->has_read = c->has_stopped = false;
+    if (job->cmd.verb == NODE_CMD_STOP || job->cmd.verb == NODE_CMD_RESTART)
         c->stage = STAGE_STOP;
-    else if (job->cmd.verb == NODE_CMD_COMPARE)
-        c->stage = STAGE_COMPARE;
     else if (job->cmd.verb == NODE_CMD_START && job->cmd.head_valid)
         c->stage = STAGE_START;
     else

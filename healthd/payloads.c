@@ -52,8 +52,7 @@ static int walk(struct records *r, uint64_t count, char *ret_text, size_t text_s
                      err_text(rc));
             return rc;
         }
-        /* The first one may be much older: see wake_derivation(). */
-        const struct payload_view *before = i > 1 ? view - 1 : NULL;
+        const struct payload_view *before = i > 0 ? view - 1 : NULL;
         if (before != NULL &&
             (view->header.block_number != before->header.block_number + 1 ||
              memcmp(view->header.parent_hash, before->header.block_hash, sizeof view->header.parent_hash) != 0)) {

@@ -118,6 +118,9 @@ static bool carry_out(struct conductor *c, const struct decide_input *in, const 
     case DECIDE_ADOPT:
         work_begin(c, EVENT_WANT_START, &(struct work){.is_adoption = out->action == DECIDE_ADOPT});
         return true;
+    case DECIDE_RESTART:
+        work_begin(c, EVENT_WANT_RESTART, &(struct work){.is_on_own_head = true});
+        return true;
     case DECIDE_STOP:
         work_begin(c, EVENT_WANT_STOP, &(struct work){0});
         return true;
@@ -143,11 +146,11 @@ static void run(struct conductor *c)
     unsigned decisions = 0;
     bool more;
     clock_check(c);
+    place_update(&c->place, &c->node.health, &c->view, c->now_ns);
     work_on_time(c);
     events_record_changes(c);
     operator_on_time(c);
-    left_on_time(c);
-    guide_on_time(c);
+    leave_on_time(c);
     feed_on_time(c);
     operator_pause_beside_rival(c);
     do {
@@ -194,7 +197,7 @@ int conductor_on_message(struct conductor *c, uint64_t now_ns, struct chan_msg *
         leadership_on_message(c, msg->body);
         break;
     case MSG_EXPORT_RESULT:
-        if (!guide_on_export_result(c, msg) && !feed_on_export_result(c, msg))
+        if (!feed_on_export_result(c, msg))
             start_on_export_result(c, msg);
         break;
     case MSG_HEAD_EVENT:
@@ -204,8 +207,9 @@ int conductor_on_message(struct conductor *c, uint64_t now_ns, struct chan_msg *
     case MSG_REPAIR:
         events_note_repair(c, msg->body);
         break;
-    case MSG_COMPARE_BLOCKS:
-        left_on_unclear(c, msg->body);
+    case MSG_QUESTION:
+        c->question = *(const struct msg_question *)msg->body;
+        (void)conductor_send(c, ROLE_HEALTHD, MSG_HEALTH_QUESTION, 0, &c->question, -1);
         break;
     case MSG_TRANSFER_RESULT:
         handover_on_transfer_result(c, msg);
@@ -246,8 +250,13 @@ static void on_healthd_worker(struct conductor *c, bool up)
     clock_on_healthd(c);
     if (up) {
         op_node_tell_healthd(c);
+        if (c->question.l1_news != 0)
+            (void)conductor_send(c, ROLE_HEALTHD, MSG_HEALTH_QUESTION, 0, &c->question, -1);
         return;
     }
+    c->node.health.left_count = 0;
+    if (c->node.health.facts.endpoint_state != L1_ENDPOINT_NONE)
+        c->node.health.facts.endpoint_state = L1_ENDPOINT_SILENT;
     /* The last health check still counts for a while (readiness_expires_ns), but the sequencer may start or stop. */
     work_on_event(c, EVENT_HEALTHD_DOWN);
     work_learn(c, NEWS_SILENCE);

@@ -9,13 +9,13 @@
 #include "supervisor/conductor/decide/readiness.h"
 #include "supervisor/conductor/observe/clock_check.h"
 #include "supervisor/conductor/observe/member_contact.h"
+#include "supervisor/conductor/observe/op_node_owner.h"
+#include "supervisor/conductor/observe/op_node_place.h"
 #include "supervisor/conductor/observe/rival_sequencer.h"
 #include "supervisor/conductor/observe/rpcd_health.h"
 #include "supervisor/conductor/record_events.h"
 #include "supervisor/conductor/sequencer/commit_permit.h"
 #include "supervisor/conductor/sequencer/feed_follower.h"
-#include "supervisor/conductor/sequencer/guide_follower.h"
-#include "supervisor/conductor/sequencer/left_blocks.h"
 #include "supervisor/conductor/sequencer/sequencer_states.h"
 
 #define MS_NS UINT64_C(1000000)
@@ -78,14 +78,16 @@ struct retry {
 };
 
 struct work {
-    bool compares;       /* the start or adoption makes op-node compare its blocks with L1 */
+    bool is_on_own_head; /* a start where op-node stands: see WAY_OWN_HEAD */
+    bool is_partial;     /* op-node lacks more blocks than one command brings, so nothing is started yet */
     bool is_adoption;    /* a start that finds the sequencer already running */
     bool has_target;     /* a handover: when the sequencer has stopped, leadership goes to `target` */
     uint64_t request_id; /* of the command whose answer is awaited */
     uint64_t deadline_ns;
     uint64_t begun_ns;
-    struct block_id head; /* a start or an adoption: the consensus head, once it is exported */
-    uint32_t asked_verb;  /* the operator request to answer at the end (enum admin_verb); 0: none */
+    struct block_id head;    /* a start or an adoption: the consensus head, once it is exported */
+    struct block_id l1_head; /* op-node's, when a start began */
+    uint32_t asked_verb;     /* the operator request to answer at the end (enum admin_verb); 0: none */
     uint64_t asked_id;
     struct msg_transfer target;
 };
@@ -140,8 +142,10 @@ struct conductor {
     uint64_t started_ns;     /* when a start or an adoption last succeeded; 0: never */
     bool checked_since;      /* a full health check has finished after started_ns */
     struct permit permit;
-    struct left_blocks left;
-    struct guide guide;
+    struct place place;
+    struct msg_question question; /* the last one from consensus */
+    uint64_t reset_from_l1;       /* op-node is not asked to reset again below this L1 head */
+    struct old_head old_head;
     struct feed feed;
     struct hold_down hold_down;
     struct choose_history choices;
@@ -170,6 +174,9 @@ void decide_gather_input(const struct conductor *c, struct decide_input *ret, st
 /* Writes the id and the address of the best other voter to *ret; leaves *ret alone for CHOOSE_NONE. */
 enum choose_class decide_choose_target(const struct conductor *c, struct msg_transfer *ret);
 
+/* What to do about where op-node stands. */
+struct course decide_course(const struct conductor *c);
+
 /* ---- leadership.c ---- */
 bool leadership_is_ours(const struct conductor *c);
 /* Whether another node is known to lead. */
@@ -186,6 +193,9 @@ void op_node_on_process(struct conductor *c, bool up, uint32_t incarnation);
 void op_node_tell_healthd(struct conductor *c);
 /* Returns false when op-node did not answer the last health check. */
 bool op_node_answers(const struct conductor *c);
+struct ownership op_node_ownership(const struct conductor *c);
+/* Whether healthd is up, and op-node is this node's to command. */
+bool op_node_takes_commands(const struct conductor *c);
 
 /* ---- sequencer_steps.c ---- */
 /* Begins `work`. The event is one of EVENT_WANT_*. */
@@ -213,9 +223,15 @@ void work_log_begin(const struct conductor *c, const char *what);
 
 /* ---- start_sequencer.c ---- */
 void start_request_export(struct conductor *c);
+void start_on_own_head(struct conductor *c);
 void start_on_export_result(struct conductor *c, const struct chan_msg *msg);
 void start_on_result(struct conductor *c, const struct msg_node_result *res, const struct work_result *r);
 void start_fail(struct conductor *c, const struct work_result *r);
+
+/* ---- leave_blocks.c ---- */
+/* Call it before each decision. */
+void leave_on_time(struct conductor *c);
+void leave_on_rewound(struct conductor *c);
 
 /* ---- stop_and_hand_over.c ---- */
 /* Stops the sequencer and transfers leadership to `target` (NULL: only stops the sequencer). This replaces other work,

@@ -64,9 +64,8 @@ void report_record(struct conductor *c)
         .wall_ms = c->report.record.wall_ms,
         .unsafe_origin = c->node.health.unsafe_origin,
         .safe_head = c->node.health.safe_head,
-        .went_back = left_went_back(c),
-        .went_back_from = c->left.had,
     };
+    place_report(&c->place, &c->node.health, &r);
     if (r.reason == READY_OK && c->node.lag_blocks <= PRIORITY_LAG_MAX_BLOCKS)
         r.priority = c->opts->raft_priority;
     if (c->now_ns < c->report.record_due_ns && memcmp(&r, &c->report.record, sizeof r) == 0)

@@ -61,6 +61,16 @@ static struct decide_output wake_by(struct decide_output out, uint64_t wake_ns)
     return out;
 }
 
+/* A start or an adoption gives op-node the blocks of consensus, which L1 may have lost. */
+static struct decide_output join(const struct decide_input *in, enum decide_action action, const char *why)
+{
+    if (in->way == WAY_WAIT)
+        return wait_until(DECIDE_NEVER);
+    if (in->way == WAY_OWN_HEAD)
+        return act_in_time(in, DECIDE_RESTART, "op-node must look at L1");
+    return act_in_time(in, action, why);
+}
+
 /* When transfers are allowed again; DECIDE_NEVER if they are allowed now. */
 static uint64_t next_transfer_ns(const struct decide_input *in)
 {
@@ -131,7 +141,7 @@ static struct decide_output decide_sequencing(const struct decide_input *in)
         return act(DECIDE_TRANSFER, "op-node does not reach the consensus head, and another voter is ready");
     if (!in->healthd_up)
         return wait_until(next_transfer_ns(in));
-    return wake_by(act_in_time(in, DECIDE_ADOPT, "the sequencer is already running"), next_transfer_ns(in));
+    return wake_by(join(in, DECIDE_ADOPT, "the sequencer is already running"), next_transfer_ns(in));
 }
 
 /* Until when a leader that an operator chose may try to start although it is not ready; 0 for any other leader. */
@@ -162,10 +172,10 @@ static struct decide_output decide_idle(const struct decide_input *in)
         return act(DECIDE_TRANSFER, "the sequencer does not start");
     if (!in->healthd_up)
         return wake_by(wait_until(may_try ? named_until_ns(in) : DECIDE_NEVER), next_transfer_ns(in));
-    return wake_by(act_in_time(in, DECIDE_START,
-                               in->reason == READY_OK ? "leading"
-                               : may_try              ? "leading at an operator's request"
-                                                      : "leading, and no other voter is ready"),
+    return wake_by(join(in, DECIDE_START,
+                        in->reason == READY_OK ? "leading"
+                        : may_try              ? "leading at an operator's request"
+                                               : "leading, and no other voter is ready"),
                    next_transfer_ns(in));
 }
 
@@ -177,6 +187,8 @@ static struct decide_output decide_leader(const struct decide_input *in)
         return wait_until(in->work_deadline_ns);
     if (in->reason == READY_WITNESS)
         return decide_unable(in, "a witness does not sequence");
+    if (in->reason == READY_OTHER_CHAIN)
+        return decide_unable(in, "op-node follows another chain");
     if (in->sequencer == SEQUENCER_DOWN)
         return decide_unable(in, "op-node is down");
     return sequences ? decide_sequencing(in) : decide_idle(in);

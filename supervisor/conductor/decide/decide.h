@@ -9,6 +9,7 @@
 
 #include "shared/proto/message_bodies.h"
 #include "supervisor/conductor/decide/choose_target.h"
+#include "supervisor/conductor/decide/course.h"
 #include "supervisor/conductor/sequencer/sequencer_states.h"
 
 #include <stdbool.h>
@@ -80,6 +81,7 @@ enum decide_action {
     DECIDE_STOP,     /* also cancels a start */
     DECIDE_TRANSFER, /* stop the sequencer if it runs, then transfer leadership to the target */
     DECIDE_PERMIT,   /* grant the permit that op-node has earned */
+    DECIDE_RESTART,  /* start the sequencer anew on op-node's own head: see WAY_OWN_HEAD */
     DECIDE_ACTION_COUNT
 };
 
@@ -88,7 +90,8 @@ struct decide_input {
     enum decide_standing standing;
     uint64_t standing_since_ns; /* when this node last won or lost leadership */
     enum decide_order order;
-    bool healthd_up; /* without healthd, op-node gets no commands */
+    bool healthd_up; /* and op-node is ours. Else it gets no commands */
+    enum course_way way;
     /* Never "paused" or "stopped" (see `order`). READY_NODE_DOWN although `sequencer` is not DOWN: no answer. */
     enum ready_reason reason;
     enum decide_remedy remedy;

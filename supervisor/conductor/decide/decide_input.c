@@ -16,6 +16,29 @@ enum choose_class decide_choose_target(const struct conductor *c, struct msg_tra
     return class;
 }
 
+struct course decide_course(const struct conductor *c)
+{
+    const struct course_input in = {
+        .now_ns = c->now_ns,
+        .placement = c->place.placement,
+        .placed_ns = max_ns(c->place.since_ns, c->lead.since_ns),
+        .went_back_ns = c->place.went_back_ns,
+        .leads = leadership_is_ours(c),
+        .builds_anew = c->sequencer.state == SEQUENCER_RUNS && place_builds_anew(&c->place, &c->node.health),
+    };
+    return course_choose(&in);
+}
+
+static enum course_way find_way(const struct conductor *c)
+{
+    const struct msg_health *h = &c->node.health;
+    enum course_way way = decide_course(c).way;
+    if (c->permit.state == PERMIT_GIVING_BACK && h->status_ns < c->permit.unexplained_ns)
+        return WAY_WAIT;
+    /* The sequencer runs on another head only when consensus has said where that is. */
+    return way == WAY_OWN_HEAD && !block_id_equal(&c->view.placed_head, &h->unsafe_head) ? WAY_WAIT : way;
+}
+
 static enum decide_standing find_standing(const struct conductor *c)
 {
     if (rival_is_left_over(c))
@@ -51,10 +74,9 @@ static enum decide_remedy find_remedy(const struct conductor *c, enum ready_reas
 static enum decide_permit find_permit(const struct conductor *c)
 {
     const struct msg_health *h = &c->node.health;
-    bool must_adopt = left_must_compare(c) && c->operators.pause == PAUSE_NONE; /* then it compares its blocks */
     if (c->permit.state == PERMIT_HELD)
         return PERMIT_GIVEN;
-    if (must_adopt || rival_may_own_sequencer(c) || c->permit.state == PERMIT_GIVING_BACK ||
+    if (rival_may_own_sequencer(c) || c->permit.state == PERMIT_GIVING_BACK ||
         c->now_ns < c->permit.withheld_until_ns || !c->node.is_checked || c->sequencer.state != SEQUENCER_RUNS ||
         h->sequencer_active != NODE_YES || h->checked_mono_ns < c->lead.since_ns)
         return NO_PERMIT;
@@ -72,7 +94,8 @@ void decide_gather_input(const struct conductor *c, struct decide_input *ret, st
         .standing = find_standing(c),
         .standing_since_ns = c->lead.since_ns,
         .order = find_order(c),
-        .healthd_up = c->healthd_up,
+        .healthd_up = op_node_takes_commands(c),
+        .way = find_way(c),
         .reason = readiness_of_node(c),
         .sequencer = c->sequencer.state,
         .work = c->sequencer.work,
@@ -86,8 +109,8 @@ void decide_gather_input(const struct conductor *c, struct decide_input *ret, st
         .target = decide_choose_target(c, ret_target),
     };
     ret->remedy = find_remedy(c, ret->reason);
-    ret->not_before_ns[DECIDE_START] = ret->not_before_ns[DECIDE_ADOPT] =
-        max_ns(max_ns(c->start.not_before_ns, rival_start_waits_ns(c)), left_start_waits_ns(c));
+    ret->not_before_ns[DECIDE_START] = ret->not_before_ns[DECIDE_ADOPT] = ret->not_before_ns[DECIDE_RESTART] =
+        max_ns(c->start.not_before_ns, rival_start_waits_ns(c));
     ret->not_before_ns[DECIDE_STOP] = c->stop.not_before_ns;
     ret->not_before_ns[DECIDE_TRANSFER] = max_ns(c->transfer.not_before_ns, has_moved ? 0 : c->hold_down.until_ns);
     /* The permit is withheld until the execution client has its head again. Do not wait for that while op-node gets

@@ -17,22 +17,54 @@ uint64_t readiness_expires_ns(const struct conductor *c)
     return c->node.is_checked ? c->node.verdict_ns + keep_ns : 0;
 }
 
-bool readiness_can_catch_up(const struct conductor *c)
+static uint64_t count_lacking(const struct conductor *c)
 {
     uint64_t number = c->node.health.unsafe_head.number, head = c->lead.last.head.number;
-    uint64_t window = c->opts->window_payloads;
-    /* When payloads are large, the window holds fewer of them than configured. A window that is nearly empty is only
-     * new and does not count: op-node's head is reported late, so op-node would seem to lag. */
-    if (c->view.window_count > 0 && c->view.window_count < window && c->view.window_bytes >= c->opts->window_bytes / 2)
-        window = c->view.window_count;
-    return !c->lead.last.head_valid || number >= head || head - number <= window;
+    return c->lead.last.head_valid && head > number ? head - number : 0;
+}
+
+/* Whether op-node lacks few enough blocks to take over at once. */
+static bool is_near(const struct conductor *c)
+{
+    /* When payloads are large, fewer of them may be kept. If nearly nothing is kept, the chain is only new here:
+     * op-node's head is reported late, so op-node would seem to lag. */
+    bool is_kept = count_lacking(c) <= c->view.kept_count || c->view.kept_bytes < c->opts->window_bytes / 2;
+    return count_lacking(c) <= c->opts->window_payloads && is_kept;
+}
+
+bool readiness_can_catch_up(const struct conductor *c)
+{
+    return count_lacking(c) <= c->view.kept_count || is_near(c);
+}
+
+static uint64_t block_time_ns(const struct conductor *c)
+{
+    return (c->node.block_time_ms != 0 ? c->node.block_time_ms : BLOCK_TIME_MS) * MS_NS;
 }
 
 bool readiness_is_stuck(const struct conductor *c)
 {
-    uint64_t block_ms = c->node.block_time_ms != 0 ? c->node.block_time_ms : BLOCK_TIME_MS;
     return leadership_is_ours(c) && (!op_node_answers(c) || c->node.health.el_useless != 0) &&
-           c->now_ns >= c->progress_ns + max_ns(2 * block_ms * MS_NS, LATE_MIN_NS);
+           c->now_ns >= c->progress_ns + max_ns(2 * block_time_ns(c), LATE_MIN_NS);
+}
+
+void readiness_excuse_old_head(struct conductor *c)
+{
+    c->old_head.excused_until_ns =
+        c->now_ns + COURSE_HOLD_NS + max_ns(block_time_ns(c), c->opts->health_interval_ms * MS_NS);
+}
+
+void readiness_watch_old_head(struct conductor *c, const struct msg_health *h)
+{
+    const struct msg_health *before = &c->node.health;
+    uint64_t now_s = c->io.wall_ms(c->io.ctx) / 1000;
+    uint64_t age_s = now_s > h->unsafe_timestamp ? now_s - h->unsafe_timestamp : 0;
+    bool resets = !hash_is_known(h->unsafe_head.hash) && hash_is_known(before->unsafe_head.hash);
+    bool catches_up = h->is_full_check && c->now_ns < c->old_head.excused_until_ns && age_s < c->old_head.age_s;
+    if (resets || catches_up || h->left_count > before->left_count)
+        readiness_excuse_old_head(c);
+    if (h->is_full_check)
+        c->old_head.age_s = age_s;
 }
 
 /* Whether nothing is wrong except that nobody has built a block for a while. op-node has the consensus head, or its
@@ -58,15 +90,17 @@ static bool is_as_good_as_any(const struct conductor *c)
     return true;
 }
 
-/* Whether nothing is wrong except that the leader's op-node went back, and the chain is being built anew from there. */
+/* Whether nothing is wrong except that op-node went back, and the chain is being built anew from there, or must be. */
 static bool is_rebuilding(const struct conductor *c)
 {
-    return leadership_is_ours(c) && c->node.health.only_old_head && left_excuses_old_head(c);
+    return c->node.health.only_old_head &&
+           (c->place.placement == PLACED_LEFT || (leadership_is_ours(c) && c->now_ns < c->old_head.excused_until_ns));
 }
 
 enum ready_reason readiness_of_node(const struct conductor *c)
 {
     const struct msg_health *h = &c->node.health;
+    enum ready_reason owner = op_node_ownership(c).reason, course = decide_course(c).reason;
     if (c->opts->raft_witness)
         return READY_WITNESS;
     if (c->sequencer.state == SEQUENCER_DOWN)
@@ -75,20 +109,22 @@ enum ready_reason readiness_of_node(const struct conductor *c)
         return READY_NO_RPC;
     if (c->now_ns >= readiness_expires_ns(c))
         return READY_UNKNOWN;
+    if (owner != READY_OK)
+        return owner;
     if (h->conductor_enabled == NODE_NO)
         return READY_CONDUCTOR_DISABLED;
-    if (c->left.state == LEFT_ALONE || (!leadership_is_ours(c) && c->view.op_node_left != 0))
+    if (course == READY_OTHER_BRANCH && (c->node.is_healthy || h->only_old_head))
         return READY_OTHER_BRANCH;
     if (feed_is_refused(c))
         return READY_REFUSES;
     if ((!c->node.is_healthy && !whole_chain_stands_still(c) && !is_as_good_as_any(c) && !is_rebuilding(c)) ||
         readiness_is_stuck(c))
         return h->node_reachable ? READY_UNHEALTHY : READY_NODE_DOWN;
-    if (left_asks_others(c))
-        return READY_COMPARING;
+    if (course != READY_OK)
+        return course;
     if (h->el_syncing == NODE_YES)
         return READY_EL_SYNCING;
-    if (!readiness_can_catch_up(c))
+    if (!is_near(c) && c->place.placement != PLACED_LEFT)
         return READY_LAGGING;
     return c->now_ns < c->hold_down.until_ns ? READY_HELD_DOWN : READY_OK;
 }
@@ -102,8 +138,7 @@ enum ready_reason readiness_for_peers(const struct conductor *c)
     enum ready_reason own = readiness_of_node(c);
     if (own == READY_WITNESS && c->operators.pause == PAUSE_UNSTARTED) /* the others must not wait for its head */
         return own;
-    /* The members compare their blocks for a paused leader, too. */
-    return c->operators.pause != PAUSE_NONE && own != READY_COMPARING ? READY_PAUSED : own;
+    return c->operators.pause != PAUSE_NONE ? READY_PAUSED : own;
 }
 
 enum ready_reason readiness_for_people(const struct conductor *c)

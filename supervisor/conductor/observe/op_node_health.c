@@ -13,6 +13,16 @@ bool op_node_answers(const struct conductor *c)
     return !c->node.is_checked || c->node.health.node_reachable;
 }
 
+struct ownership op_node_ownership(const struct conductor *c)
+{
+    return op_node_owner_find(&c->node.health.facts, &c->view, c->opts->server_id, c->lead.last.leader_id);
+}
+
+bool op_node_takes_commands(const struct conductor *c)
+{
+    return c->healthd_up && op_node_ownership(c).may_command;
+}
+
 static void note_verdict(struct conductor *c, const struct msg_health *h)
 {
     clock_check(c); /* the wall clock may have changed a moment ago */
@@ -60,10 +70,8 @@ static void check_permit(struct conductor *c, const struct msg_health *h)
     /* An op-node that this supervisor does not manage may have been restarted meanwhile. */
     if (was_unreachable && !conductor_manages_node(c))
         permit_on_event(c, PERMIT_ENDED, "");
-    if (node_back) {
+    if (node_back)
         permit_on_event(c, PERMIT_WENT_BACK, "its unsafe head went back");
-        left_note_lower_head(c);
-    }
     if (el_back) {
         permit_on_event(c, PERMIT_WENT_BACK, "the execution client's head went back");
         c->permit.withheld_until_ns = c->now_ns + HEAD_LOST_NS;
@@ -72,27 +80,26 @@ static void check_permit(struct conductor *c, const struct msg_health *h)
     }
 }
 
-static void note_left_blocks(struct conductor *c, const struct msg_health *h)
+/* What --l1.rpc shows does not depend on op-node. */
+static void note_endpoint(struct chain_facts *known, const struct chain_facts *news)
 {
-    bool is_in_step = c->lead.last.head_valid && block_id_equal(&h->left_for, &c->lead.last.head);
-    /* If consensus did not have the blocks that op-node left, it only follows consensus. */
-    if (is_in_step || c->left.was_given_up || left_follows_rewind(c, &h->left_for))
-        left_on_event(c, LEFT_SETTLED);
-    else
-        left_note_back(c, &h->left_head, &h->left_for, true);
-    c->left.was_given_up = false;
+    known->endpoint_state = news->endpoint_state;
+    known->endpoint_id = news->endpoint_id;
+    known->endpoint = news->endpoint;
 }
 
 void op_node_on_health(struct conductor *c, const struct msg_health *h)
 {
     struct op_node *n = &c->node;
     uint64_t left_before = n->health.left_count;
-    if (c->opts->raft_witness)
+    note_endpoint(&n->health.facts, &h->facts);
+    if (c->opts->raft_witness || h->checked_mono_ns == 0) /* then healthd has not looked at op-node yet */
         return;
     /* The report may be about a managed op-node that has exited. */
     if (conductor_manages_node(c) && (c->sequencer.state == SEQUENCER_DOWN || h->node_incarnation != n->incarnation))
         return;
     note_block_time(n, h);
+    readiness_watch_old_head(c, h);
     if (h->unsafe_head.number > n->health.unsafe_head.number)
         n->moved_ns = c->now_ns;
     n->health = *h;
@@ -105,8 +112,7 @@ void op_node_on_health(struct conductor *c, const struct msg_health *h)
     rival_look_at_node(c);
     check_permit(c, h);
     if (h->left_count > left_before)
-        note_left_blocks(c, h);
-    left_on_health(c, h);
+        place_note_back(&c->place, h, c->now_ns);
 }
 
 void op_node_tell_healthd(struct conductor *c)
@@ -126,7 +132,6 @@ void op_node_on_process(struct conductor *c, bool up, uint32_t incarnation)
     c->node.high = c->node.el_high = (struct block_id){0};
     c->permit.withheld_until_ns = 0;
     c->start.not_before_ns = 0;
-    left_on_event(c, LEFT_SETTLED);
     op_node_tell_healthd(c);
     if (!up)
         work_on_event(c, EVENT_NODE_DOWN);

@@ -35,7 +35,8 @@ void permit_on_event(struct conductor *c, enum permit_event event, const char *w
     (void)tell(c, next);
 }
 
-void permit_give_back(struct conductor *c, uint64_t from_number, const char *why)
+/* Suspends the permit, and makes op-node adopt the blocks from that one on again. */
+static void give_back(struct conductor *c, uint64_t from_number, const char *why)
 {
     struct permit *p = &c->permit;
     bool is_repeated = p->state == PERMIT_GIVING_BACK;
@@ -50,21 +51,18 @@ void permit_give_back(struct conductor *c, uint64_t from_number, const char *why
 void permit_on_head_event(struct conductor *c, const struct msg_head_event *m)
 {
     if (m->kind == HEAD_REWOUND) {
-        left_on_rewound(c, m);
-        c->feed.posted_above = (struct block_id){0}; /* another next block may be taken */
-        permit_on_event(c, PERMIT_REWOUND, "consensus gave blocks up");
-        c->start.not_before_ns = 0;
-        if (sequencer_is_starting(c->sequencer.work) && !c->work.is_adoption) /* it would start on the old head */
-            work_begin(c, EVENT_WANT_STOP, &(struct work){0});
+        leave_on_rewound(c);
         return;
     }
     if (!leadership_is_ours(c) || m->term != c->lead.last.term || (m->kind != HEAD_ABANDONED && m->kind != HEAD_AHEAD))
         return;
-    if (m->kind == HEAD_ABANDONED && m->may_be_l1 != 0)
-        left_note_back(c, &m->head, &m->parent, m->is_l1 != 0);
-    permit_give_back(c, m->from_number,
-                     m->kind == HEAD_AHEAD ? "op-node is ahead of the consensus head"
-                                           : "op-node left blocks that consensus has");
+    if (m->kind == HEAD_ABANDONED && c->permit.state != PERMIT_GIVING_BACK) {
+        c->permit.unexplained_ns = c->now_ns;
+        (void)conductor_send(c, ROLE_HEALTHD, MSG_NODE_CMD, 0, &(struct msg_node_cmd){.verb = NODE_CMD_CHECK}, -1);
+    }
+    give_back(c, m->from_number,
+              m->kind == HEAD_AHEAD ? "op-node is ahead of the consensus head"
+                                    : "op-node left blocks that consensus has");
 }
 
 void permit_grant(struct conductor *c, uint64_t looked_ns)

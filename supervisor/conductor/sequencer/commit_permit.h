@@ -3,8 +3,8 @@
  *
  * When op-node leaves acknowledged blocks, the permit is suspended until op-node has them again:
  *   1. Consensus refuses a payload that would replace acknowledged blocks, and reports it (HEAD_EVENT).
- *   2. This node exports the blocks, and makes op-node adopt them again. If L1 may have removed them, op-node must then
- *      compare them with L1 (left_blocks.h).
+ *   2. This node exports the blocks, and makes op-node adopt them again. If L1 may have removed them, that waits for
+ *      evidence (decide/course.h).
  *   3. A check that began after the refusal finds op-node on the consensus head: the permit is granted again.
  * The permit ends when op-node exits or stops sequencing, and at the end of the term.
  */
@@ -40,6 +40,7 @@ struct permit {
     enum permit_state state;
     uint64_t held_ns;           /* when it was last HELD; 0: never */
     uint64_t refused_ns;        /* when consensus last refused a payload */
+    uint64_t unexplained_ns;    /* when it first did: only a later status shows where op-node went, and why */
     uint64_t left_number;       /* in GIVING_BACK: the lowest block that op-node left */
     uint64_t withheld_until_ns; /* no permit before this time, because the execution client lost its head */
 };
@@ -50,8 +51,6 @@ enum permit_state permit_next(enum permit_state state, enum permit_event event);
 void permit_on_event(struct conductor *c, enum permit_event event, const char *why);
 /* Suspends the permit if consensus refused a payload. Ignores other events. */
 void permit_on_head_event(struct conductor *c, const struct msg_head_event *m);
-/* Suspends the permit, and makes op-node adopt the blocks from that one on again. */
-void permit_give_back(struct conductor *c, uint64_t from_number, const char *why);
 /* Grants the permit because a check that began at looked_ns found op-node on the consensus head. Does nothing if
  * consensus refused a payload after that. */
 void permit_grant(struct conductor *c, uint64_t looked_ns);

@@ -18,14 +18,8 @@ static bool can_take_blocks(const struct conductor *c)
     const struct msg_health *h = &c->node.health;
     bool has_head = !block_id_equal(&h->unsafe_head, &(struct block_id){0}); /* it may be the genesis block */
     return c->sequencer.state == SEQUENCER_IDLE && c->sequencer.work == WORK_NONE && c->node.is_checked &&
-           op_node_answers(c) && has_head && h->el_syncing != NODE_YES && readiness_can_catch_up(c);
-}
-
-/* If this op-node or the leader's left blocks on purpose, L1 may have lost them. */
-static bool are_blocks_in_doubt(const struct conductor *c, const struct msg_self_record *leader)
-{
-    return c->left.state >= LEFT_BLOCKS || c->now_ns < c->left.unclear_until_ns || c->view.op_node_left != 0 ||
-           leader->reason == READY_COMPARING || leader->went_back.number != 0;
+           op_node_answers(c) && op_node_takes_commands(c) && has_head && h->el_syncing != NODE_YES &&
+           readiness_can_catch_up(c);
 }
 
 /* The newest block that op-node may get now; all zero: none. */
@@ -34,7 +28,7 @@ static struct block_id find_newest(const struct conductor *c)
     const struct page_server *leader = conductor_find_member(c, c->lead.last.leader_id);
     bool is_left_alone = c->operators.pause != PAUSE_NONE || c->operators.stopped || c->is_shutting_down;
     if (is_left_alone || !leadership_is_elsewhere(c) || leader == NULL || leader->record_age_ms > RECORD_MAX_AGE_MS ||
-        !can_take_blocks(c) || are_blocks_in_doubt(c, &leader->record))
+        !can_take_blocks(c) || decide_course(c).way != WAY_JOIN || leader->record.reason == READY_COMPARING)
         return (struct block_id){0};
     return leader->record.acknowledged;
 }
@@ -91,6 +85,7 @@ bool feed_on_export_result(struct conductor *c, const struct chan_msg *msg)
         f->posted_ns = c->now_ns;
         f->posted_l1 = c->node.health.derived_l1;
     }
+    f->posted_from = c->node.health.unsafe_head.number;
     f->not_before_ns = cmd.deadline_mono_ns + EXPORT_TIMEOUT_NS;
     (void)conductor_send(c, ROLE_HEALTHD, MSG_NODE_CMD, f->request_id, &cmd, msg->fd);
     return true;
@@ -99,6 +94,9 @@ bool feed_on_export_result(struct conductor *c, const struct chan_msg *msg)
 void feed_on_result(struct conductor *c, const struct msg_node_result *res)
 {
     struct feed *f = &c->feed;
+    bool has_moved = res->head.number > f->posted_from; /* a client may need longer for many blocks */
+    if (has_moved && res->rc != NODE_BAD_HASH)
+        f->failures = 0;
     if (res->rc != NODE_TIMEOUT) /* it took them, or did not even look at them */
         f->posted_above = (struct block_id){0};
     if (res->rc != NODE_OK && res->rc != NODE_AHEAD) {
@@ -114,6 +112,11 @@ void feed_on_result(struct conductor *c, const struct msg_node_result *res)
             "op-node does not get blocks in time, so it gets them from consensus. If this repeats, check its peers",
             LOG_U("number", res->head.number));
     }
+}
+
+void feed_cancel(struct conductor *c)
+{
+    c->feed = (struct feed){.try_gossip_ns = c->feed.try_gossip_ns};
 }
 
 bool feed_is_refused(const struct conductor *c)

@@ -20,6 +20,7 @@ struct feed {
     uint64_t request_id;     /* of the newest export, and of the command that follows it */
     uint64_t not_before_ns;
     unsigned failures;            /* in a row */
+    uint64_t posted_from;         /* the number of op-node's head before the newest command */
     struct block_id posted_above; /* op-node's head when it got the blocks above it … */
     uint64_t posted_ns;           /* … when it first did … */
     uint64_t posted_l1;           /* … and how far it had read L1 then */
@@ -31,6 +32,8 @@ void feed_on_time(struct conductor *c);
 bool feed_on_export_result(struct conductor *c, const struct chan_msg *msg);
 /* op-node's answer to these blocks. */
 void feed_on_result(struct conductor *c, const struct msg_node_result *res);
+/* Consensus has given blocks up: an export that is under way may have them. */
+void feed_cancel(struct conductor *c);
 /* Whether op-node has got the next block of consensus, and has not taken it although nothing else is wrong. An op-node
  * that stands still refuses nothing, so it must have read a new L1 block since. */
 bool feed_is_refused(const struct conductor *c);

@@ -22,6 +22,7 @@ static const enum sequencer_state states[SEQUENCER_STATE_COUNT][NEWS_COUNT] = {
 static const enum sequencer_action actions[EVENT_COUNT][WORK_COUNT] = {
     /*  event         | NONE        EXPORT  START   STOP    STOP_FIRST  TRANSFER   SUCCESSOR */
     ROW(WANT_START,     EXPORT,     NEVER,  NEVER,  NEVER,  NEVER,      NEVER,     NEVER),
+    ROW(WANT_RESTART,   START,      NEVER,  NEVER,  NEVER,  NEVER,      NEVER,     NEVER),
     ROW(WANT_STOP,      STOP,       STOP,   STOP,   NEVER,  NEVER,      NEVER,     NEVER),
     ROW(WANT_HANDOVER,  STOP_FIRST, NEVER,  NEVER,  NEVER,  NEVER,      NEVER,     NEVER),
     ROW(WANT_TRANSFER,  TRANSFER,   NEVER,  NEVER,  NEVER,  NEVER,      NEVER,     NEVER),

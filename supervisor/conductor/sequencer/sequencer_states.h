@@ -50,6 +50,7 @@ enum sequencer_work {
 
 enum sequencer_event {
     EVENT_WANT_START,
+    EVENT_WANT_RESTART, /* a start on op-node's own head, which needs no export */
     EVENT_WANT_STOP,
     EVENT_WANT_HANDOVER, /* the sequencer may run, and must be stopped first */
     EVENT_WANT_TRANSFER, /* a handover without a stop */

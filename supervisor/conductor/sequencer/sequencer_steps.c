@@ -66,7 +66,10 @@ void work_handle(struct conductor *c, enum sequencer_event event, const struct w
         start_request_export(c);
         return;
     case DO_START:
-        work_request(c, ROLE_HEALTHD, MSG_NODE_CMD, &r->start, r->start_fd, r->start.deadline_mono_ns);
+        if (before == WORK_NONE)
+            start_on_own_head(c);
+        else
+            work_request(c, ROLE_HEALTHD, MSG_NODE_CMD, &r->start, r->start_fd, r->start.deadline_mono_ns);
         return;
     case DO_STOP:
     case DO_STOP_FIRST:
@@ -131,17 +134,19 @@ void work_on_node_result(struct conductor *c, const struct chan_msg *msg)
     bool is_stop =
         work_is_waiting(c, WORK_STOP, msg->request_id) || work_is_waiting(c, WORK_STOP_FIRST, msg->request_id);
     enum sequencer_news news = sequencer_read(res.sequencer_active);
-    if (res.verb == NODE_CMD_CHECK || res.verb == NODE_CMD_COMPARE) /* health checks show the result */
+    if (res.verb == NODE_CMD_CHECK || res.verb == NODE_CMD_RESET) /* health checks show the result */
         return;
-    if (res.verb == NODE_CMD_FOLLOW) {
-        feed_on_result(c, &res);
+    if (res.verb == NODE_CMD_FOLLOW && !is_start) {
+        if (msg->request_id == c->feed.request_id)
+            feed_on_result(c, &res);
         return;
     }
     res.text[TEXT_SIZE - 1] = '\0';
     /* A command without a clear answer may still have taken effect. */
-    work_learn(c, news == NEWS_SILENCE && (is_start || is_stop) ? NEWS_UNCLEAR : news);
+    if (res.verb != NODE_CMD_FOLLOW)
+        work_learn(c, news == NEWS_SILENCE && (is_start || is_stop) ? NEWS_UNCLEAR : news);
     /* The next export starts at op-node's real head. (The answer to a stop has only a hash.) */
-    if (res.verb != NODE_CMD_STOP && res.head.number != 0)
+    if (res.verb != NODE_CMD_STOP && res.rc != NODE_BAD_HASH && res.head.number != 0)
         c->node.health.unsafe_head = res.head;
     if (is_start)
         start_on_result(c, &res, &r);

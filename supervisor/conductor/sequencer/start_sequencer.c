@@ -10,13 +10,11 @@
 /* Includes posting the missing payloads, and waiting until op-node has adopted them. */
 #define START_TIMEOUT_NS (2000 * MS_NS)
 #define START_PER_PAYLOAD_NS (100 * MS_NS)
-/* For comparing the blocks with L1. op-node begins when it hears of the next L1 block. */
-#define COMPARE_EXTRA_NS (15000 * MS_NS)
 #define START_BACKOFF_MAX_MS 1000
 
 void start_request_export(struct conductor *c)
 {
-    struct msg_export body = {.deadline_mono_ns = c->now_ns + EXPORT_TIMEOUT_NS, .with_oldest = left_must_compare(c)};
+    struct msg_export body = {.deadline_mono_ns = c->now_ns + EXPORT_TIMEOUT_NS};
     const struct block_id *node = &c->node.health.unsafe_head, *head = &c->lead.last.head;
     bool is_forked =
         c->lead.last.head_valid && node->number == head->number && memcmp(node->hash, head->hash, HASH_SIZE) != 0;
@@ -31,6 +29,18 @@ void start_request_export(struct conductor *c)
     work_request(c, ROLE_CONSENSUS, MSG_EXPORT, &body, -1, body.deadline_mono_ns);
 }
 
+void start_on_own_head(struct conductor *c)
+{
+    const struct msg_node_cmd cmd = {.verb = NODE_CMD_RESTART,
+                                     .head_valid = 1,
+                                     .head = c->node.health.unsafe_head,
+                                     .deadline_mono_ns = c->now_ns + START_TIMEOUT_NS};
+    c->work.l1_head = c->node.health.facts.node_l1.head;
+    LOG_INFO("starting the sequencer where op-node stands, so that it looks at L1. Its blocks are refused there",
+             LOG_U("number", cmd.head.number), LOG_U("consensus", c->lead.last.head.number));
+    work_request(c, ROLE_HEALTHD, MSG_NODE_CMD, &cmd, -1, cmd.deadline_mono_ns);
+}
+
 void start_fail(struct conductor *c, const struct work_result *r)
 {
     events_note_sequencer(c, c->work.is_adoption ? RECORDED_SEQ_ADOPT : RECORDED_SEQ_START, r->node, r->text);
@@ -43,25 +53,29 @@ void start_fail(struct conductor *c, const struct work_result *r)
 void start_on_export_result(struct conductor *c, const struct chan_msg *msg)
 {
     const struct msg_export_result *res = msg->body;
-    uint64_t payloads = res->record_count < c->opts->window_payloads ? res->record_count : c->opts->window_payloads;
+    uint64_t payloads = res->record_count < WINDOW_PAYLOADS_MAX ? res->record_count : WINDOW_PAYLOADS_MAX;
     int rc = res->rc == 0 && res->term != c->lead.last.term ? OC_ESTALE : res->rc;
     const struct work_result r = {
         .rc = rc,
         .text = err_text(rc),
         .is_excused = rc == OC_ENOTLEADER || rc == OC_ETRANSFER || rc == OC_ESTALE,
-        .start = {.verb = c->work.is_adoption ? NODE_CMD_ADOPT : NODE_CMD_TAKEOVER,
+        .start = {.verb = res->is_partial != 0  ? NODE_CMD_FOLLOW
+                          : c->work.is_adoption ? NODE_CMD_ADOPT
+                                                : NODE_CMD_TAKEOVER,
                   .head_valid = res->head_valid,
                   .head = res->head,
-                  .deadline_mono_ns = c->now_ns + START_TIMEOUT_NS + payloads * START_PER_PAYLOAD_NS +
-                                      (left_must_compare(c) ? COMPARE_EXTRA_NS : 0),
-                  .record_count = msg->fd >= 0 ? res->record_count : 0,
-                  .must_compare = left_must_compare(c)},
+                  .deadline_mono_ns = c->now_ns + START_TIMEOUT_NS + payloads * START_PER_PAYLOAD_NS,
+                  .record_count = msg->fd >= 0 ? res->record_count : 0},
         .start_fd = msg->fd,
     };
     if (!work_is_waiting(c, WORK_EXPORT, msg->request_id))
         return;
     c->work.head = res->head;
-    c->work.compares = r.start.must_compare != 0;
+    c->work.is_partial = res->is_partial != 0;
+    if (rc == 0 && decide_course(c).way != WAY_JOIN) { /* op-node has gone back meanwhile */
+        work_on_event(c, EVENT_CANCEL);
+        return;
+    }
     work_handle(c, rc == 0 ? EVENT_DONE : EVENT_FAILED, &r);
 }
 
@@ -98,7 +112,6 @@ static void note_start(struct conductor *c, const struct msg_node_result *res)
     c->start = (struct retry){0};
     c->ahead_failures = 0;
     c->progress_ns = c->started_ns = c->now_ns;
-    c->left.origin = (struct block_id){0}; /* while nobody built blocks, they could not follow L1 */
     c->checked_since = false;
     permit_grant(c, c->work.begun_ns);
     if (!is_adoption)
@@ -112,14 +125,23 @@ static void note_start(struct conductor *c, const struct msg_node_result *res)
 
 void start_on_result(struct conductor *c, const struct msg_node_result *res, const struct work_result *r)
 {
-    const struct msg_bad_hash bad_block = {.term = c->lead.last.term, .block = res->head};
     /* A running sequencer commits blocks during its adoption. So its head may be above the exported one, and still be
      * the current consensus head. */
     bool moved_on = c->work.is_adoption && res->rc == NODE_AHEAD && c->lead.last.head_valid &&
                     block_id_equal(&c->lead.last.head, &res->head);
 
-    left_on_compared(c, res);
-    if (res->rc == NODE_OK || res->rc == NODE_ALREADY || (moved_on && !left_must_compare(c))) {
+    if (c->work.is_on_own_head && res->rc == NODE_OK) {
+        place_note_start(&c->place, &c->work.l1_head, c->now_ns);
+        work_handle(c, EVENT_DONE, r);
+        return;
+    }
+    if (c->work.is_partial && (res->rc == NODE_OK || res->rc == NODE_AHEAD)) { /* the next decision asks for more */
+        c->permit.left_number = res->head.number + 1;
+        c->progress_ns = c->now_ns;
+        work_handle(c, EVENT_DONE, r);
+        return;
+    }
+    if (!c->work.is_on_own_head && (res->rc == NODE_OK || res->rc == NODE_ALREADY || moved_on)) {
         work_learn(c, NEWS_RUNS);
         note_start(c, res);
         work_handle(c, EVENT_DONE, r);
@@ -127,7 +149,5 @@ void start_on_result(struct conductor *c, const struct msg_node_result *res, con
     }
     if (res->rc == NODE_AHEAD && !moved_on)
         note_ahead(c, res);
-    if (res->rc == NODE_BAD_HASH)
-        (void)conductor_send(c, ROLE_CONSENSUS, MSG_BAD_HASH, 0, &bad_block, -1);
     work_handle(c, EVENT_FAILED, r);
 }

@@ -85,7 +85,7 @@ void handover_begin(struct conductor *c, const struct msg_transfer *target, uint
         work.target = *target;
     /* If op-node does not answer, its sequencer is stopped later, when it answers again. While the conductor is paused,
      * the operator controls the sequencer. */
-    bool must_stop = c->sequencer.state >= SEQUENCER_MAY_RUN && op_node_answers(c) && c->healthd_up &&
+    bool must_stop = c->sequencer.state >= SEQUENCER_MAY_RUN && op_node_answers(c) && op_node_takes_commands(c) &&
                      c->operators.pause == PAUSE_NONE;
     work_begin(c, must_stop ? EVENT_WANT_HANDOVER : EVENT_WANT_TRANSFER, &work);
 }

@@ -2,9 +2,7 @@
 oc_add_unit_test(consensus_configuration SOURCES entries/configuration_test.c LIBS oc_consensus_core PkgConfig::RAFT)
 oc_add_unit_test(consensus_identity SOURCES entries/identity_test.c LIBS oc_consensus_peers)
 
-foreach(name payload_window judge_payload l1_reorg block_history member_heads acknowledgements)
-  oc_add_unit_test(consensus_${name} SOURCES head/${name}_test.c head/make_record.c LIBS oc_consensus_core)
-endforeach()
+include(head/tests.cmake)
 
 foreach(name driver lost_log_end turn trust foreign_member vote lease)
   oc_add_unit_test(consensus_${name} SOURCES raft/${name}_test.c raft/driver_rig.c LIBS oc_consensus_core)
@@ -22,8 +20,6 @@ oc_add_unit_test(consensus_segment_reader SOURCES disk/segment_reader_test.c LIB
 # Some objects stand in for the product's, so they come before the libraries.
 oc_add_unit_test(consensus_commit_payload SOURCES requests/commit_payload_test.c head/make_record.c LIBS oc_consensus_node)
 oc_add_unit_test(consensus_export SOURCES requests/export_test.c head/make_record.c LIBS oc_consensus_node)
-oc_add_unit_test(consensus_rewind_head SOURCES requests/rewind_head_test.c head/make_record.c
-                 LIBS oc_consensus_node oc_consensus_peers)
 oc_add_unit_test(consensus_members_quorum SOURCES requests/members_quorum_test.c LIBS oc_consensus_node oc_consensus_peers)
 oc_add_unit_test(consensus_members SOURCES requests/members_test.c LIBS oc_consensus_node oc_consensus_peers)
 oc_add_unit_test(consensus_silent_supervisor SOURCES silent_supervisor_test.c LIBS oc_consensus_node oc_consensus_peers)

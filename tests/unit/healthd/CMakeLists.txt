@@ -1,11 +1,10 @@
 if(TARGET oc_healthd)
   oc_add_unit_test(health_check SOURCES check_test.c LIBS oc_healthd)
   oc_add_unit_test(health_catch_up SOURCES catch_up_test.c LIBS oc_healthd)
-  foreach(name op_node_commands compare_with_l1)
+  foreach(name op_node_commands)
     oc_add_unit_test(health_${name} SOURCES ${name}_test.c commands_bench.c fake_node.c fake_blocks.c
                      LIBS oc_healthd Threads::Threads TIMEOUT 180)
   endforeach()
-  oc_add_unit_test(health_step_back SOURCES step_back_test.c fake_node.c fake_blocks.c LIBS oc_healthd Threads::Threads)
   oc_add_unit_test(health_round SOURCES round_test.c fake_node.c fake_blocks.c LIBS oc_healthd Threads::Threads TIMEOUT 180)
   oc_add_unit_test(health_worker SOURCES worker_test.c fake_node.c fake_blocks.c LIBS oc_healthd Threads::Threads TIMEOUT 240)
   target_compile_definitions(health_worker PRIVATE HEALTHD_EXECUTABLE="$<TARGET_FILE:op-conductor-healthd>")

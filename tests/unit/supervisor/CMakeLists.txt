@@ -12,7 +12,7 @@ target_compile_options(conductor_decide PRIVATE -O2 -fno-sanitize=all)
 foreach(name choose_target choose_target_table commit_permit rival_sequencer sequencer_states)
   oc_add_unit_test(conductor_${name} SOURCES conductor/${name}_test.c LIBS oc_conductor)
 endforeach()
-foreach(name other_cluster cluster conductor record_events head feed_follower left_blocks operator readiness)
+foreach(name other_cluster cluster conductor record_events head feed_follower operator readiness)
   oc_add_unit_test(conductor_${name} SOURCES conductor/${name}_test.c conductor/fake_node.c conductor/fixture.c
                    LIBS oc_conductor)
 endforeach()

@@ -1,0 +1,27 @@
+#include "healthd/node_facts.h"
+
+void node_facts_take_status(struct node_facts *f, const struct node_status *s, struct msg_health *h)
+{
+    if (s->unsafe_origin.number > f->origin.number)
+        h->l1_has_broken = 0;
+    h->l1_has_broken |= l1_heads_note(&f->l1_heads, &s->l1_head, s->l1_parent_hash);
+    h->facts.node_l1 = l1_heads_view(&f->l1_heads, &f->question);
+    if (node_status_is_blank(s))
+        return;
+    if (s->unsafe_head.number < f->head.number && !f->may_have_lost) {
+        h->left_count++;
+        h->left_head = f->head;
+        h->left_for = s->unsafe_head;
+    }
+    if (s->unsafe_head.number > f->head.number)
+        f->may_have_lost = false;
+    f->head = s->unsafe_head;
+    f->origin = s->unsafe_origin;
+    h->facts.finalized = s->finalized_head;
+}
+
+void node_facts_take_question(struct node_facts *f, const struct msg_question *question, struct msg_health *h)
+{
+    f->question = *question;
+    h->facts.node_l1 = l1_heads_view(&f->l1_heads, question);
+}

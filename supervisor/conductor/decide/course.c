@@ -1,0 +1,28 @@
+#include "supervisor/conductor/decide/course.h"
+
+struct course course_choose(const struct course_input *in)
+{
+    /* After a refused commit, a sequencer seals the same block again. Only a new start makes it look at L1. */
+    enum course_way astray = in->leads && !in->builds_anew ? WAY_OWN_HEAD : WAY_WAIT;
+    bool holds = in->leads && in->now_ns < in->went_back_ns + COURSE_HOLD_NS;
+    switch (in->placement) {
+    case PLACED_IN_DOUBT:
+        if (in->now_ns >= in->went_back_ns + COURSE_NOTICE_NS)
+            break;
+        return (struct course){.way = astray, .reason = holds ? READY_COMPARING : READY_OTHER_BRANCH};
+    case PLACED_LEFT:
+        return (struct course){.way = WAY_WAIT};
+    case PLACED_DOOMED: /* a leader goes on, because its sequencer notices the reorg when it begins a block */
+        return (struct course){
+            .way = in->leads ? WAY_JOIN : WAY_WAIT,
+            .reason = in->leads && in->now_ns >= in->placed_ns + COURSE_NOTICE_NS ? READY_OTHER_BRANCH : READY_OK,
+            .must_reset = true};
+    case PLACED_DEAD:
+        return (struct course){.way = astray, .reason = READY_OTHER_BRANCH, .must_reset = true};
+    case PLACED_ELSEWHERE:
+        return (struct course){.way = in->leads ? WAY_JOIN : WAY_WAIT, .reason = READY_OTHER_BRANCH};
+    case PLACED_ON_CHAIN:
+        break;
+    }
+    return (struct course){.way = WAY_JOIN};
+}

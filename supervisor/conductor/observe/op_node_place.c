@@ -1,0 +1,57 @@
+#include "supervisor/conductor/observe/op_node_place.h"
+
+/* Long enough for two other op-nodes to lead, notice a reorg and reset, one after the other. */
+#define WENT_BACK_VALID_NS UINT64_C(120000000000)
+
+void place_note_back(struct place *p, const struct msg_health *h, uint64_t now_ns)
+{
+    p->went_back = h->left_for;
+    p->went_back_from = h->left_head;
+    p->went_back_ns = now_ns;
+    p->l1_at_back = h->facts.node_l1.head;
+    place_note_start(p, &p->l1_at_back, now_ns);
+}
+
+void place_note_start(struct place *p, const struct block_id *l1_head, uint64_t now_ns)
+{
+    p->began_on = *l1_head;
+    p->began_ns = now_ns;
+}
+
+void place_update(struct place *p, const struct msg_health *h, const struct page_consensus *page, uint64_t now_ns)
+{
+    enum placement placement = page->placement <= PLACED_ELSEWHERE ? (enum placement)page->placement : PLACED_ON_CHAIN;
+    if (now_ns >= p->went_back_ns + WENT_BACK_VALID_NS)
+        p->went_back = p->went_back_from = (struct block_id){0};
+    /* Consensus hears of a lower head a moment later. Until then, op-node must not get the blocks back. */
+    if (hash_is_known(h->unsafe_head.hash) && !block_id_equal(&page->placed_head, &h->unsafe_head)) {
+        if (block_id_equal(&h->unsafe_head, &p->went_back))
+            placement = PLACED_IN_DOUBT;
+        else if (h->unsafe_head.number <= page->placed_head.number)
+            placement = PLACED_ON_CHAIN;
+    }
+    if (placement != p->placement)
+        p->since_ns = now_ns;
+    p->placement = placement;
+}
+
+bool place_builds_anew(const struct place *p, const struct msg_health *h)
+{
+    return p->began_ns != 0 && block_id_equal(&p->began_on, &h->facts.node_l1.head);
+}
+
+void place_report(const struct place *p, const struct msg_health *h, struct msg_self_record *r)
+{
+    r->facts = h->facts;
+    if (h->node_reachable == 0) {
+        r->facts.node_l1 = (struct l1_view){0};
+        r->facts.ancestor = (struct block_id){0};
+        return;
+    }
+    r->went_back = p->went_back;
+    r->went_back_from = p->went_back_from;
+    if (!hash_is_known(p->went_back.hash))
+        return;
+    r->builds_anew_ns = place_builds_anew(p, h) ? p->began_ns : 0;
+    r->is_l1_head_news = h->l1_has_broken != 0 || !block_id_equal(&p->l1_at_back, &h->facts.node_l1.head);
+}
