@@ -29,7 +29,7 @@ endif()
 add_subdirectory(bench)
 add_subdirectory(sandbox)
 if(BUILD_TESTING)
-  foreach(dir static raft_simulator conductor_simulator unit/shared unit/consensus unit/supervisor unit/healthd
+  foreach(dir static model raft_simulator conductor_simulator unit/shared unit/consensus unit/supervisor unit/healthd
               unit/rpcd integration flashblocks page monitoring scenarios conformance chaos fuzz upgrade)
     if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${dir}/CMakeLists.txt)
       add_subdirectory(${dir})
