@@ -1,0 +1,174 @@
+"""The command line of each part of a stack. They run in the stack's directory."""
+import shlex
+import subprocess
+
+import keys
+from network import L1_ID, L2_ID, SEQUENCERS, SOURCE, port, url
+
+APIS = "eth,net,web3,debug,admin,txpool,miner"
+
+
+def member(n):
+    return f"seq-{n}", f"127.0.0.1:{port('raft', n)}"
+
+
+def web_socket(what, n):
+    return f"ws://127.0.0.1:{port(what, n)}/ws"
+
+
+class Commands:
+    """Each part has a method of its name, which takes the node's number."""
+
+    def __init__(self, settings, directory, programs, bin_dir):
+        self.s = settings
+        self.dir = directory
+        self.programs = programs
+        self.bin_dir = bin_dir
+        self.peer_ids = {}  # by node
+        self.tokens = {}  # by role
+
+    def program(self, name):
+        return shlex.quote(str(self.programs / name))
+
+    def file(self, name):
+        return shlex.quote(str(self.dir / name))
+
+    def nodes(self):
+        return (*SEQUENCERS, SOURCE) if self.s.follow else SEQUENCERS
+
+    def is_managed(self, n):
+        return bool(self.s.conductor == "ours" and self.s.managed and n in SEQUENCERS)
+
+    def peer_address(self, n):
+        return f"/ip4/127.0.0.1/tcp/{port('node_p2p', n)}/p2p/{self.peer_ids[n]}"
+
+    def conductor_url(self, n, role):
+        return url("con", n, f"any:{self.tokens[role]}@" if self.tokens else "")
+
+    def via_boost(self, what, n):
+        return url("boost" if self.s.boost and n in SEQUENCERS else what, n)
+
+    # ---- execution clients ----
+
+    def geth(self, name, genesis, rpc, engine, listen, scheme="hash", gcmode="archive"):
+        """Prepares its data if there is none."""
+        if not (self.dir / "data" / name).exists():
+            subprocess.run([self.programs / "op-geth", "init", f"--datadir=data/{name}", f"--state.scheme={scheme}",
+                            genesis], cwd=self.dir, capture_output=True, timeout=120, check=True)
+        (self.dir / f"{name}.toml").write_text(f'[Node.P2P]\nListenAddr = "{listen}"\n', encoding="ascii")
+        return f"""{self.program("op-geth")} --config={name}.toml --datadir=data/{name} --state.scheme={scheme}
+            --gcmode={gcmode} --syncmode=full --cache=128 --nodiscover --bootnodes= --discovery.dns= --nat=none
+            --netrestrict=127.0.0.0/8 --ipcdisable --history.logs.disable --http --http.addr=127.0.0.1
+            --http.port={rpc} --http.api={APIS} --authrpc.addr=127.0.0.1 --authrpc.port={engine}
+            --authrpc.jwtsecret=jwt"""
+
+    def reth(self, program, name, rpc, engine, p2p):
+        return f"""{self.program(program)} node --chain=l2-genesis.json --datadir=data/{name} --disable-discovery
+            --nat=extip:127.0.0.1 --addr=127.0.0.1 --port={p2p} --netrestrict=127.0.0.0/8 --no-persist-peers
+            --ipcdisable --color=never --log.file.max-files=0 --engine.cross-block-cache-size=64 --http
+            --http.addr=127.0.0.1 --http.port={rpc} --http.api={APIS} --authrpc.addr=127.0.0.1
+            --authrpc.port={engine} --authrpc.jwtsecret=jwt"""
+
+    def l1(self, _):
+        return self.geth("l1", "l1-genesis.json", port("l1"), port("l1_engine"), "") + \
+            f" --networkid={L1_ID} --maxpeers=0"
+
+    def el(self, n):
+        rpc, engine, p2p = port("el", n), port("engine", n), port("el_p2p", n)
+        if self.s.client == "reth":
+            return self.reth("op-reth", f"el-{n}", rpc, engine, p2p)
+        return self.geth(f"el-{n}", "l2-genesis.json", rpc, engine, f"127.0.0.1:{p2p}", self.s.scheme,
+                         self.s.gcmode) + f" --networkid={L2_ID}"
+
+    # ---- block building ----
+
+    def builder(self, n):
+        rpc, engine, p2p = port("builder", n), port("builder_engine", n), port("builder_p2p", n)
+        if self.s.flashblocks:
+            return self.reth("op-rbuilder", f"builder-{n}", rpc, engine, p2p) + f""" --flashblocks.enabled
+                --flashblocks.port={port("builder_ws", n)} --rollup.chain-block-time={1000 * self.s.block_time}"""
+        return self.geth(f"builder-{n}", "l2-genesis.json", rpc, engine, f"127.0.0.1:{p2p}") + f" --networkid={L2_ID}"
+
+    def boost(self, n):
+        line = f"""{self.program("rollup-boost")} --l2-url={url("engine", n)} --l2-jwt-path=jwt
+            --builder-url={url("builder_engine", n)} --builder-jwt-path=jwt --rpc-host=127.0.0.1
+            --rpc-port={port("boost", n)} --debug-server-port={port("boost_debug", n)}"""
+        if self.s.flashblocks:
+            line += f""" --flashblocks --flashblocks-builder-url={web_socket("builder_ws", n)}
+                --flashblocks-port={port("boost_ws", n)}"""
+        return line
+
+    def proxy(self, _):
+        return f"""{self.program("flashblocks-websocket-proxy")} --listen-addr=127.0.0.1:{port("proxy")}
+            --metrics-addr=127.0.0.1:{port("proxy_metrics")}
+            --upstream-ws={",".join(web_socket("relay", n) for n in SEQUENCERS)}"""
+
+    # ---- consensus clients ----
+
+    def node(self, n):
+        return self.kona_node(n) if self.s.node == "kona-node" and n in SEQUENCERS else self.op_node(n)
+
+    def either_node(self, n):
+        """The flags that op-node and kona-node share."""
+        line = f"""--l1={url("l1_gate", n)} --l1.beacon={url("beacon")} --l2={self.via_boost("engine", n)}
+            --l2.jwt-secret={self.file("jwt")} --rpc.addr=127.0.0.1 --rpc.port={port("node", n)} --rpc.enable-admin
+            --p2p.listen.ip=127.0.0.1 --p2p.listen.tcp={port("node_p2p", n)}
+            --p2p.priv.raw={keys.FIRST_PEER + n:064x}"""
+        if n in SEQUENCERS:
+            line += f" --sequencer.l1-confs={self.s.l1_confs} --p2p.sequencer.key={keys.SIGNER:064x}"
+        return line
+
+    def op_node(self, n):
+        # Without a bootnode, op-node looks the public ones up in DNS, even with --p2p.no-discovery.
+        bootnode = f"enode://{keys.BASE[0]:064x}{keys.BASE[1]:064x}@127.0.0.1:{port('node_p2p', n)}"
+        line = f"""{self.program("op-node")} {self.either_node(n)} --l1.http-poll-interval={self.s.l1_poll}
+            --l1.epoch-poll-interval=30s --l2.enginekind={self.s.client} --rollup.config={self.file("rollup.json")}
+            --rollup.l1-chain-config={self.file("l1-genesis.json")} --verifier.l1-confs={self.s.verifier_confs}
+            --p2p.no-discovery --p2p.nat=false --p2p.bootnodes={bootnode} --p2p.netrestrict=127.0.0.0/8
+            --p2p.static={",".join(self.peer_address(other) for other in self.nodes() if other != n)}
+            --p2p.peerstore.path=memory --p2p.discovery.path=memory --log.format=logfmtms"""
+        if n not in SEQUENCERS:
+            return line
+        if self.s.follow:
+            line += f" --l2.follow.source={url('node', SOURCE)}"
+        if not self.is_managed(n):
+            line += f" --sequencer.stopped --conductor.enabled --conductor.rpc={self.conductor_url(n, 'node')}"
+        return f"{line} --sequencer.enabled {self.s.node_flags}"
+
+    def kona_node(self, n):
+        # It ignores --p2p.no-discovery, and dials the public bootnodes of --chain. Our chain has none.
+        return f"""{self.program("kona-node")} --chain={L2_ID} node --mode=Sequencer {self.either_node(n)}
+            --rollup-cfg={self.file("rollup.json")} --rollup-l1-cfg={self.file("l1-config.json")} --p2p.no-bootstore
+            --p2p.listen.udp={port("node_p2p", n)} --p2p.redial=0 --sequencer.stopped
+            --conductor.rpc={self.conductor_url(n, "node")} {self.s.node_flags}"""
+
+    # ---- conductors and batcher ----
+
+    def con(self, n, extra=""):
+        (self.dir / f"data/con-{n}").mkdir(exist_ok=True)
+        flags = f"""--consensus.addr=127.0.0.1 --consensus.port={port("raft", n)} --raft.server.id=seq-{n}
+            --raft.storage.dir={self.file(f"data/con-{n}")} --node.rpc={url("node", n)}
+            --execution.rpc={self.via_boost("el", n)} --healthcheck.interval=1 --healthcheck.min-peer-count=1
+            --healthcheck.unsafe-interval={self.s.unsafe_interval} --rpc.addr=127.0.0.1 --rpc.port={port("con", n)}
+            --log.format=logfmtms {"--rollup-boost.enabled" if self.s.boost else ""} {self.s.con_flags} {extra}"""
+        if self.s.flashblocks:
+            flags += f" --rollupboost.ws-url={web_socket('boost_ws', n)} --websocket.server-port={port('relay', n)}"
+        if self.s.conductor == "go":
+            return f"{self.program('op-conductor-go')} {flags} --rollup.config=rollup.json"
+        if self.s.flashblocks:
+            flags += " --websocket.server-addr=127.0.0.1"
+        if self.s.l1_rpc:
+            flags += f" --l1.rpc={url('l1_gate', n) if self.s.l1_rpc == 'own' else self.s.l1_rpc}"
+        return f"""{shlex.quote(str(self.bin_dir / "op-conductor"))} {flags}
+            --raft.initial-members={",".join("=".join(member(other)) for other in SEQUENCERS)}
+            --consensus.tls.cert={self.file(f"tls/seq-{n}.crt")} --consensus.tls.key={self.file(f"tls/seq-{n}.key")}
+            --consensus.tls.ca={self.file("tls/ca.crt")} --rpc.jwt-secret={self.file("secret")}
+            --rpc.admin-socket={self.file(f"admin-{n}.sock")} {"-- " + self.node(n) if self.is_managed(n) else ""}"""
+
+    def batcher(self, _):
+        proxies = ",".join(self.conductor_url(n, "batcher") for n in SEQUENCERS)
+        return f"""{self.program("op-batcher")} --l1-eth-rpc={url("l1")} --l2-eth-rpc={proxies} --rollup-rpc={proxies}
+            --private-key={keys.BATCHER:064x} --data-availability-type=calldata --max-channel-duration={self.s.channel}
+            --poll-interval=1s --sub-safety-margin=4 --num-confirmations=1 --txmgr.receipt-query-interval=1s
+            --resubmission-timeout=20s --rpc.addr=127.0.0.1 --rpc.port={port("batcher")} --log.format=logfmtms
+            {self.s.batcher_flags}"""

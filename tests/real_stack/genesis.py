@@ -1,0 +1,63 @@
+"""Writes the genesis files and rollup.json. There are no contracts, only the storage that op-node reads."""
+import json
+import time
+
+import keys
+from network import L1_ID, L2_ID, block
+
+OP_FORKS = "regolith canyon delta ecotone fjord granite holocene isthmus jovian".split()
+OLD_FORKS = ("homestead eip150 eip155 eip158 byzantium constantinople petersburg istanbul muirGlacier berlin london "
+             "arrowGlacier grayGlacier mergeNetsplit").split()
+SYSTEM_CONFIG, MESSAGE_PASSER = "0x" + "5c" * 20, "0x42" + "0" * 36 + "16"
+FEES = {"eip1559Elasticity": 6, "eip1559Denominator": 50, "eip1559DenominatorCanyon": 250}
+GAS_LIMIT = 150_000_000
+
+
+def word(number):
+    return f"0x{number:064x}"
+
+
+def write(path, content):
+    path.write_text(json.dumps(content, indent=1), encoding="ascii")
+
+
+def fork_times(settings, start):
+    later = dict(item.split("=") for item in settings.forks.split(",") if item)
+    return {name: start + int(later[name]) if name in later else 0 for name in OP_FORKS}
+
+
+def chain(start, extra, contract, storage, **config):
+    alloc = {keys.address(key): {"balance": hex(10**30)} for key in (keys.BATCHER, keys.USER)}
+    alloc[contract] = {"balance": "0x0", "code": "0x00", "storage": storage}
+    config.update({f"{fork}Block": 0 for fork in OLD_FORKS}, terminalTotalDifficulty=0, shanghaiTime=0, cancunTime=0)
+    return {"config": config, "timestamp": hex(start), "extraData": extra, "gasLimit": hex(GAS_LIMIT),
+            "difficulty": "0x0", "baseFeePerGas": hex(10**9), "alloc": alloc}
+
+
+def write_chains(directory, settings):
+    start = int(time.time()) - settings.genesis_age
+    forks = fork_times(settings, start)
+    signer = {"0x" + keys.keccak(b"systemconfig.unsafeblocksigner").hex(): word(int(keys.address(keys.SIGNER), 16))}
+    l1 = chain(start, "0x", SYSTEM_CONFIG, signer, chainId=L1_ID,
+               blobSchedule={"cancun": {"target": 3, "max": 6, "baseFeeUpdateFraction": 3338477}})
+    write(directory / "l1-genesis.json", l1)
+    write(directory / "l1-config.json", l1["config"])
+    extra = f"0x00{250:08x}{6:08x}" if forks["jovian"] else f"0x01{250:08x}{6:08x}{0:016x}"
+    write(directory / "l2-genesis.json",
+          chain(start, extra, MESSAGE_PASSER, {word(1): word(1)}, chainId=L2_ID, bedrockBlock=0, optimism=FEES,
+                pragueTime=forks["isthmus"], **{f"{fork}Time": t for fork, t in forks.items() if fork != "delta"}))
+
+
+def write_rollup(directory, settings):
+    """The running clients tell the hashes."""
+    l1, l2 = block("l1", 0, 0), block("el", 0, 0)
+    start = int(l2["timestamp"], 16)
+    system = {"batcherAddr": keys.address(keys.BATCHER), "overhead": word(0), "scalar": word(1 << 248 | 1000),
+              "gasLimit": GAS_LIMIT}
+    write(directory / "rollup.json", {
+        "genesis": {"l1": {"hash": l1["hash"], "number": 0}, "l2": {"hash": l2["hash"], "number": 0}, "l2_time": start,
+                    "system_config": system},
+        "block_time": settings.block_time, "max_sequencer_drift": 600, "seq_window_size": settings.seq_window,
+        "channel_timeout": 300, "l1_chain_id": L1_ID, "l2_chain_id": L2_ID, "batch_inbox_address": "0x" + "ba" * 20,
+        "deposit_contract_address": "0x" + "de" * 20, "l1_system_config_address": SYSTEM_CONFIG,
+        "chain_op_config": FEES, **{f"{fork}_time": t for fork, t in fork_times(settings, start).items()}})

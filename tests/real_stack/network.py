@@ -1,0 +1,96 @@
+"""The stack's own network: a namespace with only loopback, the ports in it, and calls to them."""
+import ctypes
+import fcntl
+import http.client
+import json
+import os
+import pathlib
+import socket
+import struct
+import time
+
+SEQUENCERS = (0, 1, 2)
+SOURCE = 3  # the node that the sequencers follow in follow mode
+L1_ID, L2_ID = 900, 901
+FIRST_PORT = 21000
+PORTS = {"l1": 0, "l1_engine": 1, "beacon": 2, "batcher": 3, "proxy": 4, "proxy_metrics": 5, "l1_gate": 10, "el": 20,
+         "builder": 25, "engine": 30, "builder_engine": 35, "el_p2p": 40, "builder_p2p": 45, "node": 50,
+         "builder_ws": 55, "node_p2p": 60, "boost_ws": 65, "con": 70, "relay": 75, "raft": 80, "boost": 90,
+         "boost_debug": 95}
+CLONE_NEWUSER, CLONE_NEWNET = 0x10000000, 0x40000000
+SIOCSIFFLAGS, IFF_UP = 0x8914, 1
+NO_ANSWER = (OSError, ValueError, http.client.HTTPException)
+
+
+def isolate():
+    """Real clients dial public bootnodes. After this, neither this process nor its children can reach any."""
+    uid, gid = os.geteuid(), os.getegid()
+    if ctypes.CDLL(None, use_errno=True).unshare(CLONE_NEWNET | (CLONE_NEWUSER if uid else 0)) != 0:
+        raise OSError(ctypes.get_errno(), "cannot make a network namespace: run as root, or allow user namespaces")
+    if uid:
+        for name, text in ("setgroups", "deny"), ("uid_map", f"{uid} {uid} 1"), ("gid_map", f"{gid} {gid} 1"):
+            pathlib.Path("/proc/self", name).write_text(text, encoding="ascii")
+    with socket.socket() as s:
+        fcntl.ioctl(s, SIOCSIFFLAGS, struct.pack("16sH22x", b"lo", IFF_UP))
+
+
+def port(what, n=0):
+    return FIRST_PORT + PORTS[what] + n
+
+
+def url(what, n=0, login=""):
+    return f"http://{login}127.0.0.1:{port(what, n)}"
+
+
+def call(what, n, method, *params, timeout=2, auth=None):
+    """One JSON-RPC call. Raises one of NO_ANSWER."""
+    connection = http.client.HTTPConnection("127.0.0.1", port(what, n), timeout=timeout)
+    try:
+        connection.request("POST", "/", json.dumps({"jsonrpc": "2.0", "id": 1, "method": method, "params": params}),
+                           {"Content-Type": "application/json", **({"Authorization": auth} if auth else {})})
+        answer = json.loads(connection.getresponse().read())
+    finally:
+        connection.close()
+    if "error" in answer:
+        raise ValueError(f"{method}: {answer['error']}")
+    return answer.get("result")
+
+
+def ask(*args, **options):
+    """Like call, but None if it fails."""
+    try:
+        return call(*args, **options)
+    except NO_ANSWER:
+        return None
+
+
+def block(what, n, number="latest", full=False):
+    return ask(what, n, "eth_getBlockByNumber", hex(number) if isinstance(number, int) else number, full)
+
+
+def hash_at(what, n, number):
+    return (block(what, n, number) or {}).get("hash")
+
+
+def head(n):
+    """The height of an execution client; -1 without an answer."""
+    return int(ask("el", n, "eth_blockNumber") or "-1", 16)
+
+
+def sync_status(n):
+    return ask("node", n, "optimism_syncStatus")
+
+
+def until(look, seconds=90, pause=0.3):
+    """Polls until look() is true or the time is over. Returns its last answer."""
+    end = time.monotonic() + seconds
+    while not (result := look()) and time.monotonic() < end:
+        time.sleep(pause)
+    return result
+
+
+def need(what, look, seconds=90, pause=0.3):
+    """Like until, but raises TimeoutError."""
+    if result := until(look, seconds, pause):
+        return result
+    raise TimeoutError(f"waited {seconds} s for {what}")

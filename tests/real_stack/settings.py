@@ -1,0 +1,61 @@
+"""What can be chosen about a stack. `run --set NAME=VALUE` changes one of these."""
+import dataclasses
+
+
+def setting(default, text):
+    return dataclasses.field(default=default, metadata={"help": text})
+
+
+@dataclasses.dataclass
+class Settings:
+    conductor: str = setting("ours", "or go")
+    client: str = setting("geth", "or reth: the execution client")
+    node: str = setting("op-node", "or kona-node")
+    follow: int = setting(0, "the sequencers run with --l2.follow.source; a fourth node is their source")
+    managed: int = setting(1, "our conductor runs op-node")
+    l1_rpc: str = setting("own", "--l1.rpc: own (op-node's endpoint), none, or empty to leave the flag out")
+    boost: int = setting(0, "rollup-boost before each execution client, with one more op-geth as its builder")
+    flashblocks: int = setting(0, "with boost=1: op-rbuilder, the conductors' relays, and flashblocks-websocket-proxy")
+    by_hand: int = setting(0, "the runner starts the first sequencer itself, as it does for the Go conductor")
+    batcher: int = setting(1, "0: op-batcher starts only after the last play")
+    block_time: int = setting(1, "seconds")
+    l1_period: int = setting(3, "seconds between two L1 blocks")
+    l1_confs: int = setting(2, "--sequencer.l1-confs")
+    l1_poll: str = setting("1s", "--l1.http-poll-interval")
+    verifier_confs: int = setting(0, "--verifier.l1-confs")
+    seq_window: int = setting(3600, "the sequencing window, in L1 blocks")
+    channel: int = setting(4, "L1 blocks between two batches")
+    genesis_age: int = setting(0, "seconds; the first sequencer has to catch up")
+    forks: str = setting("", "later forks in seconds after genesis, as isthmus=90,jovian=150")
+    gcmode: str = setting("archive", "or full: op-geth loses its newest state when it is killed")
+    scheme: str = setting("hash", "or path: op-geth's --state.scheme")
+    el_peers: int = setting(1, "connect the execution clients")
+    unsafe_interval: int = setting(10, "--healthcheck.unsafe-interval")
+    node_flags: str = setting("", "more flags of the sequencers' op-nodes")
+    con_flags: str = setting("", "more flags of the conductors")
+    batcher_flags: str = setting("", "more flags of op-batcher")
+
+    def programs(self):
+        """The real programs that such a stack needs."""
+        wanted = {"op-geth": True, "op-node": True, "op-batcher": True, "op-reth": self.client == "reth",
+                  "kona-node": self.node == "kona-node", "op-conductor-go": self.conductor == "go",
+                  "rollup-boost": self.boost, "op-rbuilder": self.flashblocks,
+                  "flashblocks-websocket-proxy": self.flashblocks}
+        return [name for name, is_wanted in wanted.items() if is_wanted]
+
+
+CHOICES = {"conductor": ("ours", "go"), "client": ("geth", "reth"), "node": ("op-node", "kona-node"),
+           "l1_rpc": ("own", "none", "")}
+
+
+def parse(text):
+    """NAME=VALUE as a pair. Raises ValueError."""
+    name, equals, value = text.partition("=")
+    types = {field.name: field.type for field in dataclasses.fields(Settings)}
+    if not equals or name not in types or value not in CHOICES.get(name, (value,)):
+        raise ValueError(text)
+    return name, types[name](value)
+
+
+def describe():
+    return [f"{f'{f.name}={f.default}':20} {f.metadata['help']}" for f in dataclasses.fields(Settings)]

@@ -1,0 +1,202 @@
+"""One stack: an L1, three sequencers with their conductors, op-batcher and a trickle of transactions."""
+import base64
+import math
+import os
+import subprocess
+import time
+
+import genesis
+import keys
+import traffic
+from beacon import Beacon, in_background
+from commands import Commands, member
+from flashblocks import Flashblocks
+from network import NO_ANSWER, SEQUENCERS, ask, block, call, hash_at, head, need, sync_status, until
+from processes import Processes
+from watch import Watch
+
+MACHINE = ("con", "node", "boost", "builder", "el")
+
+
+class Stack:
+    def __init__(self, settings, directory, programs, bin_dir):
+        self.settings = settings
+        self.dir = directory
+        self.commands = Commands(settings, directory, programs, bin_dir)
+        self.processes = Processes(self.commands)
+        self.nodes = self.commands.nodes()
+        self.beacon = self.watch = self.flashblocks = None
+
+    # ---- coming up ----
+
+    def run(self, *command, check=True, **options):
+        return subprocess.run(command, cwd=self.dir, text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+                              timeout=120, check=check, **options).stdout.strip()
+
+    def make_keys(self):
+        for name in "jwt", "secret":
+            (self.dir / name).touch(0o600)
+            (self.dir / name).write_text(os.urandom(32).hex(), encoding="ascii")
+        for n in self.nodes:
+            self.commands.peer_ids[n] = self.run(self.commands.programs / "op-node", "p2p", "priv2id",
+                                                 input=f"{keys.FIRST_PEER + n:064x}")
+        if self.settings.conductor == "ours":
+            tool = self.commands.bin_dir / "conductorctl"
+            for words in ["init"], *(["issue", f"seq-{n}"] for n in SEQUENCERS):
+                self.run(tool, "pki", *words, "tls")
+            for role in "node", "batcher", "operate":
+                self.commands.tokens[role] = self.run(tool, "token", role,
+                                                      env={"OP_CONDUCTOR_RPC_JWT_SECRET": "secret"})
+
+    def up(self):
+        """Returns when the first blocks are there."""
+        for name in "data", "log":
+            (self.dir / name).mkdir()
+        self.make_keys()
+        genesis.write_chains(self.dir, self.settings)
+        self.processes.start("l1")
+        self.beacon = Beacon(self.settings.l1_period, bytes.fromhex((self.dir / "jwt").read_text(encoding="ascii")))
+        self.start_clients(self.nodes)
+        need("L1 to reach the present", self.beacon.is_at_present, 600)
+        genesis.write_rollup(self.dir, self.settings)
+        is_ours = self.settings.conductor == "ours"
+        self.start_machines(self.nodes, lambda n: "" if is_ours else "--paused" if n else "--raft.bootstrap")
+        need("a leader, and all nodes", lambda: self.leaders() and all(
+            ask("node", n, "optimism_version") and self.ask(n, "conductor_leader") is not None for n in SEQUENCERS))
+        self.watch = Watch()
+        if self.settings.node == "kona-node":
+            in_background(self.keep_introducing)
+        if is_ours:
+            self.resume_ours()
+        else:
+            self.resume_go()
+        need("the first blocks", lambda: max(map(head, SEQUENCERS)) > 2, 60)
+        in_background(traffic.send, 0.5, 20, math.inf)
+        if self.settings.batcher:
+            self.processes.start("batcher")
+        if self.settings.flashblocks:
+            self.processes.start("proxy")
+            self.flashblocks = Flashblocks(self.settings.block_time)
+
+    def resume_ours(self):
+        def resume():
+            self.conductorctl(0, "resume")
+            return self.ask(0, "conductor_active")
+
+        need("the conductors to resume", resume, 30, 1)
+        if self.settings.by_hand:
+            until(lambda: all((ask("node", n, "opp2p_peerStats") or {}).get("connected") for n in SEQUENCERS), 20)
+            call("node", self.leader(), "admin_startSequencer", block("el", 0)["hash"])
+
+    def resume_go(self):
+        """The Go conductor wants a sequencer that runs before it is resumed."""
+        for n in SEQUENCERS[1:]:
+            self.call(0, "conductor_addServerAsVoter", *member(n), 0)
+        time.sleep(3)
+        until(lambda: ask("node", 0, "admin_startSequencer", block("el", 0)["hash"]) or head(0) > 0, 30)
+        until(lambda: all(self.ask(n, "conductor_sequencerHealthy") for n in SEQUENCERS), 20)
+        for n in SEQUENCERS:
+            self.call(n, "conductor_resume")
+
+    def keep_introducing(self):
+        """kona-node has no static peers."""
+        while True:
+            for n in SEQUENCERS:
+                if (stats := ask("node", n, "opp2p_peerStats")) and stats["connected"] < len(SEQUENCERS) - 1:
+                    ask("node", n, "opp2p_connectPeer", self.commands.peer_address((n + 1) % len(SEQUENCERS)))
+            time.sleep(1)
+
+    # ---- machines ----
+
+    def start_clients(self, nodes):
+        for n in nodes:
+            self.processes.start("el", n)
+        need("the execution clients", lambda: all(head(n) >= 0 for n in nodes))
+        for a in self.nodes if self.settings.el_peers else ():
+            info = ask("el", a, "admin_nodeInfo")
+            for b in nodes:
+                if info and (a < b or a not in nodes):  # if both dial, both fail and wait 35 s
+                    ask("el", b, "admin_addPeer", info["enode"])
+
+    def start_machines(self, nodes, extra=lambda n: ""):
+        """Starts what is missing on them."""
+        sequencers = [n for n in nodes if n in SEQUENCERS]
+        self.start_clients(nodes)
+        for n in sequencers if self.settings.boost else ():
+            self.processes.start("builder", n)
+            need("a builder", lambda: ask("builder", n, "admin_addPeer", call("el", n, "admin_nodeInfo")["enode"]))
+            self.processes.start("boost", n)
+            need("rollup-boost", lambda: block("boost", n))
+        for n in nodes:
+            self.processes.start("node", n)
+        until(lambda: all(self.commands.is_managed(n) or ask("node", n, "optimism_version") for n in nodes))
+        for n in sequencers:
+            self.processes.start("con", n, extra(n))
+
+    def power_off(self, nodes, parts=MACHINE):
+        self.processes.kill_parts([(what, n) for what in parts for n in nodes])
+
+    # ---- conductors ----
+
+    def call(self, n, method, *params, timeout=10):
+        token = self.commands.tokens.get("operate")
+        auth = token and "Basic " + base64.b64encode(f"any:{token}".encode()).decode()
+        return call("con", n, method, *params, timeout=timeout, auth=auth)
+
+    def ask(self, n, method):
+        try:
+            return self.call(n, method, timeout=1)
+        except NO_ANSWER:
+            return None
+
+    def conductorctl(self, n, *words):
+        return self.run(self.commands.bin_dir / "conductorctl", "--rpc", self.dir / f"admin-{n}.sock", "--yes", *words,
+                        check=False)
+
+    def leaders(self):
+        return [n for n in SEQUENCERS if self.ask(n, "conductor_leader")]
+
+    def leader(self):
+        return need("a leader", self.leaders, 20)[0]
+
+    def transfer(self):
+        """To the next node. Returns the error; None if there was none."""
+        old = self.leader()
+        try:
+            self.call(old, "conductor_transferLeaderToServer", *member((old + 1) % len(SEQUENCERS)))
+        except NO_ANSWER as e:
+            return e
+        return None
+
+    # ---- states ----
+
+    def is_fresh(self, status):
+        """This op-node has a block of the present, on an origin that L1 has."""
+        top = status and status["unsafe_l2"]
+        return bool(top) and top["timestamp"] > time.time() - 2 - 2 * self.settings.block_time and \
+            self.beacon.has(top["l1origin"]["number"], top["l1origin"]["hash"])
+
+    def in_step(self):
+        """The op-nodes' statuses if there is one fresh chain and one leader, and all are healthy."""
+        statuses = [sync_status(n) for n in SEQUENCERS]
+        if not all(map(self.is_fresh, statuses)):
+            return None
+        low = min((s["unsafe_l2"] for s in statuses), key=lambda b: b["number"])
+        agree = all(hash_at("el", n, low["number"]) == low["hash"] and self.ask(n, "conductor_sequencerHealthy")
+                    for n in SEQUENCERS)
+        return statuses if agree and len(self.leaders()) == 1 else None
+
+    def is_safe_beyond(self, moment):
+        statuses = self.in_step()
+        return bool(statuses) and all(s["safe_l2"]["timestamp"] > moment for s in statuses)
+
+    def show(self):
+        for n in self.nodes:
+            heads = "op-node is silent"
+            if s := sync_status(n):
+                top = s["unsafe_l2"]
+                heads = " ".join(f"{name}={s[name]['number']}" for name in ("unsafe_l2", "safe_l2", "head_l1"))
+                heads += f" hash={top['hash'][2:8]} origin={top['l1origin']['number']}"
+                heads += f" age={time.time() - top['timestamp']:.0f}"
+            print(f"   seq-{n} el={head(n)} {heads} active={ask('node', n, 'admin_sequencerActive')} "
+                  f"leader={self.ask(n, 'conductor_leader')} healthy={self.ask(n, 'conductor_sequencerHealthy')}")

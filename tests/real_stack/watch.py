@@ -1,0 +1,86 @@
+"""Notes every block that an execution client has had as its head or below it, and each op-node's L1 heads."""
+import collections
+import threading
+import time
+
+from beacon import in_background
+from network import SEQUENCERS, ask, block, sync_status
+
+PAUSE_S = 0.2
+Block = collections.namedtuple("Block", "seen number hash parent origin")  # origin: (number, hash)
+
+
+def read_block(seen, answer):
+    """The first transaction has the L1 attributes."""
+    attributes = bytes.fromhex(answer["transactions"][0]["input"][2:])
+    origin = int.from_bytes(attributes[28:36], "big"), "0x" + attributes[100:132].hex()
+    return Block(seen, int(answer["number"], 16), answer["hash"], answer["parentHash"], origin)
+
+
+def pauses(times, begin, end):
+    """The stretches (from, to) between these moments."""
+    times = [begin, *sorted(t for t in times if begin <= t <= end), end]
+    return list(zip(times, times[1:]))
+
+
+def longest(stretches):
+    return max(b - a for a, b in stretches)
+
+
+class Watch:
+    def __init__(self):
+        self.lock = threading.Lock()
+        self.by_hash = {}
+        self.l1_heads = {n: [] for n in SEQUENCERS}  # (since when, hash)
+        for n in SEQUENCERS:
+            in_background(self.watch_client, n)
+            in_background(self.watch_l1_head, n)
+
+    def watch_client(self, n):
+        while True:
+            answer, seen = block("el", n, full=True), time.time()
+            while answer and answer["transactions"] and answer["hash"] not in self.by_hash:
+                with self.lock:
+                    self.by_hash.setdefault(answer["hash"], read_block(seen, answer))
+                parent = answer["parentHash"]
+                answer = parent not in self.by_hash and ask("el", n, "eth_getBlockByHash", parent, True)
+            time.sleep(PAUSE_S)
+
+    def watch_l1_head(self, n):
+        heads = self.l1_heads[n]
+        while True:
+            status = sync_status(n)
+            if status and status["head_l1"]["number"] and (not heads or heads[-1][1] != status["head_l1"]["hash"]):
+                heads.append((time.time(), status["head_l1"]["hash"]))
+            time.sleep(PAUSE_S)
+
+    def blocks(self):
+        """In the order in which they came."""
+        with self.lock:
+            return sorted(self.by_hash.values())
+
+    def saw_other_l1(self, n, old_hashes, since):
+        """When this op-node first had an L1 head that is none of those. None: not yet."""
+        return next((t for t, hash_ in self.l1_heads[n] if t >= since and hash_ not in old_hashes), None)
+
+    def gaps(self, begin, end):
+        """The stretches without a block that nobody had before. Derived blocks count."""
+        return pauses((b.seen for b in self.blocks()), begin, end)
+
+    def stall_s(self, begin, end):
+        """The longest time without a greater height."""
+        top, times = 0, []
+        for b in self.blocks():
+            if b.number > top:
+                top = b.number
+                times.append(b.seen)
+        return longest(pauses(times, begin, end))
+
+    def left_behind(self):
+        """The blocks that are not on the branch of the newest one. Only meaningful while the nodes are in step."""
+        blocks = self.blocks()
+        left = {b.hash: b for b in blocks}
+        hash_ = blocks[-1].hash
+        while hash_ in left:
+            hash_ = left.pop(hash_).parent
+        return set(left.values())
