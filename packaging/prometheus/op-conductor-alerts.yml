@@ -91,6 +91,37 @@ groups:
           summary: "Most op-nodes of {{ $labels.job }} refuse block {{ $value }}"
           description: "Only the leader's op-node builds on it, and nobody can take over. `conductorctl doctor` names the nodes, and the command that goes back to the block before."
 
+      - alert: OpConductorReorgUnproven
+        expr: max by (job) (op_conductor_unproven_reorg) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "The chain of {{ $labels.job }} waits for proof of a reorg of L1"
+          description: "An op-node went back, and no majority can tell whether L1 has reorganised. `conductorctl doctor` on the leader says how to check L1, and how to go on."
+
+      - alert: OpConductorL1EndpointUseless
+        expr: op_conductor_l1_endpoint{state=~"silent|other_chain"} == 1
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "The L1 endpoint of {{ $labels.instance }} is in the state {{ $labels.state }}"
+          description: "It does not answer, or serves another network. Without it, a reorg of L1 is harder to prove. Check --l1.rpc."
+
+      - alert: OpConductorL1EndpointBehind
+        expr: op_conductor_l1_endpoint_lag_blocks > 5
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "The L1 endpoint of {{ $labels.instance }} is {{ $value }} blocks behind"
+          description: "While it is behind, it proves no reorg of L1. Repair that L1 node, or set --l1.rpc to another one."
+
+      - alert: OpConductorKeptBlocksCapped
+        expr: op_conductor_kept_capped == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} no longer keeps all blocks that are not safe"
+          description: "The chain goes on, but the oldest of them are lost if all execution clients lose them. Check op-batcher, then --raft.keep-bytes and the free space."
+
       - alert: OpConductorNoSpare
         expr: sum by (job) (op_conductor_ready) < 2
         for: 2m

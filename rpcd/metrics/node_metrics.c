@@ -243,6 +243,37 @@ static void put_raft(struct text *out, const struct page_consensus *p)
         put_server(out, "op_conductor_peer_queued_bytes", &p->servers[i], (double)p->servers[i].queued_bytes);
 }
 
+static void put_chain(struct text *out, const struct page_consensus *p)
+{
+    metrics_put_gauge(out, "op_conductor_kept_blocks", "Newest blocks that this node can give to op-node.",
+                      p->kept_count);
+    metrics_put_gauge(out, "op_conductor_kept_bytes", "Size of the kept blocks.", p->kept_bytes);
+    metrics_put_gauge(out, "op_conductor_kept_limit_bytes",
+                      "The limit for this: --raft.keep-bytes, or less if the disk is short of space.",
+                      p->kept_limit_bytes);
+    metrics_put_gauge(out, "op_conductor_kept_capped", "1 while that limit has cost blocks that are not safe yet.",
+                      p->kept_is_capped != 0);
+    metrics_put_gauge(out, "op_conductor_unproven_reorg",
+                      "1 while the chain stands still, because no majority can tell whether L1 has reorganised.",
+                      heads_is_known(&p->unproven));
+}
+
+/* Of this node only. Outside of a cluster, nothing is known of it. */
+static void put_l1_endpoint(struct text *out, const struct page_consensus *p, const char *own_id)
+{
+    const struct page_server *self = NULL;
+    for (uint64_t i = 0; i < p->server_count; i++)
+        if (strcmp(p->servers[i].id, own_id) == 0 && p->servers[i].record_age_ms != UINT64_MAX)
+            self = &p->servers[i];
+    metrics_put_head(out, "op_conductor_l1_endpoint", "gauge", "1 for the state of this node's L1 endpoint.");
+    for (uint64_t state = 0; state < L1_ENDPOINT_COUNT; state++)
+        text_put(out, "op_conductor_l1_endpoint{state=\"%s\"} %d\n", heads_endpoint_state_name(state),
+                 self != NULL && self->record.facts.endpoint_state == state);
+    metrics_put_gauge(out, "op_conductor_l1_endpoint_lag_blocks",
+                      "How far it is behind the newest L1 block that a member knows.",
+                      self != NULL ? heads_endpoint_lag(p, self) : 0);
+}
+
 /* The standard process metrics, summed over the supervisor and the workers. op-node is not included. */
 static void put_process(const struct status *status, struct text *out, const struct page_supervisor *p,
                         struct metrics_cpu *cpu)
@@ -294,5 +325,7 @@ void metrics_put_pages(const struct status *status, struct metrics_cpu *cpu, str
     put_children(status, out, &supervisor);
     put_flashblocks(status, out, &supervisor);
     put_raft(out, &consensus);
+    put_chain(out, &consensus);
+    put_l1_endpoint(out, &consensus, status->config->server_id);
     put_process(status, out, &supervisor, cpu);
 }

@@ -38,6 +38,49 @@ static void describe_request(const struct event_record *r, char *ret, size_t siz
         snprintf(ret, size, "operator request: %s%s%s", r->subject, r->text[0] != '\0' ? " " : "", r->text);
 }
 
+static void describe_finding(const struct event_record *r, char *ret, size_t size)
+{
+    const uint64_t lost = r->evidence.lost.number, found = r->evidence.found.number;
+    switch (r->code) {
+    case EVIDENCE_L1_HASH:
+        snprintf(ret, size, "L1 has another block %" PRIu64 " than they build on", lost);
+        return;
+    case EVIDENCE_NEW_ORIGIN:
+        snprintf(ret, size, "the sequencer builds on another L1 block %" PRIu64 " now", lost);
+        return;
+    case EVIDENCE_WENT_BACK:
+        snprintf(ret, size, "at L1 block %" PRIu64 ", the op-nodes left all that builds on L1 block %" PRIu64, found,
+                 lost);
+        return;
+    case EVIDENCE_DERIVED:
+        snprintf(ret, size, "block %" PRIu64 " was derived from L1, and contradicts block %" PRIu64, found, lost);
+        return;
+    case EVIDENCE_BAD_HASH:
+        snprintf(ret, size, "the hash of block %" PRIu64 " does not match its contents", lost);
+        return;
+    case EVIDENCE_REFUSED:
+        snprintf(ret, size, "the op-nodes refuse block %" PRIu64, lost);
+        return;
+    case EVIDENCE_OPERATOR:
+        snprintf(ret, size, "an operator chose this head");
+        return;
+    case EVIDENCE_DESCENDS:
+        snprintf(ret, size, "block %" PRIu64 " builds on the consensus head", found);
+        return;
+    default:
+        snprintf(ret, size, "a kind that this version does not know (%d)", (int)r->code);
+    }
+}
+
+static void append_evidence(const struct event_record *r, char *ret, size_t size)
+{
+    char finding[160];
+    const size_t len = strlen(ret);
+    describe_finding(r, finding, sizeof finding);
+    snprintf(ret + len, size - len, ". Evidence: %s. Witnesses: %s (%" PRIu32 " of %" PRIu32 " voters)", finding,
+             r->detail[0] != '\0' ? r->detail : "none", r->evidence.witness_count, r->evidence.voters);
+}
+
 static void describe_head(const struct event_record *r, char *ret, size_t size)
 {
     static const struct {
@@ -53,6 +96,8 @@ static void describe_head(const struct event_record *r, char *ret, size_t size)
     for (size_t i = 0; i < sizeof known / sizeof known[0]; i++)
         if (strcmp(r->subject, known[i].subject) == 0)
             snprintf(ret, size, "%s %" PRIu64 " (%s)", known[i].sentence, r->head.number, r->text);
+    if (event_has_evidence(r))
+        append_evidence(r, ret, size);
 }
 
 void event_sentence_make(const struct event_record *r, char *ret, size_t size)

@@ -16,9 +16,39 @@ static void put_member(struct text *o, const char *name, const char *text)
     text_add_json(o, clean);
 }
 
-static void put_event(struct text *o, const struct event_record *r)
+static void put_block(struct text *o, const char *name, const struct block_id *b)
 {
     static const struct block_id none;
+    text_put(o, ",\"%s\":", name);
+    if (!block_id_equal(b, &none))
+        status_put_block(o, b);
+    else
+        text_put(o, "null");
+}
+
+static void put_evidence(struct text *o, const struct event_record *r)
+{
+    char names[EVENT_DETAIL_SIZE], *rest = NULL;
+    const char *comma = "";
+    if (!event_has_evidence(r)) {
+        text_put(o, ",\"evidence\":null");
+        return;
+    }
+    text_put(o, ",\"evidence\":{\"kind\":\"%s\"", event_evidence_name(r));
+    put_block(o, "lost", &r->evidence.lost);
+    put_block(o, "found", &r->evidence.found);
+    text_put(o, ",\"witnesses\":[");
+    event_copy_text(names, sizeof names, r->detail);
+    for (char *name = strtok_r(names, ", ", &rest); name != NULL; name = strtok_r(NULL, ", ", &rest), comma = ",") {
+        text_put(o, "%s", comma);
+        text_add_json(o, name);
+    }
+    text_put(o, "],\"witness_count\":%" PRIu32 ",\"voters\":%" PRIu32 "}", r->evidence.witness_count,
+             r->evidence.voters);
+}
+
+static void put_event(struct text *o, const struct event_record *r)
+{
     char sentence[EVENT_SENTENCE_SIZE];
     event_sentence_make(r, sentence, sizeof sentence);
     text_put(o, "{\"sequence\":%" PRIu64 ",\"run\":%" PRIu32 ",\"time_ms\":%" PRIu64 ",\"mono_us\":%" PRIu64,
@@ -29,11 +59,8 @@ static void put_event(struct text *o, const struct event_record *r)
     put_member(o, "why", r->text);
     put_member(o, "detail", r->detail);
     text_put(o, ",\"code\":%" PRId32 ",\"term\":%" PRIu64, r->code, r->term);
-    text_put(o, ",\"head\":");
-    if (memcmp(&r->head, &none, sizeof none) != 0)
-        status_put_block(o, &r->head);
-    else
-        text_put(o, "null");
+    put_block(o, "head", &r->head);
+    put_evidence(o, r);
     text_put(o, ",\"duration_us\":%" PRIu64 ",\"count\":%" PRIu64 ",\"repeats\":%" PRIu32 "}", r->duration_us, r->count,
              r->repeats);
 }

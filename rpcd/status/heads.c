@@ -42,3 +42,30 @@ bool heads_are_forked(const struct page_consensus *c, const struct page_server *
             are_rivals(&member->record.safe_head, &leader->record.safe_head) ||
             are_rivals(&member->record.unsafe_origin, &leader->record.unsafe_origin));
 }
+
+const char *heads_endpoint_state_name(uint64_t state)
+{
+    static const char *const names[L1_ENDPOINT_COUNT] = {[L1_ENDPOINT_NONE] = "none",
+                                                         [L1_ENDPOINT_SILENT] = "silent",
+                                                         [L1_ENDPOINT_OTHER_CHAIN] = "other_chain",
+                                                         [L1_ENDPOINT_ANSWERS] = "answers"};
+    return state < L1_ENDPOINT_COUNT ? names[state] : "unknown";
+}
+
+uint64_t heads_endpoint_lag(const struct page_consensus *c, const struct page_server *member)
+{
+    const uint64_t own = member->record.facts.endpoint.head.number;
+    uint64_t highest = own;
+    if (member->record_age_ms > REPORT_MAX_MS || member->record.facts.endpoint_state != L1_ENDPOINT_ANSWERS)
+        return 0;
+    for (uint64_t i = 0; i < c->server_count; i++) {
+        const struct chain_facts *f = &c->servers[i].record.facts;
+        if (c->servers[i].record_age_ms > REPORT_MAX_MS || chain_id_differs(&f->chain, &c->chain))
+            continue;
+        if (f->endpoint_state == L1_ENDPOINT_ANSWERS && f->endpoint.head.number > highest)
+            highest = f->endpoint.head.number;
+        if (f->node_l1.head.number > highest)
+            highest = f->node_l1.head.number;
+    }
+    return highest - own;
+}

@@ -25,6 +25,11 @@
  *   refused_block   the lowest block of the cluster that most op-nodes refuse; null: none
  *   majority_head   the head to go back to: its parent, or the highest head of the op-nodes if they have all lost more
  *                   blocks than the conductors keep; null: no need
+ *   unproven        an op-node went back to this block, the chain stands still, and no majority can tell whether L1
+ *                   has reorganised; null: it is not so
+ *   chain           {l1_id, l2_id, genesis} of the cluster; null while unknown
+ *   kept            {blocks, bytes, limit_bytes, capped}: the newest blocks that this node can give to op-node;
+ *                   capped: the limit has cost blocks that are not safe yet
  *   window          {payloads, bytes}
  *   cluster_id      hex, "" before the node is in a cluster
  *   level, highest_level    the entries and messages that the cluster uses, and that this release knows
@@ -36,7 +41,8 @@
  *                   forked: its op-node is on another branch than the leader's;
  *                   contact_age_ms null, level 0 = never heard;
  *                   record null or {age_ms, ready_reason, paused, sequencing, unsafe_head, safe_head, wall_ms,
- *                   priority}
+ *                   priority, chain, node_id, l1_endpoint}; chain and node_id ("": unknown) are op-node's;
+ *                   l1_endpoint is {state, chain_id, head, lag}: see heads.h
  *   outside         why this node is not a member, although it was one or is meant to be; else "" */
 #ifndef OC_RPCD_STATUS_STATUS_H
 #define OC_RPCD_STATUS_STATUS_H

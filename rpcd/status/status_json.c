@@ -83,7 +83,32 @@ static const char *role_name(bool is_fresh, uint32_t state)
     return is_fresh ? PICK(names, state) : "unknown";
 }
 
-static void put_record(struct text *o, const struct page_server *s)
+static void put_chain(struct text *o, const struct chain_id *c)
+{
+    char hex[2 * HASH_SIZE];
+    hex_encode(c->genesis, HASH_SIZE, hex);
+    if (chain_id_is_known(c))
+        text_put(o, ",\"chain\":{\"l1_id\":%" PRIu64 ",\"l2_id\":%" PRIu64 ",\"genesis\":\"0x%.*s\"}", c->l1_id,
+                 c->l2_id, (int)sizeof hex, hex);
+    else
+        text_put(o, ",\"chain\":null");
+}
+
+static void put_facts(struct text *o, const struct page_consensus *p, const struct page_server *s)
+{
+    const struct chain_facts *f = &s->record.facts;
+    put_chain(o, &f->chain);
+    if (f->node_id != 0)
+        text_put(o, ",\"node_id\":\"%016" PRIx64 "\"", f->node_id);
+    else
+        text_put(o, ",\"node_id\":\"\"");
+    text_put(o, ",\"l1_endpoint\":{\"state\":\"%s\",\"chain_id\":%" PRIu64 ",\"lag\":%" PRIu64 ",\"head\":",
+             heads_endpoint_state_name(f->endpoint_state), f->endpoint_id, heads_endpoint_lag(p, s));
+    put_block(o, f->endpoint_state == L1_ENDPOINT_ANSWERS, &f->endpoint.head);
+    text_put(o, "}");
+}
+
+static void put_record(struct text *o, const struct page_consensus *p, const struct page_server *s)
 {
     if (s->record_age_ms == UINT64_MAX) {
         text_put(o, "null");
@@ -95,6 +120,7 @@ static void put_record(struct text *o, const struct page_server *s)
     put_block(o, true, &s->record.unsafe_head);
     text_put(o, ",\"safe_head\":");
     put_block(o, true, &s->record.safe_head);
+    put_facts(o, p, s);
     text_put(o, ",\"wall_ms\":%" PRIu64 ",\"priority\":%" PRIu64 "}", s->record.wall_ms, s->record.priority);
 }
 
@@ -125,7 +151,7 @@ static void put_servers(struct text *o, const struct page_consensus *p)
         text_put(o, ",\"refusal\":");
         text_add_json(o, s->refusal);
         text_put(o, ",\"record\":");
-        put_record(o, s);
+        put_record(o, p, s);
         text_put(o, "}");
     }
     text_put(o, "]");
@@ -205,6 +231,11 @@ static void put_consensus(struct text *o, const struct page_consensus *p, bool i
     text_add_json(o, p->outside);
     text_put(o, ",\"majority_head\":");
     put_block(o, true, &p->majority_head);
+    text_put(o, ",\"unproven\":");
+    put_block(o, true, &p->unproven);
+    put_chain(o, &p->chain);
+    text_put(o, ",\"kept\":{\"blocks\":%" PRIu64 ",\"bytes\":%" PRIu64 ",\"limit_bytes\":%" PRIu64 ",\"capped\":%s}",
+             p->kept_count, p->kept_bytes, p->kept_limit_bytes, bool_text(p->kept_is_capped != 0));
     text_put(o, ",\"level\":%" PRIu64 ",\"highest_level\":%" PRIu64, p->level, p->highest_level);
     hex_encode(p->cluster_id, sizeof p->cluster_id, hex);
     int id_len = memcmp(p->cluster_id, no_cluster, sizeof no_cluster) == 0 ? 0 : (int)sizeof hex;

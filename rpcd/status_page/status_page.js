@@ -193,6 +193,11 @@
       ['commits here', count(status.commits) + (status.commits_failed ? ', ' + count(status.commits_failed) + ' failed' : '')],
       ['window', count(status.window.payloads) + ' payloads, ' + (status.window.bytes / 1e6).toFixed(1) + ' MB'],
       ['term', count(status.term)], ['membership', 'version ' + count(status.membership_version)]);
+    const kept = status.kept;
+    facts.push(['kept blocks', [count(kept.blocks) + ', ' + (kept.bytes / 1e6).toFixed(1) + ' MB' + (kept.capped ? ', at the limit' : ''), kept.capped ? 's-warn' : '']]);
+    if (status.chain) facts.push(['chain', status.chain.l2_id + ' on L1 ' + status.chain.l1_id]);
+    const own = all.find(d => d.member.id === self), l1 = own && own.member.record && own.member.record.l1_endpoint;
+    if (l1) facts.push(['L1 endpoint', l1.head ? 'at block ' + count(l1.head.number) : [l1.state.replace('_', ' '), l1.state === 'none' ? '' : 's-warn']]);
     const relay = status.flashblocks;
     if (relay) facts.push(['flashblocks', [relay.text, relay.state === 'forwarding' ? 's-good' : relay.state === 'standby' ? '' : 's-bad']]);
     fill('facts', facts.map(f => row(f[0], [f[1]])));
@@ -213,6 +218,8 @@
     const extra = [e.duration_us ? duration(e.duration_us) : '', e.repeats > 8 ? e.repeats + ' in a row' : ''].filter(Boolean).join(', ');
     if (extra) item.append(make('em', {}, extra));
     if (e.kind === 'process_down' && e.detail) item.append(make('pre', {}, e.detail));
+    const blocks = e.evidence ? ['lost', 'found'].filter(key => e.evidence[key]) : [];
+    if (blocks.length) item.append(make('pre', {}, blocks.map(key => key + ': ' + e.evidence[key].number + ' ' + e.evidence[key].hash).join('\n')));
     return item;
   }
   function showEvents(events) {

@@ -116,6 +116,10 @@ void summary_judge(const struct page_consensus *c, const struct page_supervisor 
         set(ret, VERDICT_BAD, "This node is not in a cluster yet: bootstrap it, or add it on the leader.");
     else if (c->leader_id[0] == '\0')
         set(ret, VERDICT_BAD, "This node knows no leader, so it cannot commit blocks.");
+    else if (hash_is_known(c->unproven.hash))
+        set(ret, VERDICT_BAD,
+            "The chain stands still: no majority can tell whether L1 has reorganised. conductorctl doctor says what to "
+            "do.");
     else if (c->transferring != 0)
         set(ret, VERDICT_WARN, "Leadership is being handed over.");
     else

@@ -15,6 +15,21 @@ const char *event_kind_name(uint32_t kind)
     return kind < EVENT_KIND_COUNT && kind_names[kind] != NULL ? kind_names[kind] : "unknown";
 }
 
+bool event_has_evidence(const struct event_record *r)
+{
+    return r->kind == RECORDED_HEAD && r->code != EVIDENCE_NONE;
+}
+
+const char *event_evidence_name(const struct event_record *r)
+{
+    static const char *const names[EVIDENCE_KIND_COUNT] = {
+        [EVIDENCE_L1_HASH] = "l1_hash",   [EVIDENCE_NEW_ORIGIN] = "new_origin", [EVIDENCE_WENT_BACK] = "went_back",
+        [EVIDENCE_DERIVED] = "derived",   [EVIDENCE_BAD_HASH] = "bad_hash",     [EVIDENCE_REFUSED] = "refused",
+        [EVIDENCE_OPERATOR] = "operator", [EVIDENCE_DESCENDS] = "descends",
+    };
+    return r->code > 0 && r->code < EVIDENCE_KIND_COUNT ? names[r->code] : "unknown";
+}
+
 void event_record_seal(struct event_record *r)
 {
     r->subject[sizeof r->subject - 1] = '\0';

@@ -32,7 +32,7 @@
     X(READY, "ready")             /* code: enum ready_reason; text: the reason in words */                             \
     X(MEMBERSHIP, "membership")   /* count: version; detail: the servers */                                            \
     X(OPERATOR, "operator")       /* subject: the request; text: its arguments, or the error if there is a code */     \
-    X(HEAD, "unsafe_head")        /* subject: left, ahead, replaced or adopted; head: the payload */                   \
+    X(HEAD, "unsafe_head")        /* subject: left, ahead, rewound or adopted; code: enum evidence_kind */             \
     X(CONTACT, "contact")         /* subject: a member; code: 1 regained, 0 lost; duration: without contact */         \
     X(REPAIR, "repair")           /* subject: a server; text: what the cluster does about it by itself */
 
@@ -42,6 +42,13 @@ enum event_kind {
     EVENT_KINDS(X)
 #undef X
         EVENT_KIND_COUNT
+};
+
+/* Of an unsafe_head event whose code is not 0. A release that does not know it reads only the names, as the detail. */
+struct event_evidence {
+    char witnesses[TEXT_SIZE]; /* their names, with ", " between them */
+    uint32_t witness_count, voters;
+    struct block_id lost, found; /* see enum evidence_kind */
 };
 
 struct event_record {
@@ -59,14 +66,22 @@ struct event_record {
     uint64_t reserved;
     char subject[SERVER_ID_SIZE];
     char text[TEXT_SIZE];
-    char detail[EVENT_DETAIL_SIZE]; /* may have several lines */
+    union {
+        char detail[EVENT_DETAIL_SIZE]; /* may have several lines */
+        struct event_evidence evidence;
+    };
     uint32_t reserved2;
     uint32_t checksum; /* CRC-32C of everything before it */
 };
 _Static_assert(sizeof(struct event_record) == EVENT_RECORD_BYTES, "records have one size");
+_Static_assert(sizeof(struct event_evidence) < EVENT_DETAIL_SIZE, "the detail ends with a NUL");
 
 /* "leadership", …; "unknown" for a kind that this version does not have. */
 const char *event_kind_name(uint32_t kind);
+
+bool event_has_evidence(const struct event_record *r);
+/* "l1_hash", …; "unknown" for a kind that this version does not have. */
+const char *event_evidence_name(const struct event_record *r);
 
 /* Terminates the strings and sets the checksum. */
 void event_record_seal(struct event_record *r);

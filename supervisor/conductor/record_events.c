@@ -216,6 +216,20 @@ void events_note_successor(struct conductor *c, bool seen)
 
 /* ---- the head ---- */
 
+static void add_evidence(struct event_record *r, const struct msg_head_event *m)
+{
+    char names[sizeof m->witnesses];
+    struct event_evidence *e = &r->evidence;
+    snprintf(names, sizeof names, "%.*s", (int)sizeof names - 1, m->witnesses);
+    event_copy_text(e->witnesses, sizeof e->witnesses, names);
+    while (e->witness_count < CLUSTER_SERVERS_MAX && m->evidence.witnesses[e->witness_count] != 0)
+        e->witness_count++;
+    e->voters = m->evidence.voters;
+    e->lost = m->evidence.lost;
+    e->found = m->evidence.found;
+    r->code = (int32_t)m->evidence.kind;
+}
+
 void events_note_head(struct conductor *c, const struct msg_head_event *m)
 {
     static const char *const names[] = {
@@ -227,6 +241,8 @@ void events_note_head(struct conductor *c, const struct msg_head_event *m)
     snprintf(text, sizeof text, "consensus head %" PRIu64 ", from %" PRIu64, m->head.number, m->from_number);
     struct event_record r = event_record_make(RECORDED_HEAD, names[m->kind], text);
     r.head = m->block;
+    if (m->evidence.kind != EVIDENCE_NONE)
+        add_evidence(&r, m);
     events_put(c, &r);
 }
 

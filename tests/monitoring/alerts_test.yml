@@ -16,6 +16,11 @@ tests:
       - {series: 'op_conductor_node_l1_lag_seconds{job="conductors",instance="a"}', values: '180x200'}
       - {series: 'op_conductor_forked_members{job="conductors",instance="a"}', values: '0x100 1x5 0x95'}
       - {series: 'op_conductor_refused_block_number{job="conductors",instance="a"}', values: '0x200'}
+      - {series: 'op_conductor_unproven_reorg{job="conductors",instance="a"}', values: '0x200'}
+      - {series: 'op_conductor_l1_endpoint{job="conductors",instance="a",state="none"}', values: '1x200'}
+      - {series: 'op_conductor_l1_endpoint{job="conductors",instance="a",state="silent"}', values: '0x185 1x15'}
+      - {series: 'op_conductor_l1_endpoint_lag_blocks{job="conductors",instance="a"}', values: '5x200'}
+      - {series: 'op_conductor_kept_capped{job="conductors",instance="a"}', values: '0x200'}
       - {series: 'op_conductor_paused{job="conductors",instance="a"}', values: '0x200'}
       - {series: 'op_conductor_stopped{job="conductors",instance="a"}', values: '0x200'}
       - {series: 'op_conductor_leader_overridden{job="conductors",instance="a"}', values: '0x200'}
@@ -100,6 +105,10 @@ tests:
       - {eval_time: 16m, alertname: OpConductorForked}
       - {eval_time: 16m, alertname: OpConductorUnsafeReorg}
       - {eval_time: 16m, alertname: OpConductorBlockRefused}
+      - {eval_time: 16m, alertname: OpConductorReorgUnproven}
+      - {eval_time: 16m, alertname: OpConductorL1EndpointUseless}
+      - {eval_time: 16m, alertname: OpConductorL1EndpointBehind}
+      - {eval_time: 16m, alertname: OpConductorKeptBlocksCapped}
       - {eval_time: 16m, alertname: OpConductorNoSpare}
       - {eval_time: 16m, alertname: OpConductorUnhealthy}
       - {eval_time: 16m, alertname: OpConductorPeerLost}
@@ -260,6 +269,63 @@ tests:
             exp_annotations:
               summary: "Most op-nodes of conductors refuse block 77"
               description: "Only the leader's op-node builds on it, and nobody can take over. `conductorctl doctor` names the nodes, and the command that goes back to the block before."
+  - name: nobody can prove a reorg
+    interval: 5s
+    input_series:
+      - {series: 'op_conductor_unproven_reorg{job="conductors",instance="a"}', values: '0x10 1x50'}
+    alert_rule_test:
+      - {eval_time: 50s, alertname: OpConductorReorgUnproven}
+      - eval_time: 55s
+        alertname: OpConductorReorgUnproven
+        exp_alerts:
+          - exp_labels: {severity: critical, job: conductors}
+            exp_annotations:
+              summary: "The chain of conductors waits for proof of a reorg of L1"
+              description: "An op-node went back, and no majority can tell whether L1 has reorganised. `conductorctl doctor` on the leader says how to check L1, and how to go on."
+  - name: an L1 endpoint is silent, or of another chain
+    interval: 5s
+    input_series:
+      - {series: 'op_conductor_l1_endpoint{job="conductors",instance="a",state="silent"}', values: '0x10 1x50'}
+      - {series: 'op_conductor_l1_endpoint{job="conductors",instance="b",state="other_chain"}', values: '0x10 1x50'}
+    alert_rule_test:
+      - {eval_time: 170s, alertname: OpConductorL1EndpointUseless}
+      - eval_time: 175s
+        alertname: OpConductorL1EndpointUseless
+        exp_alerts:
+          - exp_labels: {severity: warning, job: conductors, instance: a, state: silent}
+            exp_annotations:
+              summary: "The L1 endpoint of a is in the state silent"
+              description: "It does not answer, or serves another network. Without it, a reorg of L1 is harder to prove. Check --l1.rpc."
+          - exp_labels: {severity: warning, job: conductors, instance: b, state: other_chain}
+            exp_annotations:
+              summary: "The L1 endpoint of b is in the state other_chain"
+              description: "It does not answer, or serves another network. Without it, a reorg of L1 is harder to prove. Check --l1.rpc."
+  - name: an L1 endpoint is stuck
+    interval: 5s
+    input_series:
+      - {series: 'op_conductor_l1_endpoint_lag_blocks{job="conductors",instance="a"}', values: '0x10 6x50'}
+    alert_rule_test:
+      - {eval_time: 170s, alertname: OpConductorL1EndpointBehind}
+      - eval_time: 175s
+        alertname: OpConductorL1EndpointBehind
+        exp_alerts:
+          - exp_labels: {severity: warning, job: conductors, instance: a}
+            exp_annotations:
+              summary: "The L1 endpoint of a is 6 blocks behind"
+              description: "While it is behind, it proves no reorg of L1. Repair that L1 node, or set --l1.rpc to another one."
+  - name: the kept blocks reach their cap
+    interval: 5s
+    input_series:
+      - {series: 'op_conductor_kept_capped{job="conductors",instance="a"}', values: '0x10 1x50'}
+    alert_rule_test:
+      - {eval_time: 110s, alertname: OpConductorKeptBlocksCapped}
+      - eval_time: 115s
+        alertname: OpConductorKeptBlocksCapped
+        exp_alerts:
+          - exp_labels: {severity: warning, job: conductors, instance: a}
+            exp_annotations:
+              summary: "a no longer keeps all blocks that are not safe"
+              description: "The chain goes on, but the oldest of them are lost if all execution clients lose them. Check op-batcher, then --raft.keep-bytes and the free space."
   - name: nobody could take over
     interval: 5s
     input_series:

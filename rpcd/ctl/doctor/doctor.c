@@ -23,6 +23,7 @@ static void print_json(const struct doctor_report *r)
         (void)cJSON_AddStringToObject(item, "check", r->findings[i].check);
         (void)cJSON_AddStringToObject(item, "text", r->findings[i].text);
         (void)cJSON_AddStringToObject(item, "fix", r->findings[i].fix);
+        (void)cJSON_AddStringToObject(item, "advice", r->findings[i].advice);
         (void)cJSON_AddItemToArray(list, item);
     }
     ctl_print_json_line(list);
@@ -38,6 +39,8 @@ static void print_text(const struct doctor_report *r)
         printf("%-8s %s\n", names[f->severity], f->text);
         if (f->fix[0] != '\0')
             printf("%-8s fix: %s\n", "", f->fix);
+        if (f->advice[0] != '\0')
+            printf("%-8s advice: %s\n", "", f->advice);
     }
     printf("%u error%s, %u warning%s\n", counts[DOCTOR_ERROR], counts[DOCTOR_ERROR] == 1 ? "" : "s",
            counts[DOCTOR_WARNING], counts[DOCTOR_WARNING] == 1 ? "" : "s");
@@ -51,6 +54,15 @@ static void check_peers(struct doctor_report *r, const struct ctl_request *req, 
         doctor_judge_peer(r, status, ctl_hide_password(req->words[i]), peer);
         cJSON_Delete(peer);
     }
+}
+
+static void check_unproven(struct doctor_report *r, const struct ctl_request *req, const cJSON *status)
+{
+    cJSON *payload = NULL;
+    if (cJSON_IsObject(field_get(status, "unproven")))
+        (void)ctl_call_within(NULL, req->rpc, "conductor_latestUnsafePayload", "[]", CALL_TIMEOUT_MS, &payload);
+    doctor_judge_unproven(r, status, payload);
+    cJSON_Delete(payload);
 }
 
 /* Only the leader passes this question on to its op-node. */
@@ -95,6 +107,8 @@ int ctl_doctor(const struct ctl_request *req)
     doctor_judge_node(r, status);
     doctor_judge_cluster(r, status);
     doctor_judge_l1(r, status);
+    doctor_judge_evidence(r, status);
+    check_unproven(r, req, status);
     check_peers(r, req, status);
     if (req->dir != NULL)
         check_disk(r, req);

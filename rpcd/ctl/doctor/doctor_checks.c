@@ -10,9 +10,8 @@
 #include <string.h>
 #include <time.h>
 
-/* A member is in contact if it was heard, and has reported its state, within these times. */
+/* A member is in contact if it was heard within this time, and its report is not old. */
 #define CONTACT_MAX_MS 2000
-#define RECORD_MAX_MS 3000
 /* At this difference, a conductor stops judging the age of blocks by its clock. */
 #define CLOCK_ERROR_MS 2000
 #define CLOCK_WARNING_MS 500
@@ -29,10 +28,19 @@ void doctor_add(struct doctor_report *r, enum doctor_severity severity, const ch
     struct doctor_finding *f = &r->findings[r->count++];
     f->severity = severity;
     f->check = check;
+    f->advice = "";
     va_start(args, format);
     vsnprintf(f->text, sizeof f->text, format, args);
     va_end(args);
     snprintf(f->fix, sizeof f->fix, "%s", severity == DOCTOR_OK ? "" : fix);
+}
+
+void doctor_advise(struct doctor_report *r, const char *check, const char *advice, const char *text)
+{
+    const unsigned at = r->count;
+    doctor_add(r, DOCTOR_OK, check, "", "%s", text);
+    if (r->count > at)
+        r->findings[at].advice = advice;
 }
 
 enum doctor_severity doctor_worst(const struct doctor_report *r)
@@ -121,6 +129,8 @@ static void judge_readiness(struct doctor_report *r, const char *reason)
          "of the cluster that sequences"},
         {"lagging", DOCTOR_WARNING, "op-node's head is too far behind",
          "wait until it has caught up. If it does not, check op-node's peers"},
+        {"comparing_with_l1", DOCTOR_WARNING, "op-node went back, and consensus waits for evidence of a reorg of L1",
+         "wait a minute. If it stays so, compare the L1 endpoints of the op-nodes"},
         {"held_down", DOCTOR_WARNING, "this node gave up leadership a moment ago",
          "wait a few seconds. conductorctl events shows the reason"},
     };
@@ -179,12 +189,25 @@ static void judge_flashblocks(struct doctor_report *r, const cJSON *status)
                "flashblocks: %s", field_text(relay, "text"));
 }
 
+void doctor_judge_kept_blocks(struct doctor_report *r, const cJSON *status)
+{
+    const cJSON *kept = field_get(status, "kept");
+    if (field_is(kept, "capped"))
+        doctor_add(r, DOCTOR_WARNING, "kept-blocks",
+                   "check that op-batcher runs: safe blocks need not be kept. Or raise --raft.keep-bytes, and give the "
+                   "disk of --raft.storage.dir more free space",
+                   "this node keeps only the newest %" PRIu64 " blocks, because its limit is %.0f MB. Older ones that "
+                   "are not safe yet are lost if all execution clients lose them",
+                   field_number(kept, "blocks"), (double)field_number(kept, "limit_bytes") / 1e6);
+}
+
 void doctor_judge_node(struct doctor_report *r, const cJSON *status)
 {
     judge_processes(r, status);
     judge_op_node(r, status);
     judge_readiness(r, field_text(status, "ready_reason"));
     judge_switches(r, status);
+    doctor_judge_kept_blocks(r, status);
     judge_certificate(r, status);
     judge_flashblocks(r, status);
 }
@@ -204,7 +227,7 @@ static bool is_in_contact(const cJSON *status, const cJSON *server)
     if (member_is_self(status, server))
         return true;
     return cJSON_IsNumber(age) && field_number(server, "contact_age_ms") <= CONTACT_MAX_MS && cJSON_IsObject(record) &&
-           field_number(record, "age_ms") <= RECORD_MAX_MS;
+           field_number(record, "age_ms") <= DOCTOR_RECORD_MAX_MS;
 }
 
 static int64_t clock_of(const cJSON *server)

@@ -27,6 +27,39 @@ static void print_head(FILE *out, const char *label, const cJSON *head)
         fprintf(out, "%-14s none\n", label);
 }
 
+static void print_endpoints(FILE *out, const cJSON *s)
+{
+    const char *label = "L1 endpoints";
+    const cJSON *server;
+    cJSON_ArrayForEach(server, field_get(s, "servers"))
+    {
+        const cJSON *endpoint = field_get(field_get(server, "record"), "l1_endpoint");
+        if (endpoint == NULL)
+            continue;
+        fprintf(out, "%-14s %s: %s", label, text(server, "id"), text(endpoint, "state"));
+        if (cJSON_IsObject(field_get(endpoint, "head")))
+            fprintf(out, ", at block %" PRIu64, field_number(field_get(endpoint, "head"), "number"));
+        fprintf(out, "\n");
+        label = "";
+    }
+}
+
+static void print_chain(FILE *out, const cJSON *s)
+{
+    const cJSON *chain = field_get(s, "chain"), *kept = field_get(s, "kept");
+    if (cJSON_IsObject(field_get(s, "unproven")))
+        fprintf(out, "%-14s an op-node went back to %" PRIu64 " (see conductorctl doctor)\n", "unproven reorg",
+                field_number(field_get(s, "unproven"), "number"));
+    if (cJSON_IsObject(chain))
+        fprintf(out, "%-14s %" PRIu64 " on L1 %" PRIu64 ", genesis %s\n", "chain", field_number(chain, "l2_id"),
+                field_number(chain, "l1_id"), text(chain, "genesis"));
+    if (cJSON_IsObject(kept))
+        fprintf(out, "%-14s %" PRIu64 ", %.1f of %.0f MB%s\n", "kept blocks", field_number(kept, "blocks"),
+                (double)field_number(kept, "bytes") / 1e6, (double)field_number(kept, "limit_bytes") / 1e6,
+                field_is(kept, "capped") ? ", at the limit (see conductorctl doctor)" : "");
+    print_endpoints(out, s);
+}
+
 void ctl_print_status(FILE *out, const cJSON *s)
 {
     const cJSON *item;
@@ -50,6 +83,7 @@ void ctl_print_status(FILE *out, const cJSON *s)
     print_head(out, "unsafe head", field_get(s, "unsafe_head"));
     print_head(out, "op-node's head", field_get(s, "node_head"));
     print_head(out, "its safe head", field_get(s, "safe_head"));
+    print_chain(out, s);
     fprintf(out, "%-14s %" PRIu64, "commits", field_number(s, "commits"));
     if (field_number(s, "last_commit_us") > 0)
         fprintf(out, ", the last in %" PRIu64 " us", field_number(s, "last_commit_us"));

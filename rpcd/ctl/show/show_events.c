@@ -51,6 +51,14 @@ static void print_detail(FILE *out, const char *label, const char *lines)
     }
 }
 
+static void print_evidence(FILE *out, const cJSON *evidence, const char *key)
+{
+    const cJSON *block = field_get(evidence, key);
+    if (cJSON_IsObject(block))
+        fprintf(out, "    %s, %s: %" PRIu64 " %s\n", field_text(evidence, "kind"), key, field_number(block, "number"),
+                field_text(block, "hash"));
+}
+
 void ctl_print_event(FILE *out, const cJSON *event)
 {
     char when[CTL_TIME_SIZE], took[32];
@@ -62,6 +70,8 @@ void ctl_print_event(FILE *out, const cJSON *event)
     if (field_number(event, "repeats") > REPEATS_KEPT)
         fprintf(out, "  (time %" PRIu64 " in a row)", field_number(event, "repeats"));
     fprintf(out, "\n");
+    print_evidence(out, field_get(event, "evidence"), "lost");
+    print_evidence(out, field_get(event, "evidence"), "found");
     if (strcmp(kind, "process_down") == 0)
         print_detail(out, "| ", field_lines(event, "detail"));
     else if (strcmp(kind, "decision") == 0)

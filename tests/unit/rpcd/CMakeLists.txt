@@ -15,6 +15,8 @@ endforeach()
 oc_add_unit_test(rpcd_events_json SOURCES status/events_json_test.c LIBS oc_rpcd PkgConfig::CJSON)
 oc_add_unit_test(rpcd_batch SOURCES batch_test.c http_helper.c LIBS oc_rpcd)
 oc_add_unit_test(ctl_commands SOURCES ctl/conductorctl_test.c LIBS oc_ctl)
+oc_add_unit_test(ctl_doctor_evidence SOURCES ctl/doctor_evidence_test.c ${CMAKE_SOURCE_DIR}/tests/l1_attributes.c
+                 LIBS oc_ctl oc_rpcd)
 oc_add_unit_test(ctl_secret SOURCES ctl/secret_test.c LIBS oc_ctl)
 oc_add_unit_test(ctl_pki SOURCES ctl/pki_test.c LIBS oc_ctl)
 oc_add_unit_test(relay_gate SOURCES relay/gate_test.c ${CMAKE_SOURCE_DIR}/rpcd/relay/gate.c LIBS oc_rpcd)

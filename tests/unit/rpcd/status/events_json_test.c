@@ -70,6 +70,10 @@ static void every_kind_has_its_sentence(void **state)
         {FROM(HEAD, .subject = "adopted", .head = {.number = 12}, .text = "consensus head 10, from 10"),
          "the chain continued without consensus; adopting the head that a majority reports: 12 (consensus head 10, "
          "from 10)"},
+        {FROM(HEAD, .subject = "rewound", .head = {.number = 7}, .text = "consensus head 10, from 8",
+              .code = EVIDENCE_L1_HASH, .evidence = {"a, c", 2, 3, {.number = 55}, {.number = 55}}),
+         "UNSAFE REORG: the cluster gave up acknowledged blocks; new head: 7 (consensus head 10, from 8). Evidence: L1 "
+         "has another block 55 than they build on. Witnesses: a, c (2 of 3 voters)"},
         {FROM(CONTACT, .subject = "b", .code = 0), "lost contact with b"},
         {FROM(CONTACT, .subject = "b", .code = 1), "regained contact with b"},
         {FROM(REPAIR, .subject = "b", .text = "has lost its storage"), "b has lost its storage"},
@@ -197,12 +201,43 @@ static void events_are_whole_and_well_formed(void **state)
     cJSON_Delete(root);
 }
 
+static void evidence_is_shown_if_the_record_has_it(void **state)
+{
+    struct event_ring *ring = event_ring_new();
+    struct event_reader *reader = event_reader_open(event_ring_fd(ring));
+    struct event_record earlier = FROM(HEAD, .subject = "rewound");
+    struct event_record r =
+        FROM(HEAD, .subject = "rewound", .code = EVIDENCE_BAD_HASH, .evidence = {"a, c", 2, 3, .lost = {8, {0xab}}});
+    char sentence[EVENT_SENTENCE_SIZE];
+    (void)state;
+    (void)event_ring_put(ring, &earlier);
+    (void)event_ring_put(ring, &r);
+    cJSON *root = ask(reader, NULL, 5);
+    const cJSON *first = cJSON_GetObjectItemCaseSensitive(root, "events")->child;
+    assert_true(cJSON_IsNull(cJSON_GetObjectItemCaseSensitive(first, "evidence")));
+    assert_string_equal(text(first->next, "detail"), "a, c");
+    char *json = cJSON_PrintUnformatted(cJSON_GetObjectItemCaseSensitive(first->next, "evidence"));
+    assert_string_equal(json, "{\"kind\":\"bad_hash\",\"lost\":{\"number\":8,\"hash\":"
+                              "\"0xab00000000000000000000000000000000000000000000000000000000000000\"},\"found\":null,"
+                              "\"witnesses\":[\"a\",\"c\"],\"witness_count\":2,\"voters\":3}");
+    for (r.code = 1; r.code <= EVIDENCE_KIND_COUNT; r.code++) {
+        event_sentence_make(&r, sentence, sizeof sentence);
+        assert_int_equal(strstr(sentence, "does not know") != NULL, r.code == EVIDENCE_KIND_COUNT);
+        assert_int_equal(strcmp(event_evidence_name(&r), "unknown") == 0, r.code == EVIDENCE_KIND_COUNT);
+    }
+    free(json);
+    cJSON_Delete(root);
+    event_reader_close(reader);
+    event_ring_free(ring);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_kind_has_its_sentence),
         cmocka_unit_test(pages_come_in_order),
         cmocka_unit_test(events_are_whole_and_well_formed),
+        cmocka_unit_test(evidence_is_shown_if_the_record_has_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

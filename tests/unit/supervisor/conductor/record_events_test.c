@@ -2,6 +2,7 @@
 #include "fake_node.h"
 
 #include "shared/base/err.h"
+#include "supervisor/conductor/record_events.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -282,6 +283,24 @@ static void a_left_head_is_told(void **state)
     assert_string_equal(told(RECORDED_HEAD)->subject, "ahead");
 }
 
+static void a_rewind_is_told_with_its_evidence(void **state)
+{
+    struct msg_head_event m = {.kind = HEAD_REWOUND, .evidence = {EVIDENCE_L1_HASH, 3, {55, {1}}, {55, {2}}, {11, 12}}};
+    (void)state;
+    memset(m.witnesses, 'w', sizeof m.witnesses);
+    events_note_head(f.c, &m);
+    const struct event_record *r = told(RECORDED_HEAD);
+    assert_string_equal(event_evidence_name(r), "l1_hash");
+    assert_true(block_id_equal(&r->evidence.lost, &m.evidence.lost));
+    assert_true(block_id_equal(&r->evidence.found, &m.evidence.found));
+    assert_int_equal(r->evidence.witness_count, 2);
+    assert_int_equal(r->evidence.voters, 3);
+    assert_int_equal(strlen(r->detail), sizeof m.witnesses - 1);
+    m.evidence.kind = EVIDENCE_NONE;
+    events_note_head(f.c, &m);
+    assert_false(event_has_evidence(told(RECORDED_HEAD)));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -296,6 +315,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_silent_member_is_told_once_and_its_return_too, setup, teardown),
         cmocka_unit_test_setup_teardown(nobody_is_called_silent_by_one_who_did_not_listen, setup, teardown),
         cmocka_unit_test_setup_teardown(a_left_head_is_told, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_rewind_is_told_with_its_evidence, setup, teardown),
         cmocka_unit_test_setup_teardown(a_shutdown_waits_for_the_other_and_tells_so, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
