@@ -30,6 +30,8 @@ x-conductor: &conductor
   OP_CONDUCTOR_RPC_PORT: "8547"
   OP_CONDUCTOR_NODE_RPC: http://127.0.0.1:9545
   OP_CONDUCTOR_EXECUTION_RPC: http://127.0.0.1:8545
+  # The simulator serves L1 here. A real URL with a key belongs into an env_file that only you can read.
+  OP_CONDUCTOR_L1_RPC: http://127.0.0.1:9545/l1
   OP_CONDUCTOR_HEALTHCHECK_INTERVAL: "1"
   OP_CONDUCTOR_HEALTHCHECK_UNSAFE_INTERVAL: "10"
   OP_CONDUCTOR_HEALTHCHECK_MIN_PEER_COUNT: "1"

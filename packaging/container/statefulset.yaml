@@ -199,6 +199,8 @@ spec:
             - {name: POD_INDEX, valueFrom: {fieldRef: {fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']"}}}
             # Not a flag, because conductorctl reads it too.
             - {name: OP_CONDUCTOR_RPC_PORT, value: "8547"}
+            # Without this Secret the pod starts all the same, and conductorctl doctor says that it does not ask L1.
+            - {name: OP_CONDUCTOR_L1_RPC, valueFrom: {secretKeyRef: {name: "op-conductor-l1", key: l1-rpc, optional: true}}}
           ports:
             - {name: consensus, containerPort: 50050}
             - {name: rpc, containerPort: 8547}

@@ -2,6 +2,8 @@
 image: op-conductor
 # For a new chain, set this to true until it runs.
 startActive: false
+# kubectl create secret generic op-conductor-l1 --from-file=l1-rpc, where that file has the URL of L1.
+l1Secret: op-conductor-l1
 opNode:
   container:
     image: op-node

@@ -32,7 +32,14 @@ volumes: []
 volumeClaimTemplates: []
 ports: []
 
-# Each block is written here before it is acknowledged. Use a fast class, not a network file system.
+# The HTTP or HTTPS URL of an L1 node (--l1.rpc), with which the conductors prove reorgs. If it holds a key, name a Secret
+# that has it as l1-rpc instead. Without either, it is the URL in --l1=URL or OP_NODE_L1_ETH_RPC of opNode.container, if
+# that is written out and not a WebSocket. The URL "none" turns this off.
+l1Url: ""
+l1Secret: ""
+
+# Each block is written here before it is acknowledged, and kept until it is safe or space gets short. Use a fast class,
+# not a network file system.
 storage:
   className: ""
   size: 10Gi

@@ -64,8 +64,12 @@ static void take_node_url(struct options *opts, char *const envp[])
 
 int options_read_l1(struct options *opts, const struct given *given, char *err, size_t err_size)
 {
-    const char *url = given_text(given, "l1.rpc");
-    if (url == NULL || *url == '\0') {
+    const char *text = given_text(given, "l1.rpc");
+    char url[CONFIG_URL_SIZE + 2]; /* what is cut here is too long in any case */
+    const size_t len = (size_t)snprintf(url, sizeof url, "%s", text != NULL ? text : "");
+    if (len > 0 && len < sizeof url && url[len - 1] == '\n') /* as in a secret that was made from a file */
+        url[len - 1] = '\0';
+    if (*url == '\0') {
         if (opts->node_argv != NULL)
             take_node_url(opts, given->envp);
         return 0;
@@ -78,6 +82,6 @@ int options_read_l1(struct options *opts, const struct given *given, char *err, 
                  obstacle);
         return OC_ESYNTAX;
     }
-    snprintf(opts->l1_rpc, sizeof opts->l1_rpc, "%s", url);
+    memcpy(opts->l1_rpc, url, strlen(url) + 1);
     return 0;
 }

@@ -14,6 +14,13 @@ ACCEPTED = (
     (r"options.metrics\.enabled=false", '"--metrics.enabled=false"'),
     ('opNode={"container":null,"url":"http://node-$(POD_INDEX)"}', '"--node.rpc=http://node-$(POD_INDEX)"'),
     ('opNode.container.env=[{"name":"MINE"}]', "- name: MINE"),
+    ('l1Secret="mine"', '{name: "mine", key: l1-rpc'),
+    ('l1Secret="",l1Url="https://own"', 'OP_CONDUCTOR_L1_RPC, value: "https://own"'),
+    ('l1Secret="",opNode.container.args=["--l1=http://a","--l1.beacon=http://b"]', 'L1_RPC, value: "http://a"'),
+    ('l1Secret="",opNode.container.args=["-l1","http://a",1]', 'L1_RPC, value: "http://a"'),
+    ('l1Secret="",opNode.container.env=[{"name":"OP_NODE_L1_ETH_RPC","value":"http://a"}]', 'L1_RPC, value: "http://a"'),
+    ('l1Secret="",opNode.container.args=["--l1=ws://a"]', 'value: "8547"}\n          ports:'),
+    ('l1Secret="",opNode.container.args=["--l1=http://a/$(KEY)"]', 'value: "8547"}\n          ports:'),
     ('nodeSelector={"disk":"fast"}', "disk: fast"),
     ('storage.className="fast"', 'storageClassName: "fast"'),
     ('networkPolicy={"enabled":true,"rpcFrom":[{"podSelector":{}}]}', '[{port: 8547}], from: [{"podSelector":{}}]'),
@@ -23,6 +30,8 @@ ACCEPTED = (
 )
 REFUSED = (
     ('image=""', "image is missing"),
+    ('l1Url="https://a"', "not both"),
+    ('l1Secret="",l1Url="wss://a"', "l1Url"),
     ("replicas=4", "3, 5"),
     ('tlsSecrets="a"', "tlsSecrets"),
     ("opNode.container=null", "each conductor needs its own opNode"),

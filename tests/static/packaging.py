@@ -90,6 +90,10 @@ INSTALLS = (
     (("--bootstrap", "--rpc-port", "0"), "error: --rpc-port 0 is not a port"),
     (("--bootstrap", "--id", "a@b"), "error: --id 'a@b'"),
     (("--bootstrap", "--consensus-addr", "http://10.0.0.2"), "error: --consensus-addr http://10.0.0.2"),
+    (("--bootstrap",), "will not ask L1"),
+    (("--bootstrap", "--node-command", "op-node --l1=wss://l1 --l1.beacon=http://b"), "will not ask L1"),
+    (("--bootstrap", "--l1-rpc", "https://l1/key"), "would set: OP_CONDUCTOR_L1_RPC=(hidden)\n"),
+    (("--bootstrap", "--l1-rpc", "wss://l1/key"), "error: --l1-rpc is not an http"),
     (("--join", "b"), "would run: conductorctl --rpc http://b:8547 add-voter a 10.0.0.2:50050"),
     (("--join", "b:1"), "--rpc http://b:1 "),
     (("--join", "http://b"), "--rpc http://b:8547 "),
@@ -103,6 +107,7 @@ INSTALLS = (
 )
 ANSWERS = (
     (b"BOOTSTRAP=true\r\n\r\nRPC_PORT=1\r\n", "would set: OP_CONDUCTOR_RPC_PORT=1\n"),
+    (b"BOOTSTRAP=true\nL1_RPC=https://l1/key\n", "would set: OP_CONDUCTOR_L1_RPC="),
     (b"BOOTSTRAP=perhaps\n", "BOOTSTRAP=perhaps must be true or false"),
     (b"BOOTSTRAP=true\nPORT=1\n", "unknown name 'PORT'"),
 )
@@ -122,6 +127,9 @@ def check_installer(errors):
             said = output_of(PACKAGING / "install", *DRY, *arguments)
             if want not in said or ("error: " in said) != ("would " not in said):
                 errors.append(f"packaging/install {' '.join(map(str, arguments))} does not say '{want}', but:\n{said}")
+    for arguments in (("--node-command", "op-node -l1 'https://l1'"), ("--set", "l1.rpc=none"), ("--l1-rpc", "none")):
+        if "will not ask L1" in output_of(PACKAGING / "install", *DRY, "--bootstrap", *arguments):
+            errors.append(f"packaging/install {' '.join(arguments)} misses an L1 endpoint")
 
 
 def check_secrecy(errors):

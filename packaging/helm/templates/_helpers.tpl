@@ -17,6 +17,9 @@ app.kubernetes.io/name: op-conductor, app.kubernetes.io/instance: {{ .Release.Na
     {{- fail (printf "each conductor needs its own %s: set %s.container, or put $(POD_INDEX) into %s.url" $key $key $key) }}
   {{- end }}
 {{- end }}
+{{- if and .Values.l1Url .Values.l1Secret }}
+  {{- fail "set l1Url or l1Secret, not both" }}
+{{- end }}
 {{- range $flag, $_ := .Values.options }}
   {{- if hasPrefix "-" $flag }}
     {{- fail (printf "options: write %s without the leading dashes" $flag) }}
@@ -49,6 +52,28 @@ consensus.tls.key: /etc/op-conductor/tls/pod.key
 {{- end }}
 {{- if .Values.tokenSecret }}
 rpc.jwt-secret: /etc/op-conductor/jwt.hex
+{{- end }}
+{{- end }}
+
+{{/* Not a flag: a process list shows those, and an image of an earlier release would refuse it. */}}
+{{- define "op-conductor.l1Env" }}
+{{- $url := "" }}
+{{- with .Values.opNode.container }}
+  {{- range .env }}{{ if eq .name "OP_NODE_L1_ETH_RPC" }}{{ $url = .value | default "" }}{{ end }}{{ end }}
+  {{- $before := "" }}
+  {{- range concat (.command | default list) (.args | default list) | toStrings }}
+    {{- if regexMatch "^--?l1=" . }}{{ $url = regexReplaceAll "^--?l1=" . "" }}{{ end }}
+    {{- if regexMatch "^--?l1$" $before }}{{ $url = . }}{{ end }}
+    {{- $before = . }}
+  {{- end }}
+{{- end }}
+{{- /* op-node's container may have variables that the conductor's lacks. */}}
+{{- if not (regexMatch "^https?://[^$ ]+$" $url) }}{{ $url = "" }}{{ end }}
+{{- if .Values.l1Secret }}
+# Without this Secret the pod starts all the same, and conductorctl doctor says that it does not ask L1.
+- {name: OP_CONDUCTOR_L1_RPC, valueFrom: {secretKeyRef: {name: {{ quote .Values.l1Secret }}, key: l1-rpc, optional: true}}}
+{{- else if or .Values.l1Url $url }}
+- {name: OP_CONDUCTOR_L1_RPC, value: {{ .Values.l1Url | default $url | quote }}}
 {{- end }}
 {{- end }}
 

@@ -66,6 +66,7 @@ spec:
             {{- include "op-conductor.podEnv" . | nindent 12 }}
             # Not a flag, because conductorctl reads it too.
             - {name: OP_CONDUCTOR_RPC_PORT, value: "8547"}
+            {{- with include "op-conductor.l1Env" . }}{{ trim . | nindent 12 }}{{ end }}
           ports:
             - {name: consensus, containerPort: 50050}
             - {name: rpc, containerPort: 8547}

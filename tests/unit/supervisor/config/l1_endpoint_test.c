@@ -25,6 +25,7 @@ static void test_the_flag_or_else_the_url_of_op_node(void **state)
         {"", "OP_NODE_L1_ETH_RPC=http://not-managed", "", NULL},
         {"--l1.rpc=https://l1/v2/" KEY, "", "https://l1/v2/" KEY, NULL},
         {"", "OP_CONDUCTOR_L1_RPC=http://u:" KEY "@[::1]:8545", "http://u:" KEY "@[::1]:8545", NULL},
+        {"", "OP_CONDUCTOR_L1_RPC=http://a\n", "http://a", NULL},
         {"--l1.rpc=http://own -- op-node --l1=http://a", "", "http://own", NULL},
         {"--l1.rpc=none -- op-node --l1=http://a", "", "", NULL},
         {"--l1.rpc=none -- op-node --l1=ws://a", "", "", NULL},
