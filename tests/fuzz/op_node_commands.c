@@ -1,4 +1,4 @@
-/* What op-node answers to the commands of healthd: to start, stop, take blocks and compare them with L1. */
+/* What op-node answers to the commands of healthd: to start, stop, reset and take blocks. */
 #include "healthd/op_node_commands.h"
 #include "shared/base/clock.h"
 #include "shared/base/fd.h"
@@ -42,8 +42,7 @@ static void submit(struct commands *c, uint8_t how)
                                      .head_valid = (how & 16) == 0,
                                      .head = fake_block(HEAD),
                                      .deadline_mono_ns = now_ns + TIMEOUT_MS * MS_NS,
-                                     .record_count = has_blocks ? BLOCKS : 0,
-                                     .must_compare = (how & 32) != 0};
+                                     .record_count = has_blocks ? BLOCKS : 0};
     commands_submit(c, ++submitted, &cmd, has_blocks ? blocks : -1, now_ns);
 }
 
@@ -60,6 +59,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
             submit(c, what);
         else if (what < 0xc0)
             (void)op_node_answer(&in);
+        else if (what == 0xfd)
+            commands_cancel_posts(c, now_ns);
         else if (what < 0xfe)
             now_ns += 10 * MS_NS * (what & 0x3f);
         else

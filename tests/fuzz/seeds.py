@@ -68,7 +68,7 @@ def make_commands():
         block = {**fakenode.l2_block(number), "hash": "0x" + number.to_bytes(8, "little").hex() + "b0" * 24}
         return json.dumps({"result": {**fakenode.sync_status(), "unsafe_l2": block}})
 
-    for command in range(64):  # its verb and its options: see op_node_commands.c
+    for command in range(32):  # its verb and its options: see op_node_commands.c
         answers = [status_at(9), done, done, done, status_at(12), done, done, status_at(12), done]
         yield bytes([command]) + b"".join(WAIT_20_MS + ANSWER + part(a) for a in answers)
 

@@ -18,7 +18,7 @@ oc_add_unit_test(consensus_power_cut SOURCES disk/power_cut_test.c disk/power_cu
 oc_add_unit_test(consensus_segment_reader SOURCES disk/segment_reader_test.c LIBS oc_consensus_core)
 
 # Some objects stand in for the product's, so they come before the libraries.
-oc_add_unit_test(consensus_commit_payload SOURCES requests/commit_payload_test.c head/make_record.c LIBS oc_consensus_node)
+oc_add_unit_test(consensus_commit_payload SOURCES requests/commit_payload_test.c LIBS oc_consensus_node head_examples)
 oc_add_unit_test(consensus_export SOURCES requests/export_test.c head/make_record.c LIBS oc_consensus_node)
 oc_add_unit_test(consensus_members_quorum SOURCES requests/members_quorum_test.c LIBS oc_consensus_node oc_consensus_peers)
 oc_add_unit_test(consensus_members SOURCES requests/members_test.c LIBS oc_consensus_node oc_consensus_peers)

@@ -312,7 +312,7 @@ static void illegal_sends_are_refused_and_harmless(void **state)
         {MSG_LEADERSHIP, false, OC_EPROTO}, {MSG_PONG, false, 0},
     };
     struct fixture f;
-    char raw[1024];
+    char raw[sizeof(struct msg_header) + MSG_BODY_MAX_BYTES];
     unsigned arrived = 0;
 
     (void)state;

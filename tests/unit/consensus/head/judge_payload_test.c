@@ -2,7 +2,7 @@
  * properties that must always hold.
  */
 #include "consensus/head/judge_payload.h"
-#include "make_record.h"
+#include "make_history.h"
 #include "shared/base/err.h"
 
 #include <setjmp.h>
@@ -17,7 +17,7 @@ enum { TERM = 5, FIRST = 100, COUNT = 4 }; /* blocks 100 to 103, fork 1 */
 
 static struct chain the_chain;
 static struct acknowledgements book;
-static struct given_up_blocks given_up;
+static struct chain_record *record;
 static struct member_heads members;
 
 static struct judge_input question(uint64_t number, uint64_t fork, uint64_t parent_fork)
@@ -26,7 +26,6 @@ static struct judge_input question(uint64_t number, uint64_t fork, uint64_t pare
                              .leader_ready = true,
                              .chain = &the_chain,
                              .acknowledgements = &book,
-                             .given_up = &given_up,
                              .members = &members,
                              .block = make_block(number, fork),
                              .received_ns = NOW};
@@ -46,16 +45,36 @@ static void give_permit(struct judge_input *in)
     in->permit = (struct judge_permit){.granted = true, .term = TERM, .granted_ns = NOW - 100};
 }
 
+/* has_given_up: the chain had the blocks 98 to 106 of both forks before. */
+static void make_chain(unsigned count, bool has_given_up)
+{
+    chain_record_free(record);
+    record = make_history(FIRST, 0);
+    for (uint64_t fork = 1; fork <= 2 && has_given_up; fork++) {
+        history_extend(record, 98, 106, fork);
+        history_move(record, make_block(97, 1), REWIND_L1_REORG);
+    }
+    if (has_given_up)
+        history_move(record, make_block(FIRST - 1, 1), REWIND_MAJORITY);
+    history_extend(record, FIRST, FIRST + count - 1, 1);
+    chain_init(&the_chain, record);
+}
+
+static void give_up_104(enum rewind_reason reason)
+{
+    history_extend(record, 104, 104, 1);
+    history_move(record, make_block(103, 1), reason);
+}
+
 static int setup(void **state)
 {
     (void)state;
-    make_chain(&the_chain, FIRST, COUNT);
+    make_chain(COUNT, false);
     book = (struct acknowledgements){0};
-    given_up = (struct given_up_blocks){0};
     members.count = 3;
     for (unsigned i = 0; i < 3; i++)
         members.of[i] =
-            (struct member_head){.voter = true, .reported = true, .has_told = true, .head = make_block(50, 1)};
+            (struct member_head){.voter = true, .is_heard = true, .has_told = true, .head = make_block(50, 1)};
     return 0;
 }
 
@@ -140,7 +159,7 @@ static void given_up_ones_do_not_come_back(void **state)
 {
     (void)state;
     struct judge_input in = question(104, 1, 1);
-    given_up_blocks_add(&given_up, in.block.hash);
+    give_up_104(REWIND_L1_REORG);
     give_permit(&in);
     in.received_ns = NOW - 100; /* not after the permit */
     assert_int_equal(ask(&in).answer, JUDGE_REFUSE);
@@ -154,7 +173,7 @@ static void given_up_ones_may_be_built_again(void **state)
 {
     (void)state;
     struct judge_input in = question(104, 1, 1);
-    given_up_blocks_add(&given_up, in.block.hash);
+    give_up_104(REWIND_L1_REORG);
     assert_int_equal(ask(&in).answer, JUDGE_REFUSE);
     give_permit(&in);
     assert_int_equal(ask(&in).answer, JUDGE_EXTEND);
@@ -177,18 +196,20 @@ static void gaps_and_other_branches(void **state)
 static void the_first_head(void **state)
 {
     (void)state;
-    make_chain(&the_chain, FIRST, 0);
+    make_chain(0, false);
     struct judge_input in = question(51, 1, 1);
     assert_int_equal(ask(&in).answer, JUDGE_EXTEND);
     assert_false(ask(&in).proposal.expected_valid);
     in = question(50, 1, 1); /* its parent is below a member's head */
     assert_int_equal(ask(&in).answer, JUDGE_REFUSE);
     in = question(51, 1, 1);
-    members.of[2].reported = false; /* it is down, and its last word counts */
+    members.of[2].is_heard = false; /* it is down, and its last word counts */
     assert_int_equal(ask(&in).answer, JUDGE_EXTEND);
     members.of[2].has_told = false;
     assert_int_equal(ask(&in).answer, JUDGE_WAIT);
     assert_int_equal(ask(&in).rc, OC_ENOTYET);
+    members.of[2] = (struct member_head){.has_told = true, .is_foreign = true, .head = make_block(900, 2)};
+    assert_int_equal(ask(&in).answer, JUDGE_EXTEND); /* an op-node of another chain has no say */
 }
 
 static void not_while_not_leading(void **state)
@@ -209,7 +230,7 @@ static void a_new_cluster_takes_no_blocks_of_another_one(void **state)
     struct judge_input in = question(104, 1, 1);
     in.is_held = true;
     assert_int_equal(ask(&in).rc, OC_ENOTYET);
-    make_chain(&the_chain, FIRST, 0);
+    make_chain(0, false);
     in = question(51, 1, 1);
     in.is_held = true;
     assert_int_equal(ask(&in).rc, OC_ENOTYET);
@@ -247,10 +268,10 @@ static void check_properties(const struct judge_input *in, const struct judge_ve
     if (!in->leader_ready || in->transferring)
         assert_int_equal(v->answer, JUDGE_WAIT);
     if (v->answer == JUDGE_SAME)
-        assert_memory_equal(&chain_find_number(in->chain, in->block.number)->block, &in->block, sizeof in->block);
+        assert_true(chain_record_has(record, &in->block));
     if (!proposes)
         return;
-    assert_true(usable_permit || !given_up_blocks_have(in->given_up, in->block.hash));
+    assert_true(usable_permit || chain_record_gave_up(record, &in->block) == REWIND_NONE);
     assert_memory_equal(&v->proposal.block, &in->block, sizeof in->block);
     assert_int_equal(v->proposal.expected_valid, has_head);
     if (has_head)
@@ -267,13 +288,9 @@ static void check_properties(const struct judge_input *in, const struct judge_ve
     assert_true(has_head && usable_permit);
     assert_int_equal(v->proposal.kind, PROPOSAL_REPLACE);
     assert_in_range(in->block.number, FIRST, head.number);
-    const struct chain_block *parent = chain_find_number(in->chain, in->block.number - 1);
-    assert_memory_equal(in->parent_hash, parent != NULL ? parent->block.hash : in->chain->blocks[0].parent_hash,
-                        HASH_SIZE);
+    assert_memory_equal(in->parent_hash, make_block(in->block.number - 1, 1).hash, HASH_SIZE);
     for (uint64_t n = in->block.number; n <= head.number; n++)
-        assert_int_equal(
-            acknowledgements_get(in->acknowledgements, in->term, chain_find_number(in->chain, n)->block.hash),
-            ACK_NEVER);
+        assert_int_equal(acknowledgements_get(in->acknowledgements, in->term, make_block(n, 1).hash), ACK_NEVER);
 }
 
 static unsigned long combinations;
@@ -288,7 +305,7 @@ static void ask_and_check(const struct judge_input *in)
     answers[v.answer]++;
 }
 
-/* bits: 0-1 permit (none, good, old term, too late), 2 given up, 3 ready, 4 transferring */
+/* bits: 0-1 permit (none, good, old term, too late), 2 ready, 3 transferring */
 static void with_bits(struct judge_input *in, unsigned bits)
 {
     unsigned permit = bits & 3;
@@ -299,18 +316,17 @@ static void with_bits(struct judge_input *in, unsigned bits)
         if (permit == 3)
             in->permit.granted_ns = NOW + 1;
     }
-    given_up.next = 0;
-    given_up_blocks_add(&given_up, (bits & 4) != 0 ? in->block.hash : make_block(0, 0).hash);
-    in->leader_ready = (bits & 8) != 0;
-    in->transferring = (bits & 16) != 0;
+    in->leader_ready = (bits & 4) != 0;
+    in->transferring = (bits & 8) != 0;
 }
 
 static void every_combination(void **state)
 {
     (void)state;
-    for (unsigned empty = 0; empty < 2; empty++)
+    for (unsigned past = 0; past < 3; past++)        /* blocks; blocks and some that were given up; nothing */
         for (unsigned acks = 0; acks < 81; acks++) { /* yes, pending or never for each of four blocks */
-            make_chain(&the_chain, FIRST, empty ? 0 : COUNT);
+            bool empty = past == 2;
+            make_chain(empty ? 0 : COUNT, past == 1);
             book = (struct acknowledgements){0};
             for (unsigned i = 0, a = acks; i < COUNT; i++, a /= 3) {
                 if (a % 3 == 0)
@@ -324,14 +340,14 @@ static void every_combination(void **state)
                 members.of[1].head = make_block(reported & 2 ? 102 : 50, 1);
                 for (uint64_t number = 98; number <= 106; number++)
                     for (unsigned forks = 0; forks < 4; forks++)
-                        for (unsigned bits = 0; bits < 32; bits++) {
+                        for (unsigned bits = 0; bits < 16; bits++) {
                             struct judge_input in = question(number, 1 + (forks & 1), 1 + (forks >> 1));
                             with_bits(&in, bits);
                             ask_and_check(&in);
                         }
             }
         }
-    assert_true(combinations > 400000);
+    assert_true(combinations > 250000);
     for (unsigned i = 0; i <= JUDGE_REFUSE; i++)
         assert_true(answers[i] > 0);
 }
@@ -353,5 +369,7 @@ int main(void)
         cmocka_unit_test_setup(every_combination, setup),
         cmocka_unit_test_setup(an_idle_leader_extends_nothing, setup),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    int failed = cmocka_run_group_tests(tests, NULL, NULL);
+    chain_record_free(record);
+    return failed;
 }

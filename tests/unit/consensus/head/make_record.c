@@ -104,14 +104,3 @@ struct entry *make_rewind(const struct block_id *expected, struct block_id block
     proposal_entry_seal(e, &p);
     return e;
 }
-
-void make_chain(struct chain *t, uint64_t first, unsigned count)
-{
-    memset(t, 0, sizeof *t);
-    for (t->count = 0; t->count < count; t->count++) {
-        struct chain_block *b = &t->blocks[t->count];
-        b->block = make_block(first + t->count, 1);
-        b->parent_known = true;
-        memcpy(b->parent_hash, make_block(first + t->count - 1, 1).hash, HASH_SIZE);
-    }
-}

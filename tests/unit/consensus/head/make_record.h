@@ -21,7 +21,5 @@ struct entry *make_proposal(enum proposal_kind kind, const struct block_id *expe
                             const uint8_t parent[HASH_SIZE], size_t tx_bytes);
 struct entry *make_adopt(const struct block_id *expected, struct block_id block);
 struct entry *make_rewind(const struct block_id *expected, struct block_id block, enum rewind_reason reason);
-/* A chain of `count` blocks of fork 1, linked. */
-void make_chain(struct chain *t, uint64_t first, unsigned count);
 
 #endif

@@ -1,169 +1,171 @@
-/* What follows from the heads that the members report. */
-#include "consensus/head/member_heads.h"
-#include "make_record.h"
+/* Whose word counts, and which chain the cluster has. */
+#include "make_members.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <string.h>
+#define EVERYBODY UINT32_MAX
 
-#include <cmocka.h>
-
-static struct chain the_chain;
-static struct member_heads members;
-static struct given_up_blocks given_up;
-
-static int setup(void **state)
+static bool are_majority(member_set set)
 {
-    (void)state;
-    make_chain(&the_chain, 100, 4);
-    members.count = 3;
-    for (unsigned i = 0; i < 3; i++)
-        members.of[i] = (struct member_head){.voter = true, .reported = true, .head = make_block(50, 1)};
-    return 0;
+    member_heads_weigh(&members, record);
+    return member_heads_are_majority(&members, set);
 }
 
-/* It goes only when everybody's word is there and nobody has it. */
-static void a_block_that_was_made_up_goes(void **state)
+static void a_majority_is_more_than_half_of_the_configured_voters(void **state)
 {
     (void)state;
-    struct block_id head = *chain_head(&the_chain), parent, none = make_block(900, 1);
-    members.of[2].voter = false;
-    struct block_id before = chain_find_number(&the_chain, head.number - 1)->block;
-    members.of[0].head = members.of[1].head = before;
-    assert_true(member_heads_find_parent_of_bad(&members, &the_chain, &head, &parent));
-    assert_memory_equal(&parent, &before, sizeof parent);
-    assert_false(member_heads_find_parent_of_bad(&members, &the_chain, &none, &parent));
-    members.of[1].head = head;
-    assert_false(member_heads_find_parent_of_bad(&members, &the_chain, &head, &parent));
-    members.of[1].head.number++; /* on top of it, perhaps */
-    assert_false(member_heads_find_parent_of_bad(&members, &the_chain, &head, &parent));
-    members.of[1] = (struct member_head){.voter = true};
-    assert_false(member_heads_find_parent_of_bad(&members, &the_chain, &head, &parent));
-}
-
-static void adopts_what_a_majority_reports(void **state)
-{
-    (void)state;
-    struct block_id head;
-    make_chain(&the_chain, 100, 0); /* the very first head needs more */
-    assert_false(member_heads_find_adoptable(&members, &the_chain, &given_up, &head));
-    make_chain(&the_chain, 100, 4);
-    assert_false(member_heads_find_adoptable(&members, &the_chain, &given_up, &head)); /* 50 is below our head */
-    members.of[0].head = members.of[1].head = make_block(200, 1);
-    assert_true(member_heads_find_adoptable(&members, &the_chain, &given_up, &head));
-    assert_int_equal(head.number, 200);
-    given_up_blocks_add(&given_up, head.hash); /* they do not know yet */
-    assert_false(member_heads_find_adoptable(&members, &the_chain, &given_up, &head));
-    given_up = (struct given_up_blocks){0};
-    members.of[1].head = make_block(200, 2); /* the same height is not the same block */
-    assert_false(member_heads_find_adoptable(&members, &the_chain, &given_up, &head));
-    members.of[1].head = make_block(200, 1);
-    members.of[1].reported = false;
-    assert_false(member_heads_find_adoptable(&members, &the_chain, &given_up, &head));
-    members.of[1].reported = true;
-    members.of[1].voter = false; /* one of two voters is no majority */
-    assert_false(member_heads_find_adoptable(&members, &the_chain, &given_up, &head));
-}
-
-/* A block that no op-node has, since a commit was carried out after op-node gave up on it, must not stand in the way of
- * the one that they have instead. */
-static void a_head_that_no_op_node_has_gives_way(void **state)
-{
-    (void)state;
-    struct block_id ours = *chain_head(&the_chain), head;
-    struct block_id rival = make_block(ours.number, 2), behind = make_block(ours.number - 1, 1);
-    static const char *const tables[] = {"rrb", "rrr", "rbr"}, *const none[] = {"rro", "rrs", "rbb",
-                                                                                "ror", "bbb", "rru"};
-    for (unsigned t = 0; t < 9; t++) {
-        const char *table = t < 3 ? tables[t] : none[t - 3];
-        for (unsigned i = 0; i < 3; i++) {
-            members.of[i] = (struct member_head){.voter = true, .reported = table[i] != 's'};
-            members.of[i].head = table[i] == 'r' ? rival : table[i] == 'o' ? ours : behind;
-            if (table[i] == 'u') /* a voter that has gone beyond says that there is more to know */
-                members.of[i].head = make_block(ours.number + 1, 1);
+    for (unsigned voters = 1; voters <= CLUSTER_SERVERS_MAX; voters++) {
+        for (unsigned some = 0; some <= voters; some++) {
+            members_open(voters);
+            assert_int_equal(are_majority((1u << some) - 1), 2 * some > voters);
+            /* It does not get smaller when the others are silent. */
+            for (unsigned i = some; i < voters; i++)
+                members.of[i].is_heard = false;
+            assert_int_equal(are_majority(EVERYBODY), 2 * some > voters);
         }
-        assert_int_equal(member_heads_find_adoptable(&members, &the_chain, &given_up, &head), t < 3);
-        assert_true(t >= 3 || memcmp(&head, &rival, sizeof head) == 0);
     }
+}
+
+/* v: a voter; s: a silent one; n: no voter; f: its op-node is foreign; u: it does not say who it is; w: a witness;
+ * d, D, x: a voter, a silent voter and a member without vote that all have the same op-node. */
+static void whose_word_counts(void **state)
+{
+    static const struct {
+        const char *members, *count;
+        bool is_majority;
+    } rows[] = {
+        {"vvv", "111", true},    {"vvs", "110", true},   {"vss", "100", false},   {"vnn", "100", true},
+        {"vsnn", "1000", false}, {"vvf", "110", true},   {"vff", "100", false},   {"fvv", "011", true},
+        {"uuu", "111", true},    {"vws", "110", true},   {"wws", "110", true},    {"dds", "100", false},
+        {"sdd", "010", false},   {"ddd", "100", false},  {"vdd", "110", true},    {"vDd", "101", true},
+        {"vxd", "101", true},    {"ddvv", "1011", true}, {"ddvs", "1010", false},
+    };
+    (void)state;
+    for (size_t r = 0; r < sizeof rows / sizeof rows[0]; r++) {
+        members_open((unsigned)strlen(rows[r].members));
+        for (unsigned i = 0; i < members.count; i++) {
+            struct member_head *m = &members.of[i];
+            char who = rows[r].members[i];
+            m->voter = strchr("nx", who) == NULL;
+            m->is_heard = strchr("sD", who) == NULL;
+            if (who == 'f')
+                m->facts.chain = OTHER_CHAIN;
+            if (strchr("uw", who) != NULL)
+                m->facts = (struct chain_facts){0};
+            if (who == 'w')
+                m->head = (struct block_id){0};
+            if (strchr("dDx", who) != NULL)
+                m->facts.node_id = 9;
+        }
+        if (are_majority(EVERYBODY) != rows[r].is_majority)
+            fail_msg("%s: the majority is wrong", rows[r].members);
+        for (unsigned i = 0; i < members.count; i++)
+            if (members.of[i].counts != (rows[r].count[i] == '1') ||
+                members.of[i].is_foreign != (rows[r].members[i] == 'f'))
+                fail_msg("%s: member %u", rows[r].members, i);
+    }
+}
+
+static void a_shared_op_node_speaks_through_this_node(void **state)
+{
+    (void)state;
+    members.of[0].is_self = false;
+    members.of[2].is_self = true;
+    members.of[0].facts.node_id = members.of[2].facts.node_id;
+    assert_false(are_majority(1 | 2));
+    assert_true(are_majority(2 | 4));
+    assert_ptr_equal(member_heads_self(&members), &members.of[2]);
+    members.count = 2;
+    assert_null(member_heads_self(&members));
+}
+
+static void any_difference_makes_a_chain_foreign(void **state)
+{
+    (void)state;
+    members.of[0].facts.chain.l1_id++;
+    members.of[1].facts.chain.l2_id++;
+    members.of[2].facts.chain.genesis[HASH_SIZE - 1]++;
+    member_heads_weigh(&members, record);
+    for (unsigned i = 0; i < 3; i++)
+        assert_true(members.of[i].is_foreign);
+}
+
+/* o, f: an op-node of our or another chain that stands on a block of the record; O, F: one that does not; u: unknown.
+ */
+static void which_chain_it_is_until_the_record_names_it(void **state)
+{
+    static const struct chain_id NONE;
+    static const struct {
+        const char *members;
+        unsigned blocks;
+        const struct chain_id *chain;
+    } rows[] = {
+        {"oFF", 20, &OUR_CHAIN}, {"uuo", 20, &OUR_CHAIN}, {"uFF", 20, &NONE}, {"oof", 20, &NONE},
+        {"FOO", 0, &OUR_CHAIN},  {"OFu", 0, &NONE},       {"Ouu", 0, &NONE},
+    };
+    (void)state;
+    for (size_t r = 0; r < sizeof rows / sizeof rows[0]; r++) {
+        members_open(3);
+        chain_record_free(record);
+        record = make_history(FIRST_BLOCK, rows[r].blocks);
+        for (unsigned i = 0; i < 3; i++) {
+            char who = rows[r].members[i];
+            members.of[i].facts.chain = who == 'u' ? NONE : strchr("oO", who) != NULL ? OUR_CHAIN : OTHER_CHAIN;
+            members.of[i].head = make_block(110, strchr("OF", who) != NULL ? 2 : 1);
+        }
+        member_heads_weigh(&members, record);
+        if (memcmp(&members.chain, rows[r].chain, sizeof NONE) != 0)
+            fail_msg("%s", rows[r].members);
+    }
+}
+
+static void the_highest_l1_head_is_that_of_a_source_that_counts(void **state)
+{
+    struct member_head *m = &members.of[1];
+    (void)state;
+    members.of[0].facts.node_l1 = make_view(30, 0, 1);
+    member_asks_l1(m, make_view(31, 0, 1));
+    member_heads_weigh(&members, record);
+    assert_int_equal(members.l1_number, 31);
+    assert_non_null(member_heads_endpoint(&members, m));
+    m->facts.endpoint_id++;
+    members.of[2].facts.node_l1 = make_view(9000, 0, 1);
+    members.of[2].facts.chain = OTHER_CHAIN;
+    member_heads_weigh(&members, record);
+    assert_int_equal(members.l1_number, 30);
+    assert_null(member_heads_endpoint(&members, m));
+    m->facts.endpoint_id--;
+    m->facts.endpoint_state = L1_ENDPOINT_SILENT;
+    assert_null(member_heads_endpoint(&members, m));
 }
 
 /* Then consensus cannot give them the blocks that they lack. */
 static void all_are_too_far_behind(void **state)
 {
-    (void)state;
-    uint64_t oldest = the_chain.blocks[0].block.number;
     struct block_id head;
+    (void)state;
     for (unsigned i = 0; i < 3; i++)
-        members.of[i] = (struct member_head){.voter = true, .has_told = true, .head = make_block(oldest - 2 - i, 1)};
-    assert_true(member_heads_find_far_behind(&members, &the_chain, &head));
-    assert_int_equal(head.number, oldest - 2);
-    members.of[2].head.number = oldest - 1; /* the oldest block builds on that one */
-    assert_false(member_heads_find_far_behind(&members, &the_chain, &head));
-    members.of[2].voter = false;
-    assert_true(member_heads_find_far_behind(&members, &the_chain, &head));
+        members.of[i].head = make_block(98 - i, 1);
+    assert_true(member_heads_find_all_below(&members, 99, &head));
+    assert_int_equal(head.number, 98);
+    members.of[2].head.number = 99;
+    assert_false(member_heads_find_all_below(&members, 99, &head));
+    members.of[2].is_foreign = true;
+    assert_true(member_heads_find_all_below(&members, 99, &head));
+    members.of[2].is_foreign = members.of[2].voter = false;
+    assert_true(member_heads_find_all_below(&members, 99, &head));
     members.of[1].has_told = false; /* it may have them */
-    assert_false(member_heads_find_far_behind(&members, &the_chain, &head));
-}
-
-/* r: refuses the block above 101; o: stands there, but refuses nothing; 2: refuses the one above 102; s: silent. */
-static void a_majority_refuses_a_block(void **state)
-{
-    (void)state;
-    static const char *const tables[] = {"orr", "rro", "rrr"}, *const none[] = {"oor", "orR", "or2", "ors", "ooo"};
-    struct block_id parent = chain_find_number(&the_chain, 101)->block, head;
-    for (unsigned t = 0; t < 8; t++) {
-        const char *table = t < 3 ? tables[t] : none[t - 3];
-        for (unsigned i = 0; i < 3; i++)
-            members.of[i] = (struct member_head){.voter = table[i] != 'R',
-                                                 .reported = table[i] != 's',
-                                                 .refuses = table[i] != 'o',
-                                                 .head = table[i] == '2' ? make_block(102, 1) : parent};
-        assert_int_equal(member_heads_find_refusing(&members, &the_chain, &head), t < 3);
-        assert_true(t >= 3 || block_id_equal(&head, &parent));
-    }
-    for (unsigned i = 0; i < 3; i++)
-        members.of[i] =
-            (struct member_head){.voter = true, .reported = true, .refuses = true, .head = make_block(101, 2)};
-    assert_false(member_heads_find_refusing(&members, &the_chain, &head)); /* on another branch */
-    for (unsigned i = 0; i < 3; i++)
-        members.of[i].head = make_block(50, 1); /* so long ago that the chain has no block from then */
-    assert_true(member_heads_find_refusing(&members, &the_chain, &head));
-    for (unsigned i = 0; i < 3; i++)
-        members.of[i].head = *chain_head(&the_chain);
-    assert_false(member_heads_find_refusing(&members, &the_chain, &head)); /* there is no next block */
-}
-
-/* After an operator went back to an older block: u a voter whose op-node is above it, o one that has it, b one below, s
- * one that says nothing, - a witness, S a standby that has it. */
-static void somebody_goes_on_from_an_older_block(void **state)
-{
-    static const struct {
-        const char *members;
-        bool can;
-    } rows[] = {{"uuo", true},  {"uub", true},  {"uuu", false}, {"uus", false},
-                {"uu-", false}, {"uuS", false}, {"oss", true}};
-    struct block_id ours = *chain_head(&the_chain);
-    (void)state;
-    for (unsigned t = 0; t < sizeof rows / sizeof rows[0]; t++) {
-        for (unsigned i = 0; i < 3; i++) {
-            char who = rows[t].members[i];
-            members.of[i] = (struct member_head){.voter = who != 'S', .reported = who != 's'};
-            if (who != '-')
-                members.of[i].head = make_block(ours.number + (who == 'u') - (who == 'b'), 1);
-        }
-        assert_int_equal(member_heads_can_go_on(&members, &the_chain), rows[t].can);
-    }
+    assert_false(member_heads_find_all_below(&members, 99, &head));
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup(adopts_what_a_majority_reports, setup),
-        cmocka_unit_test_setup(a_head_that_no_op_node_has_gives_way, setup),
-        cmocka_unit_test_setup(a_majority_refuses_a_block, setup),
-        cmocka_unit_test_setup(all_are_too_far_behind, setup),
-        cmocka_unit_test_setup(somebody_goes_on_from_an_older_block, setup),
-        cmocka_unit_test_setup(a_block_that_was_made_up_goes, setup),
+        MEMBERS_TEST(a_majority_is_more_than_half_of_the_configured_voters),
+        MEMBERS_TEST(whose_word_counts),
+        MEMBERS_TEST(a_shared_op_node_speaks_through_this_node),
+        MEMBERS_TEST(any_difference_makes_a_chain_foreign),
+        MEMBERS_TEST(which_chain_it_is_until_the_record_names_it),
+        MEMBERS_TEST(the_highest_l1_head_is_that_of_a_source_that_counts),
+        MEMBERS_TEST(all_are_too_far_behind),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,3 +1,6 @@
+add_library(head_examples STATIC head/make_record.c head/make_history.c head/make_members.c)
+target_link_libraries(head_examples PUBLIC oc_consensus_core PkgConfig::CMOCKA)
+
 foreach(name payload_window judge_payload member_heads acknowledgements)
-  oc_add_unit_test(consensus_${name} SOURCES head/${name}_test.c head/make_record.c LIBS oc_consensus_core)
+  oc_add_unit_test(consensus_${name} SOURCES head/${name}_test.c LIBS head_examples)
 endforeach()

@@ -4,10 +4,9 @@
 #include "consensus/requests/commit_payload.h"
 #include "consensus/requests/leader_view.h"
 #include "consensus/requests/log_wait.h"
-#include "consensus/requests/rewind_head.h"
 #include "shared/base/clock.h"
 #include "shared/base/err.h"
-#include "tests/unit/consensus/head/make_record.h"
+#include "tests/unit/consensus/head/make_history.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -23,6 +22,7 @@ static struct {
     unsigned proposals, answers;
     struct msg_commit_result answer;
 } played;
+static struct chain_record *history;
 
 /* ---- in place of the rest of the worker ---- */
 
@@ -59,24 +59,19 @@ int node_propose(struct node *n, struct entry *e, struct proposal *p, uint64_t *
 void leader_view_take(const struct node *n, struct leader_view *ret)
 {
     (void)n;
-    make_chain(&ret->chain, HEAD, 1);
+    chain_init(&ret->chain, history);
     ret->members.count = 0;
 }
 
-void leader_view_report(struct node *n, const struct leader_view *v, enum head_event kind, const struct block_id *block)
+void move_head_on_refused(struct node *n, const struct leader_view *v, const struct rebuilt_block *block,
+                          uint64_t received_ns)
 {
-    (void)n, (void)v, (void)kind, (void)block;
+    (void)n, (void)v, (void)block, (void)received_ns;
 }
 
-void rewind_on_refused(struct node *n, const struct leader_view *leader, const struct block_id *payload,
-                       const uint8_t parent_hash[HASH_SIZE], const struct l1_origin *origin)
+void channels_send_supervisor(struct channels *l, enum msg_type type, uint64_t request_id, const void *body, int fd)
 {
-    (void)n, (void)leader, (void)payload, (void)parent_hash, (void)origin;
-}
-
-void leader_view_adopt_head(struct node *n, const struct leader_view *v)
-{
-    (void)n, (void)v;
+    (void)l, (void)type, (void)request_id, (void)body, (void)fd;
 }
 
 void channels_send_rpcd(struct channels *l, enum msg_type type, uint64_t request_id, const void *body, int fd)
@@ -208,7 +203,9 @@ int main(void)
         T(only_a_leader_takes_any),
     };
     the_window = window_new(1, 1);
+    history = make_history(HEAD, 1);
     int failed = cmocka_run_group_tests(tests, NULL, NULL);
+    chain_record_free(history);
     window_free(the_window);
     return failed;
 }

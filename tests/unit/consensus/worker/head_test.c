@@ -100,15 +100,10 @@ static void test_acknowledged_blocks_stay(void **state)
         assert_int_equal(n->head_events, before + 1);
         assert_int_equal(n->head_event.kind, HEAD_ABANDONED);
         assert_int_equal(n->head_event.from_number, other.id.number);
-        assert_int_equal(n->head_event.may_be_l1, 1);
         assert_memory_equal(&n->head_event.head, &tip.id, sizeof tip.id);
     }
     expect_commit(0, &again, OC_ECONFLICT);
-    cluster_run(&cluster, 50, NULL, NULL);
-    assert_int_equal(n->head_event.may_be_l1, 0); /* L1 still has that block: op-node only lost its own */
     expect_commit(0, &inside, OC_ECONFLICT);
-    cluster_run(&cluster, 50, NULL, NULL);
-    assert_int_equal(n->head_event.may_be_l1, 0); /* L1 does not remove half an epoch */
     block_free(&other);
     block_free(&again);
     block_free(&inside);
@@ -124,23 +119,33 @@ static bool all_rewound(struct cluster *c, void *ctx)
     return true;
 }
 
+static void tell_of_l1(unsigned i, uint64_t lost)
+{
+    struct chain_facts *facts = &cluster.nodes[i].record.facts;
+    facts->endpoint_state = L1_ENDPOINT_ANSWERS;
+    facts->endpoint = (struct l1_view){.head = {lost + 1, {0xee}},
+                                       .confirmed = {lost - 1, {(uint8_t)(lost - 1)}},
+                                       .lost = {lost, {(uint8_t)lost}},
+                                       .instead = {0xef}};
+}
+
 /* Puts an epoch of two blocks on the chain, and lets L1 take it away. Returns its first block; the tip is below it. */
 static struct block lose_an_epoch(unsigned leader, uint64_t l1_number)
 {
+    commit_on(leader, l1_number - 1, 0);
     struct block first = block_make_on(&tip, l1_number, 0, 0), second = block_make_on(&first, l1_number, 1, 0);
     expect_commit(leader, &first, 0);
     expect_commit(leader, &second, 0);
     for (unsigned i = 0; i < 3; i++)
         cluster_wait_head(&cluster, i, &second.id, LEADER_MS);
-    /* The leader's op-node alone proves nothing. */
-    tell(leader == 0 ? &tip : &second, leader == 1 ? &tip : &second, leader == 2 ? &tip : &second);
-    node_send_left_blocks(&cluster, leader, &tip.id);
+    /* The leader's word alone proves nothing, and neither do lower heads. */
+    const unsigned other = (leader + 1) % 3;
+    tell_of_l1(leader, l1_number);
+    tell(&tip, &tip, &tip);
     cluster_run(&cluster, 300, NULL, NULL);
     cluster_wait_head(&cluster, leader, &second.id, 100);
-    cluster.nodes[(leader + 1) % 3].record.went_back = tip.id;
-    tell(&tip, &tip, &tip);
     node_send_permit(&cluster, leader, false);
-    node_send_left_blocks(&cluster, leader, &tip.id);
+    tell_of_l1(other, l1_number);
     assert_true(cluster_run(&cluster, LEADER_MS, all_rewound, &tip.id));
     for (unsigned i = 0; i < 3; i++) {
         const struct msg_head_event *event = &cluster.nodes[i].head_event;
@@ -151,8 +156,14 @@ static struct block lose_an_epoch(unsigned leader, uint64_t l1_number)
         assert_memory_equal(&event->first, &first.id, sizeof first.id);
         assert_int_equal(event->lost_l1.number, l1_number);
         assert_memory_equal(event->lost_l1.hash, l1_hash, HASH_SIZE);
+        assert_int_equal(event->evidence.kind, EVIDENCE_L1_HASH);
+        assert_int_equal(event->evidence.found.hash[0], 0xef);
+        assert_non_null(strstr(event->witnesses, cluster.nodes[other].name));
+        assert_null(strstr(event->witnesses, cluster.nodes[(leader + 2) % 3].name));
     }
-    cluster.nodes[(leader + 1) % 3].record.went_back = (struct block_id){0};
+    for (unsigned i = 0; i < 3; i++)
+        cluster.nodes[i].record.facts = (struct chain_facts){0};
+    tell(&tip, &tip, &tip);
     block_free(&second);
     return first;
 }
@@ -187,6 +198,10 @@ static void test_adopt_head(void **state)
     printf("unknown: %s\n", n->member.text);
     tell(&tip, &tip, &later);
     assert_int_equal(node_adopt_head(&cluster, 1, &later.id, false), OC_ENOTLEADER);
+    assert_int_equal(node_adopt_head(&cluster, 0, &later.id, false), OC_ECONFLICT); /* it may be another branch */
+    cluster.nodes[2].record.facts.ancestor = tip.id;
+    tell(&tip, &tip, &next); /* so that the next line waits for this report */
+    tell(&tip, &tip, &later);
     assert_int_equal(node_adopt_head(&cluster, 0, &later.id, false), 0);
     assert_int_equal(node_adopt_head(&cluster, 0, &later.id, false), 0); /* it is */
     for (unsigned i = 0; i < 3; i++)
@@ -202,6 +217,7 @@ static void test_adopt_head(void **state)
     for (unsigned i = 0; i < 3; i++)
         cluster_wait_head(&cluster, i, &tip.id, LEADER_MS);
     /* A majority has what was given up, and it stays given up. */
+    cluster.nodes[1].record.facts.ancestor = tip.id;
     expect_commit(0, &next, OC_EGAP);
     cluster_run(&cluster, 10500, NULL, NULL);
     expect_commit(0, &next, OC_EGAP);
@@ -219,6 +235,7 @@ static void test_adopted_head_is_kept(void **state)
 {
     struct block ahead = block_make(&tip, 100, 9);
     (void)state;
+    cluster.nodes[0].record.facts.ancestor = tip.id;
     tell(&ahead, &tip, &tip);
     assert_int_equal(node_adopt_head(&cluster, 0, &ahead.id, false), 0);
     for (unsigned i = 0; i < 3; i++)

@@ -24,8 +24,7 @@ struct fake_sent {
         struct msg_self_record record;
         struct msg_node_event node_event;
         struct msg_clock clock;
-        struct msg_bad_hash bad_block;
-        struct msg_left_blocks left_blocks;
+        struct msg_question question;
     } body;
 };
 

@@ -96,20 +96,6 @@ static void test_a_lost_head_of_the_execution_client(void **state)
     expect_permit(true);
 }
 
-/* op-node gets a consensus block back, and finds that its hash does not match its contents. */
-static void test_a_block_that_was_made_up(void **state)
-{
-    (void)state;
-    fake_conflict(f, 10, false);
-    fake_export_result(f, fake_take(f, MSG_EXPORT).request_id, 0);
-    struct fake_sent s = fake_take(f, MSG_NODE_CMD);
-    fake_expect_none(f, MSG_BAD_HASH);
-    fake_node_result(f, &s, NODE_BAD_HASH, NODE_DONT_KNOW);
-    s = fake_take(f, MSG_BAD_HASH);
-    assert_int_equal(s.body.bad_block.term, 1);
-    assert_int_equal(s.body.bad_block.block.number, 10);
-}
-
 static void test_a_lost_head_is_not_waited_for_ever(void **state)
 {
     (void)state;
@@ -255,7 +241,6 @@ int main(void)
         TL(test_inactive_ends_it),
         TL(test_growing_heads_keep_it),
         TL(test_a_head_that_goes_back_suspends_it),
-        TL(test_a_block_that_was_made_up),
         TL(test_the_same_height_is_not_the_same_block),
         TL(test_a_lost_head_of_the_execution_client),
         TL(test_a_lost_head_is_not_waited_for_ever),

@@ -60,9 +60,9 @@ static void check_cell(enum sequencer_work work, enum sequencer_event event)
         assert_true(s.work != work);
     if (event == EVENT_CANCEL)
         assert_int_equal(s.work, WORK_NONE);
-    /* A sequencer starts only on an exported head, and is stopped before a transfer. */
+    /* A sequencer starts only on an exported head or as a restart, and is stopped before a transfer. */
     if (action == DO_START)
-        assert_true(work == WORK_EXPORT && event == EVENT_DONE);
+        assert_true((work == WORK_EXPORT && event == EVENT_DONE) || (work == WORK_NONE && event == EVENT_WANT_RESTART));
     if (action == DO_TRANSFER)
         assert_true(work == WORK_STOP_FIRST || event == EVENT_WANT_TRANSFER);
     /* A start whose result is not known may still succeed. */
@@ -85,6 +85,7 @@ static void test_the_ways_through(void **state)
         enum sequencer_action actions[4]; /* the first action, and the one after each success */
     } rows[] = {
         {EVENT_WANT_START, {DO_EXPORT, DO_START, DO_FINISH}},
+        {EVENT_WANT_RESTART, {DO_START, DO_FINISH}},
         {EVENT_WANT_STOP, {DO_STOP, DO_FINISH}},
         {EVENT_WANT_HANDOVER, {DO_STOP_FIRST, DO_TRANSFER, DO_SUCCESSOR, DO_FINISH}},
         {EVENT_WANT_TRANSFER, {DO_TRANSFER, DO_SUCCESSOR, DO_FINISH}},

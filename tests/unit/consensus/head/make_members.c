@@ -1,0 +1,70 @@
+#include "make_members.h"
+
+const struct chain_id OUR_CHAIN = {.l1_id = 1, .l2_id = 10, .genesis = {7}};
+const struct chain_id OTHER_CHAIN = {.l1_id = 1, .l2_id = 10, .genesis = {8}};
+struct chain_record *record;
+struct member_heads members;
+
+void members_open(unsigned count)
+{
+    chain_record_free(record);
+    record = make_history(FIRST_BLOCK, HEAD_BLOCK - FIRST_BLOCK + 1);
+    history_name(record, &OUR_CHAIN);
+    members = (struct member_heads){.count = count};
+    for (unsigned i = 0; i < count; i++)
+        members.of[i] = (struct member_head){.id = 1 + i,
+                                             .is_self = i == 0,
+                                             .voter = true,
+                                             .is_heard = true,
+                                             .has_told = true,
+                                             .answers = true,
+                                             .head = make_block(HEAD_BLOCK, 1),
+                                             .facts = {.chain = OUR_CHAIN, .node_id = 50 + i}};
+}
+
+int members_setup(void **state)
+{
+    (void)state;
+    members_open(3);
+    return 0;
+}
+
+int members_teardown(void **state)
+{
+    (void)state;
+    chain_record_free(record);
+    record = NULL;
+    return 0;
+}
+
+struct l1_view make_blind_view(uint64_t head, uint64_t fork)
+{
+    struct l1_view view = {.head = make_l1_block(head, fork)};
+    memcpy(view.parent_hash, make_l1_block(head - 1, fork).hash, HASH_SIZE);
+    return view;
+}
+
+struct l1_view make_view(uint64_t head, uint64_t lost, uint64_t fork)
+{
+    const uint64_t newest = HEAD_BLOCK / EPOCH_BLOCKS;
+    struct l1_view view = make_blind_view(head, lost != 0 ? fork : 1);
+    view.confirmed = make_l1_block(lost != 0 ? lost - 1 : head < newest ? head : newest, 1);
+    if (lost != 0) {
+        view.lost = make_l1_block(lost, 1);
+        memcpy(view.instead, make_l1_block(lost, fork).hash, HASH_SIZE);
+    }
+    return view;
+}
+
+void member_asks_l1(struct member_head *m, struct l1_view view)
+{
+    m->facts.endpoint_state = L1_ENDPOINT_ANSWERS;
+    m->facts.endpoint_id = OUR_CHAIN.l1_id;
+    m->facts.endpoint = view;
+}
+
+void member_goes_back(struct member_head *m, uint64_t number)
+{
+    m->went_back_from = m->head;
+    m->head = m->went_back = make_block(number, 1);
+}
