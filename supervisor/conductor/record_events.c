@@ -148,8 +148,13 @@ void events_note_decision(struct conductor *c, const struct decide_input *in, co
                           const char *target)
 {
     static const char *const names[DECIDE_ACTION_COUNT] = {
-        [DECIDE_NOTHING] = "none", [DECIDE_START] = "start",        [DECIDE_ADOPT] = "adopt",
-        [DECIDE_STOP] = "stop",    [DECIDE_TRANSFER] = "hand over", [DECIDE_PERMIT] = "permit",
+        [DECIDE_NOTHING] = "none",
+        [DECIDE_START] = "start",
+        [DECIDE_ADOPT] = "adopt",
+        [DECIDE_STOP] = "stop",
+        [DECIDE_TRANSFER] = "hand over",
+        [DECIDE_PERMIT] = "permit",
+        [DECIDE_RESTART] = "restart the sequencer",
     };
     struct event_record r = event_record_make(RECORDED_DECISION, names[out->action], out->why);
 

@@ -301,6 +301,16 @@ static void a_rewind_is_told_with_its_evidence(void **state)
     assert_false(event_has_evidence(told(RECORDED_HEAD)));
 }
 
+static void every_action_has_a_name(void **state)
+{
+    (void)state;
+    for (unsigned action = 0; action < DECIDE_ACTION_COUNT; action++) {
+        const struct decide_output out = {.action = (enum decide_action)action, .why = "why"};
+        events_note_decision(f.c, &(struct decide_input){0}, &out, "b");
+        assert_string_not_equal(told(RECORDED_DECISION)->subject, "");
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -316,6 +326,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(nobody_is_called_silent_by_one_who_did_not_listen, setup, teardown),
         cmocka_unit_test_setup_teardown(a_left_head_is_told, setup, teardown),
         cmocka_unit_test_setup_teardown(a_rewind_is_told_with_its_evidence, setup, teardown),
+        cmocka_unit_test_setup_teardown(every_action_has_a_name, setup, teardown),
         cmocka_unit_test_setup_teardown(a_shutdown_waits_for_the_other_and_tells_so, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
