@@ -19,6 +19,7 @@ void channel_send(struct host *h, enum edge e, enum msg_type type, uint64_t requ
     if (at_ms < c->last_ms)
         at_ms = c->last_ms;
     c->last_ms = at_ms;
+    h->due_ms = earlier(h->due_ms, at_ms);
     *l = (struct letter){.at_ms = at_ms, .type = type, .request_id = request_id, .len = len};
     l->fd = fd >= 0 ? dup(fd) : -1;
     memcpy(l->body, body, len);

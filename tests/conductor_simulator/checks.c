@@ -1,60 +1,12 @@
-/* The invariants: what must hold in every run. */
+/* The invariants: what must hold in every run. Those about the chain and op-node are in check_chain.c. */
 #include "consensus/entries/configuration.h"
-#include "consensus/head/proposal.h"
 #include "tests/conductor_simulator/world.h"
 
 #include <inttypes.h>
 #include <string.h>
 
-#define DUPLICATE_MS 1000
-/* How long a start lasts at most: the commands for it were given before. */
-#define START_MS 3000
-/* So long after it is in L1, every op-node has read a batch. */
+/* So long after it is in L1, an op-node has read a batch that it was told of. */
 #define READ_L1_MS 5000
-
-/* An acknowledged block may be given up only when L1 dropped what it was built on. */
-static void check_rewind(struct host *h, const struct proposal *p)
-{
-    struct world *w = h->world;
-    for (uint64_t number = p->block.number; number <= p->expected.number && number < BLOCKS_MAX; number++) {
-        const struct window_item *old = window_find_number(h->node->window, number);
-        if (old != NULL && w->blocks[block_find(w, old->block.hash)].was_fed &&
-            block_is_good(w, block_find(w, old->block.hash)))
-            world_fail(w, "%s replaces block %" PRIu64 ", which a follower was given", h->options.server_id, number);
-        if (w->acked_at[number] == 0)
-            continue;
-        const struct sim_block *b = &w->blocks[w->acked_at[number]];
-        if (memcmp(&b->id, &p->block, sizeof p->block) == 0)
-            return;
-        if (block_is_good(w, w->acked_at[number]))
-            world_fail(w, "%s replaces block %" PRIu64 ", which was acknowledged and is still good",
-                       h->options.server_id, number);
-        w->acked_at[number] = 0;
-        w->rewinds++;
-        world_log(w, h, "block %" PRIu64 " is rewound", number);
-    }
-}
-
-/* An adopted head must keep all acknowledged blocks, unless L1 dropped them. */
-static void check_adoption(struct host *h, const struct proposal *p)
-{
-    struct world *w = h->world;
-    uint32_t adopted = block_find(w, p->block.hash);
-    if (adopted == 0 && p->block.number > 0)
-        world_fail(w, "%s adopts a block that was never sealed", h->options.server_id);
-    for (uint64_t number = 1; number < BLOCKS_MAX; number++) {
-        uint32_t acked = w->acked_at[number];
-        if (acked == 0 || (number <= p->block.number && block_is_ancestor(w, acked, adopted)))
-            continue;
-        if (block_is_good(w, acked))
-            world_fail(w, "%s adopts block %" PRIu64 " for reason %u, and gives up %" PRIu64 ", which was acknowledged",
-                       h->options.server_id, p->block.number, (unsigned)p->reason, number);
-        w->acked_at[number] = 0;
-        w->rewinds++;
-    }
-    w->adoptions++;
-    world_log(w, h, "block %" PRIu64 " is adopted", p->block.number);
-}
 
 /* An applied entry must be on the disks of a majority of the voters, as the leader counts them. */
 static void check_majority(struct host *h, uint64_t index, uint64_t term)
@@ -69,28 +21,14 @@ static void check_majority(struct host *h, uint64_t index, uint64_t term)
         const struct host *who = world_find_id(w, m->id);
         voters++;
         /* A machine that was replaced since had what it acknowledged. */
-        have += sim_disk_has(who->raft_id == m->id ? &who->storage.disk : &who->lost_disk, index, term);
+        have += who != NULL && sim_disk_has(who->raft_id == m->id ? &who->storage.disk : &who->lost_disk, index, term);
     }
     if (have <= voters / 2)
         world_fail(w, "%s applied entry %" PRIu64 " of term %" PRIu64 " that only %u of %u voters have",
                    h->options.server_id, index, term, have, voters);
-    if (term == v.term && index > w->committed_index)
-        w->committed_index = index; /* and with an entry of its term a leader commits all before it */
-}
-
-void check_applying(struct host *h, uint64_t index, struct entry *e)
-{
-    struct proposal p;
-    const struct block_id *head = window_head(h->node->window);
-    bool is_known = h->world->agreement.by_index[index < AGREEMENT_INDEX_MAX ? index : 0].known;
-    if (is_known || entry_type(e) != ENTRY_COMMAND || head == NULL ||
-        proposal_decode(entry_payload(e), entry_len(e), &p) != 0)
-        return;
-    bool is_expected = p.expected_valid && block_id_equal(&p.expected, head);
-    if (p.kind == PROPOSAL_REPLACE && is_expected)
-        check_rewind(h, &p);
-    if ((p.kind == PROPOSAL_ADOPT || p.kind == PROPOSAL_REWIND) && is_expected)
-        check_adoption(h, &p);
+    struct cluster *c = world_cluster_of(h);
+    if (term == v.term && index > c->committed_index)
+        c->committed_index = index; /* and with an entry of its term a leader commits all before it */
 }
 
 void check_applied(struct host *h, uint64_t index, uint64_t term, struct entry *e)
@@ -100,13 +38,17 @@ void check_applied(struct host *h, uint64_t index, uint64_t term, struct entry *
     if (index != h->last_applied + 1)
         world_fail(w, "%s applied %" PRIu64 " after %" PRIu64, h->options.server_id, index, h->last_applied);
     h->last_applied = index;
-    const char *wrong = agreement_note_applied(&w->agreement, index, term, e, h->node->window);
+    struct cluster *c = world_cluster_of(h);
+    bool is_first = index > c->agreement.max_applied;
+    const char *wrong = agreement_note_applied(&c->agreement, index, term, e, h->node->window);
     if (wrong != NULL)
         world_fail(w, "%s, entry %" PRIu64 ": %s", h->options.server_id, index, wrong);
-    if (entry_type(e) == ENTRY_CHANGE && index > w->committed.index) {
-        if (configuration_from_entry(e, &w->committed) != 0)
+    if (is_first && entry_type(e) == ENTRY_COMMAND)
+        check_head_moved(h, index, e);
+    if (entry_type(e) == ENTRY_CHANGE && index > c->committed.index) {
+        if (configuration_from_entry(e, &c->committed) != 0)
             world_fail(w, "%s applied a configuration that cannot be read", h->options.server_id);
-        w->committed.index = index;
+        c->committed.index = index;
     }
     if (v.state == RAFT_ROLE_LEADER && term == v.term) {
         check_majority(h, index, term);
@@ -123,7 +65,7 @@ void check_restored(struct host *h, const struct snapshot *s)
     if (s->index < h->last_applied)
         world_fail(w, "%s goes back to %" PRIu64 " from %" PRIu64, h->options.server_id, s->index, h->last_applied);
     h->last_applied = s->index;
-    const char *wrong = agreement_check_restored(&w->agreement, s, h->node->window);
+    const char *wrong = agreement_check_restored(&world_cluster_of(h)->agreement, s, h->node->window);
     if (wrong != NULL)
         world_fail(w, "%s, entry %" PRIu64 ": %s", h->options.server_id, s->index, wrong);
 }
@@ -137,7 +79,14 @@ void check_view(struct host *h)
                    h->storage.disk.term);
     if (v.state != RAFT_ROLE_LEADER)
         return;
-    const char *wrong = agreement_note_leader(&w->agreement, v.term, h->raft_id);
+    struct cluster *c = world_cluster_of(h);
+    uint64_t seen = c->agreement.leaders_seen;
+    const char *wrong = agreement_note_leader(&c->agreement, v.term, h->raft_id);
+    if (c->agreement.leaders_seen > seen) {
+        world_log(w, h, "leads term %" PRIu64, v.term);
+        w->leaders_seen++;
+        w->cluster = c;
+    }
     if (wrong != NULL)
         world_fail(w, "%s leads term %" PRIu64 ": %s", h->options.server_id, v.term, wrong);
 }
@@ -164,11 +113,11 @@ void check_acknowledged(struct host *h, uint32_t block, uint64_t index)
      * log; what this one's log says may have been given up since. */
     if (v.state == RAFT_ROLE_LEADER)
         check_majority(h, index, entry_term(e));
-    else if (index > w->committed_index)
+    else if (index > world_cluster_of(h)->committed_index)
         world_fail(w, "%s acknowledges entry %" PRIu64 ", which no leader found on a majority", h->options.server_id,
                    index);
-    if (window_find_hash(h->node->window, b->id.hash) == NULL)
-        world_fail(w, "%s acknowledges block %" PRIu64 ", which its window does not have", h->options.server_id,
+    if (!chain_record_has(window_record(h->node->window), &b->id))
+        world_fail(w, "%s acknowledges block %" PRIu64 ", which its record does not have", h->options.server_id,
                    b->id.number);
     if (*at != 0 && *at != block)
         world_fail(w, "%s acknowledges another block %" PRIu64 " than was acknowledged before", h->options.server_id,
@@ -177,7 +126,8 @@ void check_acknowledged(struct host *h, uint32_t block, uint64_t index)
         return;
     *at = block;
     b->acked_ms = w->now_ms;
-    world_log(w, h, "block %" PRIu64 " (%u) is acknowledged", b->id.number, block);
+    world_log(w, h, "block %" PRIu64 " (%u) is acknowledged, on origin %" PRIu64 " (%u)", b->id.number, block,
+              w->l1.blocks[b->origin].number, b->origin);
     w->acked_count++;
     if (w->last_acked_ms != 0 && w->now_ms - w->last_acked_ms > w->longest_gap_ms)
         w->longest_gap_ms = w->now_ms - w->last_acked_ms;
@@ -185,48 +135,16 @@ void check_acknowledged(struct host *h, uint32_t block, uint64_t index)
     w->last_acked = w->last_sent = block;
 }
 
-void check_posted(struct host *h, uint32_t block)
-{
-    if (h->last_verb != NODE_CMD_FOLLOW)
-        return;
-    h->world->blocks[block].was_fed = true;
-    h->world->fed_count++;
-    world_log(h->world, h, "op-node is given block %" PRIu64 " (%u)", h->world->blocks[block].id.number, block);
-}
-
-/* On the consensus head, unless leadership has moved on without this node knowing. */
-void check_started(struct host *h, uint32_t block)
-{
-    struct world *w = h->world;
-    const struct block_id *head = window_head(h->node->window);
-    struct driver_view v = node_view(h->node);
-    for (unsigned i = 0; i < w->host_count; i++) {
-        const struct host *other = &w->hosts[i];
-        if (other != h && other->node != NULL && node_view(other->node).leader_ready &&
-            node_view(other->node).term > v.term)
-            return;
-    }
-    if (!v.leader_ready || head == NULL)
-        return;
-    /* A late duplicate of a commit may be accepted while the start is under way; what it adds is posted then. */
-    uint32_t ours = block_find(w, head->hash);
-    bool is_moved = block_is_ancestor(w, block, ours) && w->blocks[ours].acked_ms + DUPLICATE_MS > w->now_ms;
-    /* Consensus may give the newest blocks up at that moment, too. Then the sequencer's next block is refused. */
-    bool is_rewound = block_is_ancestor(w, ours, block) && h->node->head_changed_ms + START_MS > w->now_ms;
-    if (!block_id_equal(head, &w->blocks[block].id) && !(w->late_duplicates && is_moved) && !is_rewound)
-        world_fail(w, "%s starts to sequence on %" PRIu64 ", the consensus head is %" PRIu64, h->options.server_id,
-                   w->blocks[block].id.number, head->number);
-}
-
 /* The batch of the first block above it cannot have been read yet. */
-static bool is_safe_head_new(const struct world *w, uint32_t safe)
+static bool is_safe_head_new(const struct world *w, const struct opnode *o)
 {
-    uint32_t next = w->last_acked;
+    uint32_t safe = o->safe, next = w->last_acked;
+    uint64_t read_ms = READ_L1_MS + (o->follows_source ? 2 * w->block_time_ms : o->poll_period_ms);
     if (next == safe)
         return true;
     while (w->blocks[next].id.number > w->blocks[safe].id.number + 1)
         next = w->blocks[next].parent;
-    return w->blocks[next].parent == safe && w->blocks[next].built_ms + l1_batch_ms(w) + READ_L1_MS > w->now_ms;
+    return w->blocks[next].parent == safe && w->blocks[next].built_ms + l1_batch_ms(w) + read_ms > w->now_ms;
 }
 
 const char *check_settled(struct world *w)
@@ -260,7 +178,7 @@ const char *check_settled(struct world *w)
         if (!block_is_ancestor(w, h->opnode.head, w->last_acked) &&
             !block_is_ancestor(w, w->last_acked, h->opnode.head))
             return "an op-node is on another branch";
-        if (!is_safe_head_new(w, h->opnode.safe))
+        if (!is_safe_head_new(w, &h->opnode))
             return "a safe head stands still";
     }
     if (w->now_ms > w->last_acked_ms + 2 * w->block_time_ms + 1000)

@@ -5,8 +5,6 @@
 
 /* A leader whose rpcd ends again so soon hands over, and is doubted for a while. */
 #define RPCD_REST_MS 10000
-/* Of so many blocks a reorg of L1 may take away the origin. */
-#define DEAD_MAX 25
 
 enum fault {
     FAULT_CONSENSUS,
@@ -21,6 +19,10 @@ enum fault {
     FAULT_DISK,
     FAULT_L1,
     FAULT_MEMBERS,
+    FAULT_L1_SOURCE,
+    FAULT_L1_FORK,
+    FAULT_SAME_BLOCKS,
+    FAULT_MIX_UP,
     FAULT_FREEZE, /* a supervisor, for long */
     FAULT_COUNT
 };
@@ -29,18 +31,13 @@ enum fault {
 static struct {
     uint64_t mean_ms[FAULT_COUNT];
     unsigned loss, slow, disk_ms, gossip_loss;
-    bool is_gentle;
+    bool is_gentle, slow_resets;
 } plan;
 
-static struct dice *dice_of(struct world *w)
-{
-    return &w->dice;
-}
-
-static struct host *any_host(struct world *w)
+struct host *faults_any_host(struct world *w)
 {
     for (;;) {
-        struct host *h = &w->hosts[dice_below(dice_of(w), w->host_count)];
+        struct host *h = &w->hosts[dice_below(&w->dice, w->host_count)];
         if (!h->absent)
             return h;
     }
@@ -52,8 +49,11 @@ void faults_plan(struct world *w)
     for (unsigned i = 0; i < FAULT_COUNT; i++)
         plan.mean_ms[i] = RATES[dice_below(&w->dice, sizeof RATES / sizeof RATES[0])];
     plan.mean_ms[FAULT_FREEZE] = 0;
+    for (unsigned i = FAULT_L1_FORK; i <= FAULT_MIX_UP; i++) /* each of these lasts, or hits many */
+        plan.mean_ms[i] = dice_chance(&w->dice, 25) ? 4000 : 0;
     if (w->l1.is_stable)
-        plan.mean_ms[FAULT_L1] = 0;
+        plan.mean_ms[FAULT_L1] = plan.mean_ms[FAULT_L1_FORK] = 0;
+    plan.slow_resets = dice_chance(&w->dice, 25);
     plan.loss = (unsigned)dice_below(&w->dice, 10);
     plan.slow = (unsigned)dice_below(&w->dice, 15);
     plan.disk_ms = (unsigned)dice_below(&w->dice, 20);
@@ -121,6 +121,7 @@ void faults_power_off(struct host *h, uint64_t down_ms)
         opnode_kill(&h->opnode, 0, (unsigned)dice_below(&w->dice, 40));
     h->opnode.up_at_ms = NEVER;
     h->sup.up_at_ms = down_ms == NEVER ? NEVER : w->now_ms + down_ms;
+    world_wake(w);
 }
 
 static unsigned some_behind(struct world *w)
@@ -130,14 +131,14 @@ static unsigned some_behind(struct world *w)
 
 static void break_op_node(struct world *w, struct opnode *o)
 {
-    uint64_t until = w->now_ms + 200 + dice_below(&w->dice, 8000);
+    uint64_t until = w->now_ms + 200 + dice_below(&w->dice, dice_chance(&w->dice, 10) ? 60000 : 8000);
     uint64_t *const kinds[] = {&o->hang_until_ms,    &o->refuse_until_ms, &o->stop_hangs_until_ms,
                                &o->syncing_until_ms, &o->deaf_until_ms,   &o->client_hang_until_ms};
     unsigned kind = (unsigned)dice_below(&w->dice, sizeof kinds / sizeof kinds[0]);
     static const char *const names[] = {"hangs",      "refuses to start", "hangs on stop",
                                         "is syncing", "adopts nothing",   "has a client that hangs"};
     if (dice_chance(&w->dice, 15)) {
-        opnode_lose_blocks(o, 1 + (unsigned)dice_below(&w->dice, 40));
+        opnode_lose_blocks(o, 1 + (unsigned)dice_below(&w->dice, 40), dice_chance(&w->dice, 50));
         return;
     }
     *kinds[kind] = until;
@@ -146,7 +147,7 @@ static void break_op_node(struct world *w, struct opnode *o)
 
 static void operator(struct world *w, struct host *h)
 {
-    struct host *other = any_host(w);
+    struct host *other = faults_any_host(w);
     switch (dice_below(&w->dice, 5)) {
     case 0:
         supervisor_admin(h, ADMIN_TRANSFER, "");
@@ -166,66 +167,9 @@ static void operator(struct world *w, struct host *h)
     }
 }
 
-/* Every conductor still has that payload. */
-static bool is_kept(const struct world *w, uint64_t number)
-{
-    bool is_kept = false;
-    for (unsigned i = 0; i < w->host_count; i++) {
-        const struct node *n = w->hosts[i].node;
-        if (n == NULL || window_count(n->window) == 0)
-            continue;
-        const struct window_item *item = window_find_number(n->window, number);
-        if (item == NULL || item->record == NULL)
-            return false;
-        is_kept = true;
-    }
-    return is_kept;
-}
-
-/* Consensus must know all blocks whose origin goes; else only an operator can help. */
-static bool may_reorg(const struct world *w, uint64_t depth)
-{
-    uint64_t left = w->l1.blocks[w->l1.head].number - depth, last = w->blocks[w->last_acked].id.number;
-    uint32_t block = w->last_acked;
-    while (!block_is_good(w, block) || w->l1.blocks[w->blocks[block].origin].number > left)
-        block = w->blocks[block].parent;
-    uint64_t number = w->blocks[block].id.number;
-    return number == last || (number + DEAD_MAX >= last && is_kept(w, number + 1));
-}
-
-/* One of the newest blocks whose batch is not on L1 yet; 0: none. */
-static uint32_t find_replaceable(struct world *w)
-{
-    uint32_t block = w->last_acked, safe = w->l1.blocks[w->l1.head].batched;
-    for (uint64_t i = dice_below(&w->dice, 200); i > 0 && w->blocks[block].parent != safe; i--)
-        block = w->blocks[block].parent;
-    bool is_unsafe = block != safe && block_is_ancestor(w, safe, block);
-    return is_unsafe && block_is_good(w, block) ? block : 0;
-}
-
-/* Each op-node sees the other branch when its own L1 node does. */
-static void reorg_l1(struct world *w)
-{
-    uint64_t depth = 1 + dice_below(&w->dice, L1_REORG_MAX);
-    uint32_t invalid = w->l1.replaced == 0 && dice_chance(&w->dice, 5) ? find_replaceable(w) : 0;
-    if (invalid != 0) {
-        l1_replace_block(w, invalid);
-        return;
-    }
-    while (depth > 0 && !may_reorg(w, depth))
-        depth--;
-    if (depth == 0)
-        return;
-    for (unsigned i = 0; i < w->host_count; i++)
-        if (dice_chance(&w->dice, 50))
-            w->hosts[i].opnode.l1_blind_until_ms =
-                dice_chance(&w->dice, 10) ? NEVER : w->now_ms + dice_below(&w->dice, 3 * w->l1.block_time_ms);
-    l1_reorg(w, depth);
-}
-
 static void inject(struct world *w, enum fault fault)
 {
-    struct host *h = any_host(w);
+    struct host *h = faults_any_host(w);
     switch (fault) {
     case FAULT_CONSENSUS:
         if (dice_chance(&w->dice, 30))
@@ -268,7 +212,19 @@ static void inject(struct world *w, enum fault fault)
         h->storage.disk.busy_until_ms = w->now_ms + dice_below(&w->dice, 3000);
         break;
     case FAULT_L1:
-        reorg_l1(w);
+        faults_change_l1(w);
+        break;
+    case FAULT_L1_SOURCE:
+        faults_break_source(w);
+        break;
+    case FAULT_L1_FORK:
+        (void)faults_fork_l1(w, h, 1000 + dice_below(&w->dice, 20000));
+        break;
+    case FAULT_SAME_BLOCKS:
+        faults_lose_same_blocks(w, 200);
+        break;
+    case FAULT_MIX_UP:
+        (void)faults_mix_up_op_node(w);
         break;
     case FAULT_MEMBERS:
         operator_move(w);
@@ -292,12 +248,34 @@ static void set_network_and_disks(struct world *w, unsigned loss, unsigned slow,
         w->hosts[i].storage.disk.delay_ms_max = disk_ms;
 }
 
-void faults_step(struct world *w)
+/* As if each moment were as likely as any other. */
+static uint64_t draw_pause(struct world *w, uint64_t mean_ms)
 {
+    const uint64_t slices = 16;
+    uint64_t pause_ms = 1 + dice_below(&w->dice, mean_ms / slices);
+    while (dice_below(&w->dice, slices) != 0)
+        pause_ms += mean_ms / slices;
+    return pause_ms;
+}
+
+void faults_run(struct world *w, uint64_t ms)
+{
+    uint64_t at_ms[FAULT_COUNT];
     set_network_and_disks(w, plan.loss, plan.slow, plan.disk_ms, plan.gossip_loss);
+    w->slow_resets = plan.slow_resets;
     for (unsigned i = 0; i < FAULT_COUNT; i++)
-        if (plan.mean_ms[i] > 0 && dice_below(&w->dice, plan.mean_ms[i]) == 0)
-            inject(w, (enum fault)i);
+        at_ms[i] = plan.mean_ms[i] > 0 ? w->now_ms + draw_pause(w, plan.mean_ms[i]) : NEVER;
+    for (uint64_t end_ms = w->now_ms + ms; w->now_ms < end_ms;) {
+        unsigned next = 0;
+        for (unsigned i = 1; i < FAULT_COUNT; i++)
+            if (at_ms[i] < at_ms[next])
+                next = i;
+        run_ms(w, earlier(at_ms[next], end_ms) - w->now_ms);
+        if (at_ms[next] > w->now_ms)
+            continue;
+        inject(w, (enum fault)next);
+        at_ms[next] = w->now_ms + draw_pause(w, plan.mean_ms[next]);
+    }
 }
 
 /* ---- the end of all faults ---- */
@@ -309,7 +287,7 @@ static void recover(struct host *h)
     h->lost = false;
     h->cons.frozen_until_ms = h->sup.frozen_until_ms = 0;
     o->hang_until_ms = o->refuse_until_ms = o->stop_hangs_until_ms = o->syncing_until_ms = o->deaf_until_ms = 0;
-    o->client_hang_until_ms = o->l1_blind_until_ms = 0;
+    o->client_hang_until_ms = 0;
     if (!h->sup.up && h->sup.up_at_ms > now + 1000)
         h->sup.up_at_ms = now + dice_below(&h->world->dice, 1000);
     if (!o->up && !h->managed && !h->witness && o->up_at_ms > now + 1000)
@@ -324,8 +302,7 @@ static unsigned list_voters(struct world *w, struct host *ret[HOSTS_MAX])
     unsigned count = 0, first = (unsigned)dice_below(&w->dice, w->host_count);
     for (unsigned i = 0; i < w->host_count; i++) {
         struct host *h = &w->hosts[(first + i) % w->host_count];
-        const struct member *m = world_member(h);
-        if (m != NULL && m->role == MEMBER_VOTER)
+        if (world_is_voter(h))
             ret[count++] = h;
     }
     return count;
@@ -354,8 +331,7 @@ static void break_for_good(struct world *w)
             w->network.cut[h->index][k] = k != h->index;
         }
     }
-    /* One op-node alone cannot prove a reorg of L1. */
-    if (!block_is_good(w, w->last_acked) || dice_chance(&w->dice, 50))
+    if (dice_chance(&w->dice, 50))
         return;
     for (unsigned i = broken; i < count; i++) {
         struct opnode *o = &voters[i]->opnode;
@@ -374,9 +350,13 @@ void faults_end(struct world *w, bool lasting)
     world_log(w, NULL, "---- faults end%s", lasting ? ", some stay broken" : "");
     heal_links(w);
     set_network_and_disks(w, 0, 0, 1, 0);
+    w->slow_resets = false;
+    faults_end_l1(w);
+    faults_end_mix_up(w);
     for (unsigned i = 0; i < w->host_count; i++)
         if (!w->hosts[i].absent)
             recover(&w->hosts[i]);
     if (lasting && !operator_is_busy(w))
         break_for_good(w);
+    world_wake(w);
 }

@@ -12,7 +12,9 @@
 struct http {
     struct host *host;
     struct http_call *list;
-    uint64_t next_id;
+    http_lost_fn lost;
+    void *lost_ctx;
+    bool is_lost; /* its idle connection to op-node has ended */
 };
 
 struct http_call {
@@ -24,6 +26,8 @@ struct http_call {
     char *body;
     uint64_t arrive_ms, deadline_ms, reply_ms; /* reply_ms NEVER: not yet */
     bool is_arrived;
+    bool is_to_l1; /* only --l1.rpc has a URL here */
+    size_t reply_len;
     char *reply; /* NULL with a reply_ms: the connection broke */
 };
 
@@ -41,18 +45,20 @@ struct http_call *http_start(struct http *p, const char *url, char *body, size_t
 {
     struct world *w = p->host->world;
     struct http_call *r = calloc(1, sizeof *r), **end = &p->list;
-    (void)url;
     (void)body_len;
     if (r == NULL)
         abort();
     *r = (struct http_call){.http = p,
-                            .id = p->next_id += HOSTS_MAX,
+                            .id = ++p->host->call_count * HOSTS_MAX + p->host->index,
+                            .is_to_l1 = url[0] != '\0',
                             .done = done,
                             .ctx = ctx,
                             .body = body,
                             .arrive_ms = w->now_ms + dice_below(&w->dice, 2),
                             .deadline_ms = w->now_ms + timeout_ms,
                             .reply_ms = NEVER};
+    if (r->is_to_l1)
+        r->arrive_ms += dice_below(&w->dice, 80);
     while (*end != NULL)
         end = &(*end)->next;
     *end = r;
@@ -80,24 +86,35 @@ void http_cancel(struct http_call *r)
     request_free(r);
 }
 
-void health_answer(struct host *h, uint64_t id, const char *json)
+/* The id of a request tells its host. NULL: it is answered, or given up. */
+static struct http_call *find_request(const struct world *w, uint64_t id)
 {
-    static const char format[] = "{\"jsonrpc\":\"2.0\",\"id\":1,%s}";
-    if (h->healthd == NULL)
+    const struct health *d = w->hosts[id % HOSTS_MAX].healthd;
+    for (struct http_call *r = d != NULL ? d->http.list : NULL; r != NULL; r = r->next)
+        if (r->id == id && r->reply_ms == NEVER)
+            return r;
+    return NULL;
+}
+
+bool health_waits_for(const struct world *w, uint64_t id)
+{
+    return find_request(w, id) != NULL;
+}
+
+void health_answer(struct world *w, uint64_t id, const char *json)
+{
+    static const char BEGIN[] = "{\"jsonrpc\":\"2.0\",\"id\":1,";
+    struct http_call *r = find_request(w, id);
+    if (r == NULL)
         return;
-    for (struct http_call *r = h->healthd->http.list; r != NULL; r = r->next) {
-        if (r->id != id || r->reply_ms != NEVER)
-            continue;
-        r->reply_ms = h->world->now_ms + dice_below(&h->world->dice, 2);
-        if (json == NULL)
-            return;
-        size_t size = sizeof format + strlen(json);
-        r->reply = malloc(size);
-        if (r->reply == NULL)
-            abort();
-        snprintf(r->reply, size, format, json);
+    r->reply_ms = w->now_ms + dice_below(&w->dice, r->is_to_l1 ? 80 : 2);
+    r->http->host->due_ms = 0;
+    if (json == NULL)
         return;
-    }
+    r->reply = malloc(sizeof BEGIN + strlen(json) + 1);
+    if (r->reply == NULL)
+        abort();
+    r->reply_len = (size_t)(stpcpy(stpcpy(stpcpy(r->reply, BEGIN), json), "}") - r->reply);
 }
 
 static void finish_request(struct http_call *r, bool is_late)
@@ -105,7 +122,7 @@ static void finish_request(struct http_call *r, bool is_late)
     struct http_reply reply = {.rc = is_late ? -ETIMEDOUT : -ECONNRESET,
                                .text = is_late ? "timeout" : "connection refused"};
     if (!is_late && r->reply != NULL)
-        reply = (struct http_reply){.http_status = 200, .body = r->reply, .body_len = strlen(r->reply), .text = ""};
+        reply = (struct http_reply){.http_status = 200, .body = r->reply, .body_len = r->reply_len, .text = ""};
     unlink_request(r);
     r->done(r->ctx, &reply);
     request_free(r);
@@ -118,7 +135,10 @@ static bool step_request(struct http *p)
     for (struct http_call *r = p->list; r != NULL; r = r->next) {
         if (!r->is_arrived && r->arrive_ms <= now) {
             r->is_arrived = true;
-            opnode_request(&p->host->opnode, r->id, r->body);
+            if (r->is_to_l1)
+                endpoint_request(p->host, r->id, r->body);
+            else
+                opnode_request(p->host->asks, r->id, r->body);
         }
         if (r->reply_ms > now && r->deadline_ms > now)
             continue;
@@ -130,9 +150,19 @@ static bool step_request(struct http *p)
 
 void http_watch(struct http *h, http_lost_fn lost, void *ctx)
 {
-    (void)h; /* no connection is kept here */
-    (void)lost;
-    (void)ctx;
+    h->lost = lost;
+    h->lost_ctx = ctx;
+}
+
+void health_drop_connections(struct opnode *o)
+{
+    struct world *w = o->host->world;
+    for (struct host *h = w->hosts; h < w->hosts + w->host_count; h++) {
+        if (h->healthd == NULL || h->asks != o)
+            continue;
+        h->healthd->http.is_lost = true;
+        h->healthd->wake_ns = h->due_ms = 0;
+    }
 }
 
 /* ---- in place of loop.c ---- */
@@ -157,7 +187,10 @@ void health_start(struct host *h)
     h->healthd = d;
     h->health = (struct process){.up = true, .up_at_ms = NEVER};
     d->http.host = h;
-    d->http.next_id = h->index + 1;
+    d->config.node_managed = h->managed;
+    d->config.is_witness = h->witness;
+    memcpy(d->config.l1_rpc, h->options.l1_rpc, sizeof d->config.l1_rpc);
+    h->asks->told_count = 0;
     d->config.interval_ms = h->options.health_interval_ms;
     d->config.unsafe_interval_ms = h->options.unsafe_interval_ms;
     d->config.min_peer_count = h->options.min_peer_count;
@@ -176,7 +209,7 @@ void health_kill(struct host *h)
     world_log(h->world, h, "healthd ends");
     /* With its supervisor gone it stops the sequencer that it started, if it still gets to it. */
     if (!h->sup.up && healthd_may_be_active(d->healthd) && dice_chance(&h->world->dice, 70))
-        opnode_request(&h->opnode, NEVER, "admin_stopSequencer");
+        opnode_stop_by_hand(h->asks);
     h->health = (struct process){.up_at_ms = h->world->now_ms + 5 + dice_below(&h->world->dice, 50)};
     healthd_free(d->healthd);
     while (d->http.list != NULL)
@@ -185,6 +218,14 @@ void health_kill(struct host *h)
     h->healthd = NULL;
     channel_clear(&h->channels[SUP_TO_HEALTH]);
     supervisor_tell_worker(h, ROLE_HEALTHD, false);
+}
+
+uint64_t health_due_ms(const struct host *h)
+{
+    uint64_t due_ms = earlier(channel_due_ms(&h->channels[SUP_TO_HEALTH]), ms_from_ns(h->healthd->wake_ns));
+    for (const struct http_call *r = h->healthd->http.list; r != NULL; r = r->next)
+        due_ms = earlier(due_ms, earlier(r->is_arrived ? r->reply_ms : r->arrive_ms, r->deadline_ms));
+    return due_ms;
 }
 
 void health_step(struct host *h)
@@ -199,6 +240,9 @@ void health_step(struct host *h)
         letter_free(l);
         is_news = true;
     }
+    if (d->http.is_lost && d->http.lost != NULL)
+        d->http.lost(d->http.lost_ctx);
+    d->http.is_lost = false;
     while (step_request(&d->http))
         is_news = true;
     if (is_news || d->wake_ns <= h->world->now_ms * 1000000)

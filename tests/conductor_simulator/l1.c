@@ -8,10 +8,12 @@
 
 #define MAGIC UINT32_C(0x0b10c011)
 #define L1_BLOCKS_MAX 4096
+#define MOMENTS_MAX 4096
 #define FIRST_BLOCKS (L1_REORG_MAX + 4)
 #define SLOWEST_MS 6000
 /* So long after a block was built, its batch is sent to L1. */
 #define BATCH_MS 3000
+#define BALANCED_LATE_PERCENT 40
 
 /* ---- questions ---- */
 
@@ -36,25 +38,43 @@ bool l1_has(const struct world *w, uint32_t head, uint32_t block)
     return l1_at(w, head, w->l1.blocks[block].number) == block;
 }
 
-uint32_t l1_next_origin(const struct world *w, uint32_t head, uint32_t parent, uint64_t slot_ms)
+bool l1_contradicts(const struct world *w, uint32_t head, uint32_t block)
 {
-    uint32_t origin = w->blocks[parent].origin;
-    uint64_t number = w->l1.blocks[origin].number + 1;
-    uint32_t next = l1_at(w, head, number);
-    bool is_confirmed = number + w->l1.confirmations <= w->l1.blocks[head].number;
-    return is_confirmed && w->l1.blocks[next].parent == origin && w->l1.blocks[next].time_ms <= slot_ms ? next : origin;
+    uint32_t origin = w->blocks[block].origin, derived = w->l1.blocks[head].batched;
+    return (!l1_has(w, head, origin) && !l1_has(w, origin, head)) ||
+           (!block_is_ancestor(w, derived, block) && !block_is_ancestor(w, block, derived));
 }
 
-uint32_t l1_last_good(const struct world *w, uint32_t head, uint32_t block)
+/* ---- sources ---- */
+
+void l1_source_lag(struct world *w, struct l1_source *s, uint64_t lag_ms, uint64_t until_ms)
 {
-    uint32_t good = block;
-    while (w->l1.blocks[w->blocks[good].origin].number > w->l1.blocks[head].number)
-        good = w->blocks[good].parent;
-    if (l1_has(w, head, w->blocks[good].origin))
-        return block;
-    while (!l1_has(w, head, w->blocks[good].origin))
-        good = w->blocks[good].parent;
-    return good;
+    if (s->lag_until_ms <= w->now_ms)
+        s->lag_from_ms = w->now_ms - s->delay_ms;
+    else if (lag_ms > s->lag_ms) /* it must not go back in time */
+        lag_ms = s->lag_ms;
+    s->lag_ms = lag_ms;
+    s->lag_until_ms = until_ms;
+}
+
+static uint32_t head_seen_by(const struct world *w, const struct l1_source *s)
+{
+    uint64_t at_ms = w->now_ms - s->delay_ms;
+    uint32_t moment = w->l1.moment_count - 1;
+    if (s->fork_until_ms > w->now_ms)
+        return w->l1.fork_head;
+    if (s->lag_until_ms > w->now_ms)
+        at_ms = at_ms - s->lag_from_ms > s->lag_ms ? at_ms - s->lag_ms : s->lag_from_ms;
+    while (moment > 0 && w->l1.moments[moment].at_ms > at_ms)
+        moment--;
+    return w->l1.moments[moment].head;
+}
+
+uint32_t l1_source_head(struct world *w, const struct l1_source *s)
+{
+    uint32_t head = head_seen_by(w, s);
+    bool is_late = s->balanced_until_ms > w->now_ms && dice_chance(&w->dice, BALANCED_LATE_PERCENT);
+    return is_late ? w->l1.blocks[head].parent : head;
 }
 
 /* ---- new blocks ---- */
@@ -76,44 +96,97 @@ uint64_t l1_batch_ms(const struct world *w)
     return BATCH_MS + w->l1.block_time_ms;
 }
 
-static void add(struct world *w, uint64_t time_ms)
+/* The batcher does not reach a fork. */
+static uint32_t add(struct world *w, uint32_t parent, uint64_t time_ms, bool has_batches)
 {
     struct l1 *l = &w->l1;
     if (l->count == L1_BLOCKS_MAX)
         world_fail(w, "too many blocks on L1");
     uint32_t index = l->count++;
-    l->blocks[index] =
-        (struct l1_block){.parent = l->head, .number = l->blocks[l->head].number + 1, .time_ms = time_ms};
-    l->head = index;
-    l->blocks[index].batched = find_batched(w, index);
-    l->changed_ms = w->now_ms;
-    l->next_ms = w->now_ms + l->block_time_ms;
+    l->blocks[index] = (struct l1_block){.parent = parent, .number = l->blocks[parent].number + 1, .time_ms = time_ms};
+    has_batches = has_batches && l->batches_from_ms <= w->now_ms;
+    l->blocks[index].batched = has_batches ? find_batched(w, index) : l->blocks[parent].batched;
+    return index;
+}
+
+static void set_head(struct world *w, uint32_t head)
+{
+    struct l1 *l = &w->l1;
+    if (l->moment_count == MOMENTS_MAX)
+        world_fail(w, "too many heads of L1");
+    l->head = head;
+    l->moments[l->moment_count++] = (struct l1_moment){.at_ms = w->now_ms, .head = head};
+    l->finalized = l1_at(w, head, l->blocks[head].number - L1_REORG_MAX);
+    world_log(w, NULL, "L1 has block %" PRIu64 " (%u), with batches up to %" PRIu64, l->blocks[head].number, head,
+              w->blocks[l->blocks[head].batched].id.number);
+    for (unsigned i = 0; i < w->host_count; i++)
+        opnode_announce_l1(&w->hosts[i].opnode);
+}
+
+/* Extends that branch to the height of the canonical one. */
+static uint32_t catch_up(struct world *w, uint32_t branch, bool has_batches)
+{
+    const struct l1 *l = &w->l1;
+    while (l->blocks[branch].number < l->blocks[l->head].number)
+        branch = add(w, branch, l->blocks[l1_at(w, l->head, l->blocks[branch].number + 1)].time_ms, has_batches);
+    return branch;
 }
 
 void l1_step(struct world *w)
 {
-    if (w->l1.next_ms <= w->now_ms)
-        add(w, world_true_ms(w));
+    struct l1 *l = &w->l1;
+    if (l->next_ms > w->now_ms)
+        return;
+    l->next_ms = w->now_ms + l->block_time_ms;
+    if (l->fork_until_ms > w->now_ms)
+        l->fork_head = add(w, l->fork_head, world_true_ms(w), false);
+    set_head(w, add(w, l->head, world_true_ms(w), true));
 }
 
-void l1_reorg(struct world *w, uint64_t depth)
+static void switch_to(struct world *w, uint32_t branch, unsigned longer)
 {
     struct l1 *l = &w->l1;
-    uint32_t old = l->head;
-    uint64_t number = l->blocks[old].number;
-    l->head = l1_at(w, old, number - depth);
+    branch = catch_up(w, branch, true);
+    for (; longer > 0; longer--)
+        branch = add(w, branch, world_true_ms(w), true);
+    l->former_head = l->head;
+    l->next_ms = w->now_ms + 1 + dice_below(&w->dice, l->block_time_ms);
+    set_head(w, branch);
+}
+
+void l1_reorg(struct world *w, uint64_t depth, unsigned longer)
+{
+    uint64_t number = w->l1.blocks[w->l1.head].number;
     world_log(w, NULL, "L1 replaces the blocks from %" PRIu64 " to %" PRIu64, number - depth + 1, number);
-    for (uint64_t i = number - depth + 1; i <= number; i++)
-        add(w, l->blocks[l1_at(w, old, i)].time_ms);
-    l->next_ms = w->now_ms + dice_below(&w->dice, l->block_time_ms);
+    switch_to(w, l1_at(w, w->l1.head, number - depth), longer);
+}
+
+bool l1_return(struct world *w)
+{
+    const struct l1 *l = &w->l1;
+    /* The former branch may hold a block as valid that has been declared invalid since. */
+    if (l->former_head == 0 || l->replaced != 0 || !l1_has(w, l->former_head, l->finalized))
+        return false;
+    world_log(w, NULL, "L1 returns to its former branch");
+    switch_to(w, l->former_head, (unsigned)dice_below(&w->dice, 2));
+    return true;
+}
+
+void l1_fork(struct world *w, uint64_t depth, uint64_t until_ms)
+{
+    struct l1 *l = &w->l1;
+    uint64_t number = l->blocks[l->head].number;
+    l->fork_head = catch_up(w, l1_at(w, l->head, number - depth), false);
+    if (dice_chance(&w->dice, 25))
+        l->fork_head = add(w, l->fork_head, world_true_ms(w), false);
+    l->fork_until_ms = until_ms;
+    world_log(w, NULL, "a fork of L1 begins with block %" PRIu64 ", until %" PRIu64, number - depth + 1, until_ms);
 }
 
 void l1_replace_block(struct world *w, uint32_t block)
 {
     const struct sim_block *b = &w->blocks[block];
-    uint32_t index = block_new(w, b->parent, b->slot_ms, w->l1.head);
-    w->blocks[index].origin = b->origin;
-    w->blocks[index].sequence = b->sequence;
+    uint32_t index = block_new(w, b->parent, b->slot_ms, b->origin);
     w->l1.replaced = block;
     w->l1.replacement = index;
     world_log(w, NULL, "L1 replaces the L2 block %" PRIu64, b->id.number);
@@ -124,19 +197,24 @@ void l1_replace_block(struct world *w, uint32_t block)
 void l1_init(struct world *w)
 {
     struct l1 *l = &w->l1;
-    l->blocks = calloc(L1_BLOCKS_MAX, sizeof *l->blocks);
-    if (l->blocks == NULL)
+    l->blocks = malloc(L1_BLOCKS_MAX * sizeof *l->blocks);
+    l->moments = malloc(MOMENTS_MAX * sizeof *l->moments);
+    if (l->blocks == NULL || l->moments == NULL)
         abort();
+    l->blocks[0] = (struct l1_block){0};
     l->count = 1;
     l->confirmations = (unsigned)dice_below(&w->dice, 5);
     l->block_time_ms = w->block_time_ms * (2 + dice_below(&w->dice, 5));
     if (l->block_time_ms > SLOWEST_MS)
         l->block_time_ms = SLOWEST_MS;
     for (unsigned i = FIRST_BLOCKS; i-- > 0;)
-        add(w, world_true_ms(w) - i * l->block_time_ms);
+        l->head = add(w, l->head, world_true_ms(w) - i * l->block_time_ms, false);
+    l->moments[l->moment_count++] = (struct l1_moment){.head = l->head};
+    l->next_ms = w->now_ms + l->block_time_ms;
 }
 
 void l1_free(struct world *w)
 {
     free(w->l1.blocks);
+    free(w->l1.moments);
 }

@@ -1,74 +1,65 @@
-/* Runs seeds: `conductor_sim [--seeds N] [--from M] [--stable-l1] [--verbose]`. scenarios.c has what a seed runs. */
+/* Runs seeds; scenarios.c has what a seed runs. For many seeds, build it optimised:
+ *
+ *   cmake -B build/sim -G Ninja -DCMAKE_BUILD_TYPE=RelWithDebInfo && ninja -C build/sim conductor_sim
+ *   build/sim/tests/conductor_sim --seeds 100000 --from 1 --jobs 2 --keep-going
+ */
 #include "shared/base/log.h"
+#include "tests/conductor_simulator/run_seeds.h"
 #include "tests/conductor_simulator/stubs.h"
-#include "tests/conductor_simulator/world.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-struct totals {
-    uint64_t acked, starts, leaders, worst_resume_ms, worst_seed, rewinds, adoptions, moves;
-};
+static const char USAGE[] =
+    "usage: conductor_sim [--seeds N] [--from M] [--jobs N] [--keep-going] [--stable-l1] [--verbose]\n"
+    "  --jobs        runs so many processes\n"
+    "  --keep-going  goes on after a failure, and lists the failed seeds by message\n"
+    "  --stable-l1   L1 has no reorgs or forks\n";
 
-/* The product's log lines, without their own time. */
+/* The product's log lines, with the simulated time. */
 static void print_line(void *ctx, const char *line, size_t len)
 {
     const char *at = memmem(line, len, "msg=", 4);
+    const struct world *w = stubs_world();
     (void)ctx;
     if (at == NULL)
         at = line;
-    printf("          %.*s", (int)(len - (size_t)(at - line)), at);
+    printf("%7" PRIu64 " %s   %.*s", w->now_ms, w->running != NULL ? w->running->options.server_id : "  ",
+           (int)(len - (size_t)(at - line)), at);
 }
 
-static void run_seed(uint64_t seed, bool stable_l1, bool verbose, struct totals *t)
+static bool parse(int argc, char **argv, struct run_options *o)
 {
-    static struct world w;
-    world_init(&w, seed, verbose);
-    w.l1.is_stable = stable_l1;
-    scenarios_run(&w);
-    t->acked += w.acked_count;
-    t->starts += w.starts;
-    t->leaders += w.agreement.leaders_seen;
-    t->rewinds += w.rewinds;
-    t->adoptions += w.adoptions;
-    for (unsigned i = 0; i < MOVE_COUNT; i++)
-        t->moves += w.operator.moves[i];
-    if (w.longest_resume_ms > t->worst_resume_ms) {
-        t->worst_resume_ms = w.longest_resume_ms;
-        t->worst_seed = seed;
+    for (int i = 1; i < argc; i++) {
+        if (strcmp(argv[i], "--seeds") == 0 && i + 1 < argc)
+            o->seeds = strtoull(argv[++i], NULL, 10);
+        else if (strcmp(argv[i], "--from") == 0 && i + 1 < argc)
+            o->from = strtoull(argv[++i], NULL, 10);
+        else if (strcmp(argv[i], "--jobs") == 0 && i + 1 < argc)
+            o->jobs = strtoull(argv[++i], NULL, 10);
+        else if (strcmp(argv[i], "--keep-going") == 0)
+            o->keep_going = true;
+        else if (strcmp(argv[i], "--stable-l1") == 0)
+            o->stable_l1 = true;
+        else if (strcmp(argv[i], "--verbose") == 0)
+            o->verbose = true;
+        else
+            return false;
     }
-    world_free(&w);
+    return o->jobs >= 1 && o->jobs <= JOBS_MAX;
 }
 
 int main(int argc, char **argv)
 {
-    struct totals totals = {0};
-    uint64_t seeds = 100, from = 1;
-    bool stable_l1 = false, verbose = false;
-    for (int i = 1; i < argc; i++) {
-        if (strcmp(argv[i], "--seeds") == 0 && i + 1 < argc)
-            seeds = strtoull(argv[++i], NULL, 10);
-        else if (strcmp(argv[i], "--from") == 0 && i + 1 < argc)
-            from = strtoull(argv[++i], NULL, 10);
-        else if (strcmp(argv[i], "--stable-l1") == 0)
-            stable_l1 = true;
-        else if (strcmp(argv[i], "--verbose") == 0)
-            verbose = true;
-        else {
-            fprintf(stderr, "usage: conductor_sim [--seeds N] [--from M] [--stable-l1] [--verbose]\n");
-            return 2;
-        }
+    struct run_options options = {.seeds = 100, .from = 1, .jobs = 1};
+    if (!parse(argc, argv, &options)) {
+        fputs(USAGE, stderr);
+        return 2;
     }
+    stubs_tune_memory();
     log_set_sink(print_line, NULL);
-    log_set_level(verbose ? LOG_DEBUG : LOG_LEVEL_COUNT);
-    for (uint64_t seed = from; seed < from + seeds; seed++)
-        run_seed(seed, stable_l1, verbose, &totals);
-    printf("%" PRIu64 " seeds from %" PRIu64 ": %" PRIu64 " blocks acknowledged, %" PRIu64 " starts, %" PRIu64
-           " leaders, %" PRIu64 " rewound by L1, %" PRIu64 " heads adopted, %" PRIu64
-           " changes of the membership; sequencing went on after at most %" PRIu64 " ms (seed %" PRIu64 ")\n",
-           seeds, from, totals.acked, totals.starts, totals.leaders, totals.rewinds, totals.adoptions, totals.moves,
-           totals.worst_resume_ms, totals.worst_seed);
-    return 0;
+    log_set_level(options.verbose ? LOG_DEBUG : LOG_LEVEL_COUNT);
+    return run_seeds(&options);
 }

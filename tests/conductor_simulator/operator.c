@@ -1,6 +1,7 @@
 /* An operator who changes the members correctly: one change at a time, asked for until it is done, and only when a
  * majority with all entries remains. A machine that is replaced comes back under its old name with an empty disk. One
- * that is removed is switched off later, or forgotten and keeps running. */
+ * that is removed is switched off later, or forgotten and keeps running. With --raft.initial-members the operator only
+ * replaces machines, and asks for nothing. */
 #include "consensus/entries/identity.h"
 #include "shared/base/clock.h"
 #include "shared/base/err.h"
@@ -12,7 +13,7 @@
 
 #define ASK_MS 12000 /* longer than a silent server counts as alive */
 #define ASK_AGAIN_MS 300
-#define CHOOSE_MS 5000
+#define LOOK_MS 500
 #define VOTERS_MIN 2
 #define ABLE_MIN 2
 
@@ -26,16 +27,10 @@ bool operator_is_busy(const struct world *w)
 
 /* ---- which changes are allowed ---- */
 
-static bool is_voter(const struct host *h)
-{
-    const struct member *m = world_member(h);
-    return m != NULL && m->role == MEMBER_VOTER;
-}
-
 /* A configuration that is not committed may still become the valid one, so no other change is made meanwhile. */
 static bool knows_of_a_change(const struct host *h)
 {
-    uint64_t committed = h->world->committed.index;
+    uint64_t committed = h->world->cluster->committed.index;
     const struct logcache *log = &h->storage.disk.log;
     if (h->node != NULL && node_membership(h->node)->index > committed)
         return true;
@@ -65,7 +60,7 @@ static bool majority_stays(const struct world *w, const struct host *without, un
     unsigned stay = 0, able = 0;
     for (unsigned i = 0; i < w->host_count; i++) {
         const struct host *h = &w->hosts[i];
-        if (h == without || !is_voter(h))
+        if (h == without || !world_is_voter(h))
             continue;
         stay++;
         able += !h->witness;
@@ -78,19 +73,20 @@ static bool is_needed_to_begin(const struct world *w, const struct host *h)
 {
     for (unsigned i = 0; i < w->host_count; i++) {
         const struct host *other = &w->hosts[i];
-        if (other != h && is_voter(other) &&
+        if (other != h && world_is_voter(other) &&
             w->blocks[other->opnode.head].id.number >= w->blocks[h->opnode.head].id.number)
             return false;
     }
     return w->acked_count == 0;
 }
 
-static unsigned count_voters(const struct world *w)
+/* All listed servers vote, and have a block. */
+static bool is_complete(const struct world *w)
 {
-    unsigned voters = 0;
-    for (unsigned i = 0; i < w->committed.count; i++)
-        voters += w->committed.members[i].role == MEMBER_VOTER;
-    return voters;
+    for (unsigned i = 0; i < w->host_count; i++)
+        if (!world_is_voter(&w->hosts[i]) || !w->hosts[i].storage.has_mark)
+            return false;
+    return true;
 }
 
 /* ---- a change begins ---- */
@@ -98,8 +94,12 @@ static unsigned count_voters(const struct world *w)
 static void begin(struct world *w, struct host *h, int move)
 {
     static const char *const names[MOVE_COUNT] = {
-        [MOVE_ADD] = "makes it a voter", [MOVE_ADD_STANDBY] = "makes it a standby", [MOVE_DEMOTE] = "demotes it",
-        [MOVE_REMOVE] = "removes it",    [MOVE_REPLACE] = "replaces the machine",
+        [MOVE_ADD] = "makes it a voter",
+        [MOVE_ADD_STANDBY] = "makes it a standby",
+        [MOVE_DEMOTE] = "demotes it",
+        [MOVE_REMOVE] = "removes it",
+        [MOVE_REPLACE] = "replaces the machine",
+        [MOVE_LOSE_DISK] = "waits until it is taken back",
     };
     w->operator.move = move;
     w->operator.host = h;
@@ -112,8 +112,9 @@ static void begin(struct world *w, struct host *h, int move)
 static void set_up(struct host *h, uint64_t in_ms)
 {
     h->absent = false;
-    h->opnode.l1_blind_until_ms = h->opnode.client_hang_until_ms = 0; /* a new machine has no old faults */
+    h->node_l1.lag_until_ms = h->opnode.client_hang_until_ms = 0; /* a new machine has no old faults */
     h->sup.up_at_ms = h->world->now_ms + in_ms;
+    world_wake(h->world);
 }
 
 static void replace(struct world *w, struct host *h)
@@ -123,9 +124,11 @@ static void replace(struct world *w, struct host *h)
         opnode_kill(&h->opnode, 0, (unsigned)dice_below(&w->dice, 40));
     h->opnode.up_at_ms = NEVER;
     h->powered = false;
+    bool keeps_mark = h->storage.has_mark && dice_chance(&w->dice, 50);
     world_empty_disk(h);
+    h->storage.has_mark = keeps_mark;
     set_up(h, dice_below(&w->dice, 2000));
-    begin(w, h, MOVE_REPLACE);
+    begin(w, h, w->begin == BEGIN_LISTED ? MOVE_LOSE_DISK : MOVE_REPLACE);
 }
 
 void operator_join(struct world *w, struct host *h)
@@ -138,14 +141,21 @@ void operator_join(struct world *w, struct host *h)
 void operator_move(struct world *w)
 {
     struct host *h = &w->hosts[dice_below(&w->dice, w->host_count)];
-    unsigned voters = count_voters(w);
-    if (w->operator.move != MOVE_NONE || is_change_pending(w))
+    unsigned voters = world_count_voters(w);
+    /* A minority on a fork of L1 must not become a majority. */
+    if (w->operator.move != MOVE_NONE || is_change_pending(w) || w->l1.fork_until_ms > w->now_ms)
         return;
-    if (h->absent) {
+    if (w->begin == BEGIN_LISTED) {
+        /* While nothing can have been sequenced, any number of disks may go. */
+        if (!w->was_resumed || (is_complete(w) && !is_needed_to_begin(w, h) && majority_stays(w, h, voters)))
+            replace(w, h);
+        if (!w->was_resumed)
+            w->operator.move = MOVE_NONE;
+    } else if (h->absent) {
         operator_join(w, h);
         if (dice_chance(&w->dice, 20))
             w->operator.move = MOVE_ADD_STANDBY;
-    } else if (!is_voter(h)) {
+    } else if (!world_is_voter(h)) {
         bool comes_back = h->leave_ms != 0;
         h->leave_ms = 0;
         begin(w, h, comes_back || dice_chance(&w->dice, 80) ? MOVE_ADD : MOVE_REMOVE);
@@ -161,20 +171,6 @@ void operator_move(struct world *w)
 
 /* ---- it is asked for ---- */
 
-static struct host *find_leader(struct world *w)
-{
-    struct host *leader = NULL;
-    uint64_t term = 0;
-    for (unsigned i = 0; i < w->host_count; i++) {
-        struct host *h = &w->hosts[i];
-        if (!h->cons.up || !h->rpc.up || !node_view(h->node).leader_ready || node_view(h->node).term < term)
-            continue;
-        leader = h;
-        term = node_view(h->node).term;
-    }
-    return leader;
-}
-
 static void ask(struct world *w)
 {
     static const enum member_verb verbs[MOVE_COUNT] = {
@@ -182,9 +178,9 @@ static void ask(struct world *w)
         [MOVE_REMOVE] = MEMBER_REMOVE, [MOVE_REPLACE] = MEMBER_ADD_VOTER,
     };
     struct operator* o = & w->operator;
-    struct host *leader = find_leader(w);
+    struct host *leader = world_find_leader(w);
     o->next_ms = w->now_ms + ASK_AGAIN_MS;
-    if (leader == NULL)
+    if (leader == NULL || !leader->rpc.up)
         return;
     struct msg_member_op op = {.verb = verbs[o->move], .deadline_mono_ns = (w->now_ms + ASK_MS) * UINT64_C(1000000)};
     snprintf(op.id, sizeof op.id, "%s", o->host->options.server_id);
@@ -277,63 +273,48 @@ static void accept_loss(struct world *w, struct host *h)
     world_log(w, h, "operator accepts the loss");
     h->storage.disk.lost_term = h->storage.disk.lost_index = 0;
     (void)driver_accept_loss(h->node->driver);
+    h->cons_wake_ms = h->due_ms = 0;
 }
 
-/* L1 has replaced a block that is older than all that the conductors know of, so they cannot tell. */
-static bool is_replaced_unseen(const struct world *w)
+uint64_t operator_due_ms(const struct world *w)
 {
-    uint64_t number = w->blocks[w->l1.replaced].id.number;
-    for (unsigned i = 0; i < w->host_count; i++)
-        if (w->hosts[i].node != NULL && block_history_find(&w->hosts[i].node->history, number) != NULL)
-            return false;
-    return w->l1.replaced != 0 && block_is_ancestor(w, w->l1.replaced, w->last_acked);
+    const struct operator* o = & w->operator;
+    return o->move == MOVE_NONE ? o->look_ms : earlier(o->look_ms, o->asked != NULL ? o->give_up_ms : o->next_ms);
 }
 
-/* A new cluster does not begin below the newest block of all members. Only a standby has it, and cannot lead. */
-static bool is_standby_ahead(const struct world *w)
+static void look(struct world *w)
 {
-    uint64_t voters = 0, standbys = 0;
-    for (unsigned i = 0; i < w->host_count; i++) {
-        const struct host *h = &w->hosts[i];
-        uint64_t *highest = is_voter(h) ? &voters : &standbys, number = w->blocks[h->opnode.head].id.number;
-        if (h->opnode.up && world_member(h) != NULL && number > *highest)
-            *highest = number;
-    }
-    return w->acked_count == 0 && standbys > voters;
-}
-
-/* As conductorctl adopt-head does. The majority_head is that of conductor_status. */
-static void choose_head(struct world *w)
-{
-    struct host *leader = w->now_ms % CHOOSE_MS == 0 ? find_leader(w) : NULL;
-    struct msg_adopt_head m = {.is_forced = 1, .deadline_mono_ns = (w->now_ms + CHOOSE_MS) * UINT64_C(1000000)};
-    if (leader == NULL || w->operator.move != MOVE_NONE) /* one thing at a time */
-        return;
-    const struct refused_block *refused = &leader->node->refused;
-    if (refused->block.number == 0 && refused->parent.number != 0)
-        m.head = refused->parent;
-    else if (leader->opnode.up &&
-             ((leader->opnode.head == w->l1.replacement && is_replaced_unseen(w)) || is_standby_ahead(w)))
-        m.head = w->blocks[leader->opnode.head].id;
-    else
-        return;
-    world_log(w, leader, "operator chooses the head");
-    channel_send(leader, RPC_TO_CONS, MSG_ADOPT_HEAD, ++leader->next_request_id, &m, sizeof m, -1);
-}
-
-void operator_step(struct world *w)
-{
-    struct operator* o = & w->operator;
-    choose_head(w);
+    w->operator.look_ms = w->now_ms + LOOK_MS;
+    operator_choose_head(w);
     for (unsigned i = 0; i < w->host_count; i++)
         accept_loss(w, &w->hosts[i]);
     for (unsigned i = 0; i < w->host_count; i++)
         if (w->hosts[i].leave_ms != 0 && w->hosts[i].leave_ms <= w->now_ms)
             switch_off(&w->hosts[i]);
+}
+
+/* Nobody asks for it: the leader must take the member back by itself. */
+static void await_rejoin(struct world *w)
+{
+    struct operator* o = & w->operator;
+    o->next_ms = w->now_ms + ASK_AGAIN_MS;
+    if (!world_is_voter(o->host))
+        return;
+    o->moves[o->move]++;
+    o->move = MOVE_NONE;
+}
+
+void operator_step(struct world *w)
+{
+    struct operator* o = & w->operator;
+    if (o->look_ms <= w->now_ms)
+        look(w);
     if (o->move == MOVE_NONE)
         return;
     if (o->asked != NULL && o->give_up_ms <= w->now_ms)
         o->asked = NULL;
-    if (o->asked == NULL && o->next_ms <= w->now_ms)
+    if (o->move == MOVE_LOSE_DISK)
+        await_rejoin(w);
+    else if (o->asked == NULL && o->next_ms <= w->now_ms)
         ask(w);
 }

@@ -1,5 +1,6 @@
-/* A model of op-node with its execution client: it builds blocks, commits each with two tries in one
- * second, gossips what was acknowledged, adopts what it hears, follows L1, and fails in many ways. */
+/* A model of op-node with its execution client, after op-node's source (rollup/sequencing, driver, sync, engine and
+ * status): it builds blocks, commits each with two tries in one second, gossips what was acknowledged, adopts what it
+ * hears, follows L1 or another node, and fails in many ways. */
 #ifndef OC_TESTS_SIMULATION_OPNODE_H
 #define OC_TESTS_SIMULATION_OPNODE_H
 
@@ -9,38 +10,65 @@
 #define OPNODE_PENDING_MAX 96
 #define OPNODE_HEARD_MAX 64
 #define OPNODE_STOPS_MAX 8
+#define OPNODE_POSTS_MAX 8
+#define OPNODE_TOLD_MAX 64
 
 struct host;
 
 enum opnode_state {
     OPNODE_IDLE,
-    OPNODE_WAIT,    /* for the slot */
+    OPNODE_BEGIN,   /* until it chooses the origin of the next block */
+    OPNODE_BUILD,   /* until it seals that block */
     OPNODE_COMMIT,  /* a try is under way */
     OPNODE_RETRY,   /* between two tries */
     OPNODE_BACKOFF, /* after a failed commit */
 };
 
+/* What it does when blocks are missing below one that it has heard. */
+enum opnode_gaps {
+    GAPS_STAY,
+    GAPS_ASK_PEERS,    /* --p2p.sync.req-resp */
+    GAPS_CLIENT_SYNCS, /* its execution client fetches them, also from another branch */
+    GAPS_COUNT
+};
+
 struct opnode {
     struct host *host;
+    uint64_t due_ms;
+    bool follows_source; /* --l2.follow.source: it derives nothing */
+    bool seals_once;     /* its client hands a built payload out only once, as op-reth does */
+    enum opnode_gaps gaps;
+    struct {
+        bool is_on; /* it runs for another chain */
+        bool is_active, is_ahead;
+        uint64_t known_ms; /* from when on its conductor must know that */
+    } foreign;
     bool up;
     uint32_t incarnation;
     uint64_t up_at_ms;
     uint64_t blank_until_ms, hang_until_ms, refuse_until_ms, stop_hangs_until_ms, syncing_until_ms, deaf_until_ms;
-    uint64_t client_hang_until_ms, l1_blind_until_ms;
-    uint32_t head, safe;  /* blocks */
-    uint32_t client_head; /* of its execution client; another one only when that lost blocks */
-    uint32_t client_kept; /* the newest block that its client has, perhaps on a branch that op-node left */
-    uint32_t l1_head;     /* as its L1 node shows it */
-    uint32_t l1_current;  /* how far it has read L1 */
-    uint64_t l1_delay_ms; /* after which it sees a new L1 block */
-    uint64_t derive_ms;   /* when it reads the next one */
+    uint64_t client_hang_until_ms;
+    uint32_t head, safe, finalized; /* blocks */
+    uint32_t client_head;           /* of its execution client; another one only when that lost blocks */
+    uint32_t client_kept;           /* the newest block that its client has, perhaps on a branch that op-node left */
+    uint32_t l1_head;               /* the last one that it was told */
+    uint64_t l1_cached;             /* from this number up to l1_head, it does not ask its source */
+    uint32_t l1_current;            /* how far it has read L1 */
+    uint64_t poll_period_ms;        /* 0: it has subscribed to new heads */
+    uint64_t poll_ms;
+    uint64_t derive_ms; /* when it reads the next L1 block, or asks the node that it follows */
     bool reset_asked;
     uint64_t reset_ms, reset_end_ms; /* NEVER: there is none */
-    bool active, stopping;
+    uint64_t slow_until_ms;          /* the end of its last slow reset */
+    uint32_t reset_head;             /* what the reset under way has found */
+    uint32_t origin, next_origin;    /* as its origin selector has cached them; L1_NONE */
+    bool active;
     bool overridden; /* an operator told it that it leads: it asks no conductor */
     enum opnode_state state;
     uint64_t wake_ms;
-    uint32_t built; /* sealed, not acknowledged; 0: none */
+    uint32_t job_origin; /* of the block that it builds */
+    uint32_t built;      /* sealed, not acknowledged; 0: none */
+    uint32_t committed;  /* the last block whose commit succeeded; 0: none */
     uint64_t commit_deadline_ms;
     unsigned tries;
     uint64_t caller; /* number of the try under way */
@@ -53,28 +81,48 @@ struct opnode {
     unsigned heard_count;
     uint64_t adopt_ms; /* when the next pending one may be adopted */
     uint64_t sync_ms;  /* when it asks a peer for what it misses */
-    uint64_t stop_calls[OPNODE_STOPS_MAX];
+    struct opnode_stop {
+        uint64_t id; /* NEVER: not from healthd */
+        uint64_t give_up_ms;
+        bool awaits_head; /* else the end of a commit */
+    } stops[OPNODE_STOPS_MAX];
     unsigned stop_count;
+    uint64_t posts[OPNODE_POSTS_MAX]; /* these are answered when the reset ends */
+    unsigned post_count;
     struct {
         uint64_t id;
         uint32_t hash_block;
         uint64_t at_ms;
     } start; /* waits for conductor_leader; id 0: none */
+    /* for the checks */
+    bool is_started_astray;
+    uint64_t astray_ms; /* when it last left a head that was not good, or not in the chain */
+    struct {
+        uint64_t at_ms, number;
+    } told[OPNODE_TOLD_MAX]; /* its head in the newest answers to healthd */
+    unsigned told_count;
 };
 
 void opnode_init(struct opnode *o);
 void opnode_start(struct opnode *o);
 /* Its process ends; comes back (after `down_ms`) `behind` blocks behind. */
 void opnode_kill(struct opnode *o, uint64_t down_ms, unsigned behind);
+/* Something has changed from outside. */
+void opnode_wake(struct opnode *o);
+/* Call it at due_ms. */
 void opnode_step(struct opnode *o);
+/* L1 has a new head. */
+void opnode_announce_l1(struct opnode *o);
+/* admin_stopSequencer from somebody who does not read the answer. */
+void opnode_stop_by_hand(struct opnode *o);
 /* healthd's JSON-RPC request `id`. */
 void opnode_request(struct opnode *o, uint64_t id, const char *body);
 /* How a commit ended. */
 void opnode_commit_answer(struct opnode *o, uint64_t caller, int rc);
 /* A payload by gossip, from a peer or posted. */
 void opnode_receive(struct opnode *o, uint32_t block);
-/* Its execution client loses its newest blocks. */
-void opnode_lose_blocks(struct opnode *o, unsigned count);
+/* Its execution client loses its newest blocks. It may still find them by their hashes. */
+void opnode_lose_blocks(struct opnode *o, unsigned count, bool still_finds);
 /* Answers, is not blank, builds. */
 bool opnode_is_able(const struct opnode *o);
 

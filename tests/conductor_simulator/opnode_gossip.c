@@ -3,10 +3,12 @@
 
 void opnode_hear(struct opnode *o, uint32_t block, uint64_t at_ms)
 {
-    if (!o->up || o->heard_count == OPNODE_HEARD_MAX)
+    if (!o->up || o->foreign.is_on || o->heard_count == OPNODE_HEARD_MAX)
         return;
     o->heard[o->heard_count].block = block;
     o->heard[o->heard_count++].at_ms = at_ms;
+    o->due_ms = earlier(o->due_ms, at_ms);
+    o->host->due_ms = earlier(o->host->due_ms, at_ms);
 }
 
 void opnode_take_heard(struct opnode *o)
@@ -44,9 +46,10 @@ void opnode_receive(struct opnode *o, uint32_t block)
 {
     if (!o->up)
         return;
-    opnode_wake_derivation(o);
-    if (number_of(o, block) <= number_of(o, o->head))
+    if (number_of(o, block) <= number_of(o, o->head) && !opnode_is_resetting(o)) {
+        opnode_note_forkchoice(o);
         return;
+    }
     for (unsigned i = 0; i < o->pending_count; i++)
         if (o->pending[i] == block)
             return;
@@ -62,6 +65,8 @@ static void adopt_pending(struct opnode *o)
 {
     const struct world *w = o->host->world;
     o->adopt_ms = NEVER;
+    if (o->pending_count > 0)
+        opnode_note_forkchoice(o);
     for (unsigned i = 0; i < o->pending_count;) {
         uint32_t block = o->pending[i];
         if (number_of(o, block) > number_of(o, o->head) + 1) {
@@ -82,7 +87,7 @@ static bool is_served(const struct opnode *o, unsigned other, uint32_t block)
     const struct world *w = o->host->world;
     const struct opnode *from = &w->hosts[other].opnode;
     return other != o->host->index && world_is_connected(w, other, o->host->index) && from->up &&
-           from->hang_until_ms <= w->now_ms && from->client_hang_until_ms <= w->now_ms &&
+           !from->foreign.is_on && from->hang_until_ms <= w->now_ms && from->client_hang_until_ms <= w->now_ms &&
            block_is_ancestor(w, block, from->client_head);
 }
 
@@ -91,13 +96,20 @@ static void fill_gap(struct opnode *o)
 {
     const struct world *w = o->host->world;
     uint32_t first = 0;
-    o->sync_ms = w->now_ms + 2 * w->block_time_ms;
+    o->sync_ms = o->gaps == GAPS_STAY ? NEVER : w->now_ms + 2 * w->block_time_ms;
     for (unsigned i = 0; i < o->pending_count; i++)
         if (first == 0 || number_of(o, o->pending[i]) < number_of(o, first))
             first = o->pending[i];
-    for (unsigned i = 0; first != 0 && i < w->host_count; i++) {
+    if (o->gaps == GAPS_STAY || first == 0 || number_of(o, first) <= number_of(o, o->head) + 1)
+        return;
+    for (unsigned i = 0; i < w->host_count; i++) {
         if (!is_served(o, i, w->blocks[first].parent))
             continue;
+        if (o->gaps == GAPS_CLIENT_SYNCS) {
+            world_log(o->host->world, o->host, "its client syncs to block %u", (unsigned)number_of(o, first));
+            opnode_adopt(o, first);
+            return;
+        }
         for (uint32_t b = w->blocks[first].parent; number_of(o, b) > number_of(o, o->head); b = w->blocks[b].parent)
             opnode_receive(o, b);
         return;

@@ -6,14 +6,24 @@
 
 /* opnode.c */
 const struct sim_block *opnode_head(const struct opnode *o);
-void opnode_schedule(struct opnode *o);
-void opnode_finish_stop(struct opnode *o);
+/* The block becomes this node's head, whatever the head was before. */
 void opnode_adopt(struct opnode *o, uint32_t block);
 
-/* opnode_rpc.c */
-void opnode_answer_hash(struct opnode *o, uint64_t id);
+/* opnode_sequencer.c */
+/* Its event loop waits for the conductor. */
+bool opnode_is_committing(const struct opnode *o);
+/* Forgets the block that it builds, and plans the next one if it is active. */
+void opnode_schedule(struct opnode *o);
+/* op-node's ForkchoiceUpdateEvent, which also comes when the head stays. */
+void opnode_note_forkchoice(struct opnode *o);
+void opnode_step_sequencer(struct opnode *o);
+void opnode_ask_start(struct opnode *o, uint64_t id, uint32_t block);
 /* conductor_leader was asked; now the sequencer may start. */
 void opnode_start_as_leader(struct opnode *o);
+void opnode_ask_stop(struct opnode *o, uint64_t id);
+
+/* opnode_foreign.c */
+void opnode_answer_as_foreign(struct opnode *o, uint64_t id, const char *method);
 
 /* opnode_gossip.c */
 void opnode_hear(struct opnode *o, uint32_t block, uint64_t at_ms);
@@ -21,13 +31,13 @@ void opnode_take_heard(struct opnode *o);
 void opnode_step_following(struct opnode *o);
 
 /* opnode_derive.c */
-/* Takes effect with the next payload or L1 block. */
-void opnode_ask_reset(struct opnode *o);
-void opnode_wake_derivation(struct opnode *o);
+/* From its cache, else from its source. L1_NONE: not found. */
+uint32_t opnode_l1_block(struct opnode *o, uint64_t number);
+void opnode_poll_l1(struct opnode *o);
 bool opnode_is_resetting(const struct opnode *o);
+void opnode_begin_reset(struct opnode *o, const char *why);
 /* Begins anew from what its execution client has. */
-void opnode_finish_reset(struct opnode *o);
-void opnode_watch_l1(struct opnode *o);
+void opnode_reset_at_start(struct opnode *o);
 void opnode_step_derivation(struct opnode *o);
 
 #endif

@@ -1,127 +1,11 @@
 /* The JSON-RPC of the modelled op-node and its execution client. */
 #include "shared/payload/hex.h"
+#include "tests/conductor_simulator/answers.h"
 #include "tests/conductor_simulator/opnode_internal.h"
 
-#include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
-#define HEX_SIZE (2 * HASH_SIZE + 1)
-
-static void hash_text(const uint8_t hash[HASH_SIZE], char ret[HEX_SIZE])
-{
-    hex_encode(hash, HASH_SIZE, ret);
-    ret[HEX_SIZE - 1] = '\0';
-}
-
-static void answer_error(struct opnode *o, uint64_t id, const char *text)
-{
-    char json[256];
-    snprintf(json, sizeof json, "\"error\":{\"code\":-32000,\"message\":\"%s\"}", text);
-    health_answer(o->host, id, json);
-}
-
-void opnode_answer_hash(struct opnode *o, uint64_t id)
-{
-    char hash[HEX_SIZE], json[128];
-    hash_text(opnode_head(o)->id.hash, hash);
-    snprintf(json, sizeof json, "\"result\":\"0x%s\"", hash);
-    health_answer(o->host, id, json);
-}
-
-static void answer_bool(struct opnode *o, uint64_t id, bool value)
-{
-    health_answer(o->host, id, value ? "\"result\":true" : "\"result\":false");
-}
-
-/* ---- optimism_syncStatus ---- */
-
-/* Both write `"name":{…}`; `block` NULL: there is none, all is zero. */
-
-static int put_l1(const struct opnode *o, char *ret, size_t size, const char *name, const uint32_t *block)
-{
-    static const struct l1_block NONE;
-    const struct l1_block *b = block != NULL ? &o->host->world->l1.blocks[*block] : &NONE;
-    uint8_t own[HASH_SIZE] = {0}, above[HASH_SIZE] = {0};
-    char hash[HEX_SIZE], parent[HEX_SIZE];
-    if (block != NULL)
-        l1_hash(*block, own);
-    if (b->number > 0)
-        l1_hash(b->parent, above);
-    hash_text(own, hash);
-    hash_text(above, parent);
-    return snprintf(ret, size,
-                    "\"%s\":{\"hash\":\"0x%s\",\"number\":%" PRIu64 ",\"parentHash\":\"0x%s\",\"timestamp\":%" PRIu64
-                    "}",
-                    name, hash, b->number, parent, b->time_ms / 1000);
-}
-
-static int put_l2(const struct opnode *o, char *ret, size_t size, const char *name, const uint32_t *block)
-{
-    static const struct sim_block NONE;
-    const struct world *w = o->host->world;
-    const struct sim_block *b = block != NULL ? &w->blocks[*block] : &NONE;
-    uint8_t l1[HASH_SIZE] = {0};
-    char hash[HEX_SIZE], parent[HEX_SIZE], origin[HEX_SIZE];
-    if (block != NULL)
-        l1_hash(b->origin, l1);
-    hash_text(b->id.hash, hash);
-    hash_text(b->id.number > 0 ? w->blocks[b->parent].id.hash : NONE.id.hash, parent);
-    hash_text(l1, origin);
-    return snprintf(ret, size,
-                    "\"%s\":{\"hash\":\"0x%s\",\"number\":%" PRIu64 ",\"parentHash\":\"0x%s\",\"timestamp\":%" PRIu64
-                    ",\"l1origin\":{\"hash\":\"0x%s\",\"number\":%" PRIu64 "},\"sequenceNumber\":%" PRIu64 "}",
-                    name, hash, b->id.number, parent, b->slot_ms / 1000, origin,
-                    block != NULL ? w->l1.blocks[b->origin].number : 0, b->sequence);
-}
-
-static void answer_status(struct opnode *o, uint64_t id)
-{
-    bool blank = o->blank_until_ms > o->host->world->now_ms || opnode_is_resetting(o);
-    char json[2048] = "\"result\":{";
-    size_t size = sizeof json, n = strlen(json);
-    n += (size_t)put_l1(o, json + n, size - n, "head_l1", &o->l1_head);
-    json[n++] = ',';
-    n += (size_t)put_l1(o, json + n, size - n, "current_l1", blank ? NULL : &o->l1_current);
-    json[n++] = ',';
-    n += (size_t)put_l2(o, json + n, size - n, "unsafe_l2", blank ? NULL : &o->head);
-    json[n++] = ',';
-    n += (size_t)put_l2(o, json + n, size - n, "safe_l2", blank ? NULL : &o->safe);
-    json[n++] = '}';
-    json[n] = '\0';
-    health_answer(o->host, id, json);
-}
-
-/* ---- other requests ---- */
-
-static void answer_peers(struct opnode *o, uint64_t id)
-{
-    const struct world *w = o->host->world;
-    unsigned peers = 0;
-    char json[64];
-    for (unsigned i = 0; i < w->host_count; i++)
-        peers += i != o->host->index && w->hosts[i].opnode.up && world_is_connected(w, i, o->host->index);
-    snprintf(json, sizeof json, "\"result\":{\"connected\":%u}", peers);
-    health_answer(o->host, id, json);
-}
-
-static void answer_el_head(struct opnode *o, uint64_t id)
-{
-    const struct block_id *head = &o->host->world->blocks[o->client_head].id;
-    char hash[HEX_SIZE], json[192];
-    hash_text(head->hash, hash);
-    snprintf(json, sizeof json, "\"result\":{\"number\":\"0x%" PRIx64 "\",\"hash\":\"0x%s\"}", head->number, hash);
-    health_answer(o->host, id, json);
-}
-
-static void answer_el_number(struct opnode *o, uint64_t id)
-{
-    char json[64];
-    snprintf(json, sizeof json, "\"result\":\"0x%" PRIx64 "\"", opnode_head(o)->id.number);
-    health_answer(o->host, id, json);
-}
-
-/* The block whose hash follows `key` in the request; 0: none. */
+/* The block whose hash follows `key` in the request; 0: none, or the first one. */
 static uint32_t find_block(const struct opnode *o, const char *body, const char *key)
 {
     uint8_t hash[HASH_SIZE];
@@ -131,109 +15,131 @@ static uint32_t find_block(const struct opnode *o, const char *body, const char 
     return block_find(o->host->world, hash);
 }
 
-static void start_sequencer(struct opnode *o, uint64_t id, const char *body)
+/* ---- the execution client ---- */
+
+static void tell_block(struct world *w, uint64_t id, uint32_t block, bool is_found)
 {
-    struct world *w = o->host->world;
-    if (o->refuse_until_ms > w->now_ms) {
-        answer_error(o, id, "the engine does not answer");
-        return;
-    }
-    if (o->start.id != 0) {
-        answer_error(o, id, "another start is under way");
-        return;
-    }
-    o->start.id = id;
-    o->start.hash_block = find_block(o, body, "[\"0x");
-    o->start.at_ms = w->now_ms + dice_below(&w->dice, 4);
+    const struct block_ref ref = ref_of_l2(w, block);
+    if (is_found)
+        answer_block(w, id, &ref);
+    else
+        health_answer(w, id, "\"result\":null");
 }
 
-void opnode_start_as_leader(struct opnode *o)
+static void ask_client(struct opnode *o, uint64_t id, const char *method)
 {
     struct world *w = o->host->world;
-    uint64_t id = o->start.id;
-    int leader = rpc_leader(o->host);
-    o->start.id = 0;
-    if (leader < 0) {
-        answer_error(o, id, "sequencer leader check failed: connection refused");
-    } else if (leader == 0) {
-        answer_error(o, id, "sequencer is not the leader, aborting.");
-    } else if (o->active) {
-        answer_error(o, id, "sequencer already running");
-    } else if (o->start.hash_block != o->head) {
-        answer_error(o, id, "block hash does not match: head H, received R");
+    if (o->client_hang_until_ms > w->now_ms)
+        return;
+    if (request_is(method, "eth_syncing")) {
+        answer_bool(w, id, o->syncing_until_ms > w->now_ms);
+    } else if (request_is(method, "eth_blockNumber")) {
+        answer_quantity(w, id, w->blocks[o->client_head].id.number);
+    } else if (request_is(method, "eth_getBlockByNumber")) {
+        uint64_t number = request_number(method);
+        uint32_t block = block_at(w, o->client_head, number);
+        tell_block(w, id, block, number == NEVER || number == w->blocks[block].id.number);
+    } else if (request_is(method, "eth_getBlockByHash")) {
+        uint32_t block = find_block(o, method, "[\"0x");
+        tell_block(w, id, block, block_is_ancestor(w, block, o->client_kept));
     } else {
-        check_started(o->host, o->head);
-        w->starts++;
-        o->active = true;
-        o->stopping = false;
-        world_log(w, o->host, "sequencer starts on %u", (unsigned)opnode_head(o)->id.number);
-        opnode_schedule(o);
-        health_answer(o->host, id, "\"result\":null");
+        world_fail(w, "the execution client is asked what it does not know: %s", method);
     }
 }
 
-static void stop_sequencer(struct opnode *o, uint64_t id)
+/* ---- op-node ---- */
+
+/* A reset empties these fields until it is done (rollup/status/status.go). */
+static void tell_status(struct opnode *o, uint64_t id)
 {
-    if (!o->active) {
-        answer_error(o, id, "sequencer not running");
-        return;
+    struct world *w = o->host->world;
+    struct sync_status s = {.head_l1 = ref_of_l1(w, o->l1_head)};
+    if (o->blank_until_ms <= w->now_ms)
+        s.finalized = ref_of_l2(w, o->finalized);
+    if (o->blank_until_ms <= w->now_ms && !opnode_is_resetting(o)) {
+        s.current_l1 = ref_of_l1(w, o->l1_current);
+        s.unsafe = ref_of_l2(w, o->head);
+        s.safe = ref_of_l2(w, o->safe);
     }
-    if (o->stop_count == OPNODE_STOPS_MAX) {
-        answer_error(o, id, "too many stop requests wait");
-        return;
+    o->told[o->told_count % OPNODE_TOLD_MAX].at_ms = w->now_ms;
+    o->told[o->told_count++ % OPNODE_TOLD_MAX].number = s.unsafe.id.number;
+    answer_status(w, id, &s);
+}
+
+static unsigned count_peers(const struct opnode *o)
+{
+    const struct world *w = o->host->world;
+    unsigned peers = 0;
+    for (unsigned i = 0; i < w->host_count; i++)
+        peers += i != o->host->index && w->hosts[i].opnode.up && world_is_connected(w, i, o->host->index);
+    return peers;
+}
+
+/* A reset holds the engine's lock, so the answer waits for its end. */
+static void take_post(struct opnode *o, uint64_t id, const char *body)
+{
+    struct world *w = o->host->world;
+    uint32_t block = find_block(o, body, "\"blockHash\":\"0x");
+    if (block == 0)
+        world_fail(w, "a payload is posted that was never sealed");
+    check_posted(o, block);
+    opnode_receive(o, block);
+    if (!opnode_is_resetting(o))
+        health_answer(w, id, "\"result\":null");
+    else if (o->post_count < OPNODE_POSTS_MAX)
+        o->posts[o->post_count++] = id;
+}
+
+static void take_command(struct opnode *o, uint64_t id, const char *method)
+{
+    struct world *w = o->host->world;
+    opnode_wake(o);
+    if (request_is(method, "admin_resetDerivationPipeline")) {
+        check_reset(o);
+        o->reset_asked = !o->follows_source; /* the next step of the derivation does it */
+        health_answer(w, id, "\"result\":null");
+    } else if (o->blank_until_ms > w->now_ms) {
+        answer_error(w, id,
+                     request_is(method, "admin_stopSequencer")
+                         ? "sequencer not running"
+                         : "no prestate, cannot determine if sequencer start is safe");
+    } else if (request_is(method, "admin_postUnsafePayload")) {
+        take_post(o, id, method);
+    } else if (request_is(method, "admin_startSequencer")) {
+        opnode_ask_start(o, id, find_block(o, method, "[\"0x"));
+    } else if (request_is(method, "admin_stopSequencer")) {
+        opnode_ask_stop(o, id);
+    } else if (request_is(method, "optimism_outputAtBlock")) {
+        health_answer(w, id, "\"result\":{}"); /* nobody waits for it: it wakes a real op-node's event loop */
+    } else {
+        world_fail(w, "op-node is asked what it does not know: %s", method);
     }
-    if (o->stop_hangs_until_ms <= o->host->world->now_ms)
-        o->stop_calls[o->stop_count++] = id;
-    o->stopping = true;
-    if (o->state != OPNODE_COMMIT && o->state != OPNODE_RETRY)
-        opnode_finish_stop(o);
 }
 
 void opnode_request(struct opnode *o, uint64_t id, const char *body)
 {
     struct world *w = o->host->world;
-    if (!o->up) {
-        health_answer(o->host, id, NULL);
+    const char *method = request_method(body);
+    if (!o->up)
+        health_answer(w, id, NULL);
+    else if (o->hang_until_ms > w->now_ms)
         return;
-    }
-    if (o->hang_until_ms > w->now_ms || (o->client_hang_until_ms > w->now_ms && strstr(body, "\"eth_") != NULL))
-        return;
-    if (strstr(body, "optimism_syncStatus") != NULL) {
-        answer_status(o, id);
-    } else if (strstr(body, "admin_sequencerActive") != NULL) {
-        answer_bool(o, id, o->active);
-    } else if (strstr(body, "admin_conductorEnabled") != NULL) {
-        answer_bool(o, id, true);
-    } else if (strstr(body, "opp2p_peerStats") != NULL) {
-        answer_peers(o, id);
-    } else if (strstr(body, "eth_syncing") != NULL) {
-        answer_bool(o, id, o->syncing_until_ms > w->now_ms);
-    } else if (strstr(body, "eth_getBlockByNumber") != NULL) {
-        answer_el_head(o, id);
-    } else if (strstr(body, "eth_getBlockByHash") != NULL) {
-        uint32_t block = find_block(o, body, "[\"0x");
-        health_answer(o->host, id, block_is_ancestor(w, block, o->client_kept) ? "\"result\":{}" : "\"result\":null");
-    } else if (strstr(body, "admin_resetDerivationPipeline") != NULL) {
-        opnode_ask_reset(o);
-        health_answer(o->host, id, "\"result\":null");
-    } else if (strstr(body, "eth_blockNumber") != NULL) {
-        answer_el_number(o, id);
-    } else if (o->blank_until_ms > w->now_ms) {
-        answer_error(o, id, "no prestate, cannot determine if sequencer start is safe");
-    } else if (strstr(body, "admin_postUnsafePayload") != NULL) {
-        uint32_t block = find_block(o, body, "\"blockHash\":\"0x");
-        if (block == 0)
-            world_fail(w, "a payload is posted that was never sealed");
-        check_posted(o->host, block);
-        opnode_receive(o, block);
-        health_answer(o->host, id, "\"result\":null");
-    } else if (strstr(body, "admin_startSequencer") != NULL) {
-        start_sequencer(o, id, body);
-    } else if (strstr(body, "admin_stopSequencer") != NULL) {
-        stop_sequencer(o, id);
-    } else if (strstr(body, "optimism_outputAtBlock") != NULL) {
-        health_answer(o->host, id, "\"result\":{}"); /* nobody waits for it: it wakes a real op-node's event loop */
-    } else {
-        world_fail(w, "op-node is asked what it does not know: %s", body);
-    }
+    else if (o->foreign.is_on)
+        opnode_answer_as_foreign(o, id, method);
+    else if (strncmp(method, "eth_", strlen("eth_")) == 0)
+        ask_client(o, id, method);
+    else if (request_is(method, "optimism_syncStatus"))
+        tell_status(o, id);
+    else if (request_is(method, "admin_sequencerActive"))
+        answer_bool(w, id, o->active);
+    else if (request_is(method, "admin_conductorEnabled"))
+        answer_bool(w, id, true);
+    else if (request_is(method, "opp2p_peerStats"))
+        answer_peers(w, id, count_peers(o));
+    else if (request_is(method, "opp2p_self"))
+        answer_self(w, id, o->host->index);
+    else if (request_is(method, "optimism_rollupConfig"))
+        answer_rollup_config(w, id, L2_CHAIN_ID, w->blocks[0].id.hash);
+    else
+        take_command(o, id, method);
 }

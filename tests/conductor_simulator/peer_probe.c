@@ -7,6 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define RETRY_MS 50
+
 struct peer_probe {
     struct peer_probe *next;
     struct peers *peers;
@@ -54,11 +56,17 @@ static bool step(struct peers *p)
         const struct host *to = &w->hosts[probe->index];
         bool answers = to->cons.up && to->cons.frozen_until_ms <= w->now_ms && to->node->driver != NULL &&
                        world_is_connected(w, p->host->index, to->index) && probe->answer_ms <= w->now_ms;
-        if (!answers && probe->deadline_ms > w->now_ms)
+        if (!answers && probe->deadline_ms > w->now_ms) {
+            if (probe->answer_ms <= w->now_ms)
+                probe->answer_ms = w->now_ms + RETRY_MS;
             continue;
-        struct frame_hello hello = {.raft_id = to->raft_id};
-        memcpy(hello.cluster_id, to->storage.identity.cluster_id, sizeof hello.cluster_id);
-        memcpy(hello.name, to->options.server_id, sizeof hello.name);
+        }
+        struct frame_hello hello;
+        if (answers) {
+            peers_make_hello(p->host, &hello);
+            formation_on_probed(to->node, &hello);
+        }
+        peers_make_hello(to, &hello);
         peer_probe_fn done = probe->done;
         void *ctx = probe->ctx;
         peer_probe_cancel(probe);
@@ -66,6 +74,14 @@ static bool step(struct peers *p)
         return true;
     }
     return false;
+}
+
+uint64_t peer_probe_due_ms(const struct host *h)
+{
+    uint64_t due_ms = NEVER;
+    for (const struct peer_probe *probe = h->peers.probes; probe != NULL; probe = probe->next)
+        due_ms = earlier(due_ms, earlier(probe->answer_ms, probe->deadline_ms));
+    return due_ms;
 }
 
 void peer_probe_step(struct host *h)

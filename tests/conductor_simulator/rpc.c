@@ -18,6 +18,12 @@ static uint64_t now_ns(const struct host *h)
     return h->world->now_ms * MS;
 }
 
+static void release(struct host *h, struct rpc_commit *c)
+{
+    c->in_use = false;
+    h->commit_count--;
+}
+
 static void answer(struct rpc_commit *c, struct host *h, int rc)
 {
     if (!c->caller_gone && c->caller != 0)
@@ -33,6 +39,7 @@ void rpc_commit(struct host *h, uint64_t caller, uint32_t block, uint64_t delay_
             continue;
         *c = (struct rpc_commit){
             .in_use = true, .caller = caller, .block = block, .arrive_ms = h->world->now_ms + delay_ms};
+        h->commit_count++;
         return;
     }
     if (caller != 0)
@@ -75,7 +82,7 @@ void rpc_kill(struct host *h)
         struct rpc_commit *c = &h->commits[i];
         if (!c->in_use || c->first_ns == 0)
             continue; /* it waits in the queue of the socket, which the supervisor holds */
-        c->in_use = false;
+        release(h, c);
         answer(c, h, OC_ECLOSED);
     }
     channel_clear(&h->channels[RPC_TO_CONS]);
@@ -94,7 +101,9 @@ int rpc_leader(const struct host *h)
 {
     if (!h->rpc.up)
         return -1;
-    return page_is_fresh(h) && h->cons_page.body.leader_ready != 0;
+    if (h->sup_page.shutting_down != 0) /* as status_answers_leader does */
+        return 0;
+    return h->sup_page.overridden != 0 || (page_is_fresh(h) && h->cons_page.body.leader_ready != 0);
 }
 
 static void put_record(struct host *h, const struct sim_block *b, uint8_t *dst)
@@ -131,14 +140,14 @@ static void step(struct host *h, struct rpc_commit *c)
     uint64_t now = now_ns(h);
     bool fresh = page_is_fresh(h);
     if (c->caller != 0 && c->caller_gone) {
-        c->in_use = false;
+        release(h, c);
         return;
     }
     if (now < c->retry_ns)
         return;
     if (fresh && page->state != RAFT_ROLE_LEADER && page->leader_id[0] != '\0' &&
         strcmp(page->leader_id, h->options.server_id) != 0) {
-        c->in_use = false;
+        release(h, c);
         answer(c, h, OC_ENOTLEADER);
         return;
     }
@@ -146,9 +155,10 @@ static void step(struct host *h, struct rpc_commit *c)
         send_commit(h, c);
         return;
     }
+    c->retry_ns = now + RETRY_NS;
     if (now < c->hold_until_ns && now < c->deadline_ns)
         return;
-    c->in_use = false;
+    release(h, c);
     answer(c, h, c->last_rc != 0 ? c->last_rc : OC_ENOTLEADER);
 }
 
@@ -170,10 +180,23 @@ static void take_result(struct host *h, uint64_t request_id, const struct msg_co
             c->retry_ns = now_ns(h) + RETRY_NS;
             return;
         }
-        c->in_use = false;
+        release(h, c);
         answer(c, h, result->rc);
         return;
     }
+}
+
+uint64_t rpc_due_ms(const struct host *h)
+{
+    uint64_t due_ms = channel_due_ms(&h->channels[CONS_TO_RPC]);
+    for (unsigned i = 0; h->commit_count > 0 && i < COMMITS_MAX; i++) {
+        const struct rpc_commit *c = &h->commits[i];
+        if (c->in_use && !c->is_sent)
+            due_ms = earlier(due_ms, later(c->arrive_ms, c->retry_ns / MS));
+        else if (c->in_use && !c->caller_gone)
+            due_ms = earlier(due_ms, c->deadline_ns / MS);
+    }
+    return due_ms;
 }
 
 void rpc_step(struct host *h)

@@ -4,90 +4,16 @@
 
 #include <inttypes.h>
 
-/* Sequencing resumes so soon after the last fault. It may have to wait for an old health verdict, for a node that is
- * not trusted yet, and for the retries of a handover that fails. */
-#define RESUME_MS 30000
-/* By then every node has the whole chain again, also after an L1 reorg. */
-#define SETTLE_MS 40000
-/* How many more L1 blocks may pass until the conductors notice that the chain does not follow L1. */
-#define NOTICE_L1_BLOCKS 6
-#define WELL_MS 4000
 #define GENTLE_GAP_MS 3000
 /* So soon after a leader has gone, a node that is ready leads. */
 #define ELECTION_MS 4000
 /* So soon after a block is acknowledged, the followers have it without gossip. */
 #define FED_MS 1000
 #define JOIN_MS 30000
+#define BRING_BACK_MS 40000
 /* The other node may have to start first, and its health must be checked. A leader that is not ready waits ten seconds
  * for it. */
 #define HAND_OVER_MS 20000
-
-static void run_ms(struct world *w, uint64_t ms, bool with_faults)
-{
-    for (uint64_t end = w->now_ms + ms; w->now_ms < end;) {
-        if (with_faults)
-            faults_step(w);
-        world_step(w);
-    }
-}
-
-static void describe(struct world *w)
-{
-    for (unsigned i = 0; i < w->host_count; i++) {
-        const struct host *h = &w->hosts[i];
-        const struct opnode *o = &h->opnode;
-        const struct sim_block *b = opnode_head(o);
-        world_log(w, h, "%s%s, op-node %s on %u (%u, parent %u, %s), safe %u, %u wait", h->absent ? "absent " : "",
-                  h->witness           ? "witness"
-                  : h->sup_page.paused ? "paused"
-                                       : "",
-                  o->up ? "up" : "down", (unsigned)b->id.number, (unsigned)o->head, (unsigned)b->parent,
-                  !block_is_good(w, o->head) ? "dead"
-                  : b->acked_ms != 0         ? "acknowledged"
-                                             : "unknown to consensus",
-                  (unsigned)w->blocks[o->safe].id.number, o->pending_count);
-    }
-}
-
-static void expect_progress(struct world *w, uint64_t blocks)
-{
-    uint64_t begin = w->now_ms, target = w->acked_count + blocks;
-    while (w->acked_count < target) {
-        world_step(w);
-        if (w->now_ms - begin <= RESUME_MS)
-            continue;
-        describe(w);
-        world_fail(w, "nothing is sequenced %" PRIu64 " ms after the last fault", w->now_ms - begin);
-    }
-    if (w->now_ms - begin > w->longest_resume_ms)
-        w->longest_resume_ms = w->now_ms - begin;
-}
-
-/* The blocks that a reorg of L1 left without an origin are given up, before they are more than consensus keeps. */
-static void expect_good_chain(struct world *w)
-{
-    uint64_t end = w->now_ms + RESUME_MS + NOTICE_L1_BLOCKS * w->l1.block_time_ms;
-    for (; !block_is_good(w, w->last_acked); world_step(w)) {
-        if (w->now_ms <= end)
-            continue;
-        describe(w);
-        world_fail(w, "the chain grows on blocks that can never become safe");
-    }
-}
-
-/* The cluster becomes healthy again and stays healthy. */
-static void expect_settled(struct world *w)
-{
-    const char *wrong = "";
-    for (uint64_t end = w->now_ms + SETTLE_MS, well_ms = 0; well_ms < WELL_MS; world_step(w)) {
-        wrong = check_settled(w);
-        well_ms = wrong == NULL ? well_ms + 1 : 0;
-        if (w->now_ms <= end)
-            continue;
-        describe(w);
-        world_fail(w, "long after the last fault %s", wrong != NULL ? wrong : "something still changes");
-    }
-}
 
 /* ---- many faults, then none, in turn ---- */
 
@@ -95,7 +21,7 @@ static void scenario_many_faults(struct world *w)
 {
     faults_plan(w);
     for (unsigned round = 1 + (unsigned)dice_below(&w->dice, 3); round > 0; round--) {
-        run_ms(w, 1000 + dice_below(&w->dice, 5000), true);
+        faults_run(w, 1000 + dice_below(&w->dice, 5000));
         faults_end(w, round > 1 || dice_chance(&w->dice, 40));
         expect_progress(w, 3);
         expect_good_chain(w);
@@ -108,12 +34,12 @@ static void scenario_many_faults(struct world *w)
 static void scenario_gentle_faults(struct world *w, bool freezes)
 {
     faults_plan_gently(w, freezes);
-    run_ms(w, 5000, false);
-    uint64_t leaders = w->agreement.leaders_seen;
+    run_ms(w, 5000);
+    uint64_t leaders = w->leaders_seen;
     w->longest_gap_ms = 0;
-    run_ms(w, 20000, true);
+    faults_run(w, 20000);
     faults_end(w, false);
-    if (w->agreement.leaders_seen != leaders)
+    if (w->leaders_seen != leaders)
         world_fail(w, "leadership changed although %s",
                    freezes ? "only supervisors stood still" : "only rpcd and healthd failed");
     if (w->longest_gap_ms > 2 * w->block_time_ms + GENTLE_GAP_MS)
@@ -122,18 +48,13 @@ static void scenario_gentle_faults(struct world *w, bool freezes)
 
 /* ---- who leads next: not a paused node, nor one whose supervisor hangs, while another one could ---- */
 
+/* The first one; an old leader may not know of the next one yet. */
 static struct host *find_leader(struct world *w)
 {
     for (unsigned i = 0; i < w->host_count; i++)
         if (w->hosts[i].cons.up && node_view(w->hosts[i].node).leader_ready)
             return &w->hosts[i];
     return NULL;
-}
-
-static bool votes(const struct host *h)
-{
-    const struct member *m = world_member(h);
-    return m != NULL && m->role == MEMBER_VOTER;
 }
 
 /* All voters have the same log, and nothing is under way. */
@@ -145,7 +66,7 @@ static bool is_level(const struct world *w)
             return false;
     for (unsigned i = 0; i < w->host_count; i++) {
         const struct host *h = &w->hosts[i];
-        if (!votes(h))
+        if (!world_is_voter(h))
             continue;
         struct driver_view v = node_view(h->node);
         if (last == 0)
@@ -158,7 +79,7 @@ static bool is_level(const struct world *w)
 
 static bool can_sequence(const struct host *h)
 {
-    return votes(h) && !h->witness && h->sup_page.ready_reason == READY_OK;
+    return world_is_voter(h) && !h->witness && h->sup_page.ready_reason == READY_OK;
 }
 
 static bool is_hung(const struct host *h)
@@ -193,7 +114,7 @@ static void scenario_succession(struct world *w)
     struct host *leader = find_leader(w);
     if (leader == NULL || !pause_some(w, leader))
         return;
-    run_ms(w, 2000 + dice_below(&w->dice, 1000), false);
+    run_ms(w, 2000 + dice_below(&w->dice, 1000));
     for (uint64_t end = w->now_ms + 5000; !is_level(w) && w->now_ms < end;)
         world_step(w);
     if (!is_level(w) || find_leader(w) != leader)
@@ -203,6 +124,7 @@ static void scenario_succession(struct world *w)
         faults_power_off(leader, NEVER);
     else
         leader->cons.frozen_until_ms = w->now_ms + 2 * ELECTION_MS;
+    world_wake(w);
     struct host *next = NULL;
     for (uint64_t end = w->now_ms + ELECTION_MS; next == NULL || next == leader; world_step(w)) {
         next = find_leader(w);
@@ -231,7 +153,7 @@ static bool leave_it_to_a_paused_one(struct world *w, struct host *leader, struc
         if (&w->hosts[i] != leader && &w->hosts[i] != able && !w->hosts[i].absent)
             supervisor_admin(&w->hosts[i], dice_chance(&w->dice, 50) ? ADMIN_PAUSE : ADMIN_STOP, "");
     faults_power_off(able, NEVER);
-    run_ms(w, 3 * w->block_time_ms, false);
+    run_ms(w, 3 * w->block_time_ms);
     faults_power_off(leader, NEVER);
     able->sup.up_at_ms = w->now_ms + dice_below(&w->dice, 1000);
     return true;
@@ -242,23 +164,23 @@ static bool make_useless(struct world *w, struct host *leader, struct host *able
     switch (dice_below(&w->dice, 5)) {
     case 0:
         supervisor_admin(leader, ADMIN_PAUSE, "");
-        run_ms(w, dice_below(&w->dice, 2000), false);
-        opnode_request(&leader->opnode, NEVER, "admin_stopSequencer");
+        run_ms(w, dice_below(&w->dice, 2000));
+        opnode_stop_by_hand(&leader->opnode);
         return true;
     case 1:
         supervisor_admin(leader, ADMIN_STOP, "");
-        run_ms(w, dice_below(&w->dice, 2000), false);
+        run_ms(w, dice_below(&w->dice, 2000));
         consensus_kill(leader, true);
         return true;
     case 2:
         for (unsigned i = 0; i < 3; i++) {
             rpc_kill(leader);
-            run_ms(w, 200 + dice_below(&w->dice, 1000), false);
+            run_ms(w, 200 + dice_below(&w->dice, 1000));
         }
         return true;
     case 3:
         leader->sup.frozen_until_ms = NEVER;
-        opnode_request(&leader->opnode, NEVER, "admin_stopSequencer");
+        opnode_stop_by_hand(&leader->opnode);
         return true;
     default:
         return w->host_count == 3 && leave_it_to_a_paused_one(w, leader, able);
@@ -276,6 +198,7 @@ static void scenario_useless_leader(struct world *w)
     if (leader == NULL || able == NULL || !make_useless(w, leader, able))
         return;
     world_log(w, leader, "---- is of no use as a leader");
+    world_wake(w);
     struct host *next = leader;
     for (uint64_t end = w->now_ms + HAND_OVER_MS; next == NULL || next == leader || !next->opnode.active;) {
         world_step(w);
@@ -296,18 +219,18 @@ static void scenario_no_gossip(struct world *w)
 {
     expect_settled(w);
     w->gossip_loss_percent = 100;
-    run_ms(w, 3000 + w->block_time_ms, false);
+    run_ms(w, 3000 + w->block_time_ms);
     for (unsigned round = 0; round < 5; round++) {
         uint32_t block = w->last_acked;
-        run_ms(w, FED_MS, false);
+        run_ms(w, FED_MS);
         for (const struct host *h = w->hosts; h < w->hosts + w->host_count; h++)
-            if (votes(h) && !h->witness && !block_is_ancestor(w, block, h->opnode.head))
+            if (world_is_voter(h) && !h->witness && !block_is_ancestor(w, block, h->opnode.head))
                 world_fail(w, "without gossip, the op-node of %s lags", h->options.server_id);
     }
     w->gossip_loss_percent = 0;
-    run_ms(w, 35000, false);
+    run_ms(w, 35000);
     uint64_t fed_count = w->fed_count;
-    run_ms(w, 5000, false);
+    run_ms(w, 5000);
     if (w->fed_count != fed_count)
         world_fail(w, "blocks are posted although gossip works");
 }
@@ -323,6 +246,7 @@ static void scenario_lost_answers(struct world *w)
             continue;
         rpc_kill(h);
         h->opnode.commit_deadline_ms = w->now_ms;
+        world_wake(w);
     }
     faults_end(w, false);
 }
@@ -339,7 +263,7 @@ static void stop_sequencers(struct world *w)
 {
     for (unsigned i = 0; i < w->host_count; i++)
         if (w->hosts[i].opnode.active)
-            opnode_request(&w->hosts[i].opnode, NEVER, "admin_stopSequencer");
+            opnode_stop_by_hand(&w->hosts[i].opnode);
 }
 
 /* Its op-node has all that was acknowledged. */
@@ -348,7 +272,7 @@ static struct host *find_on_top(struct world *w)
     struct host *best = NULL;
     for (unsigned i = 0; i < w->host_count; i++) {
         struct host *h = &w->hosts[i];
-        if (votes(h) && !h->witness && opnode_is_able(&h->opnode) &&
+        if (world_is_voter(h) && !h->witness && opnode_is_able(&h->opnode) &&
             block_is_ancestor(w, w->last_acked, h->opnode.head))
             best = h;
     }
@@ -360,8 +284,8 @@ static bool is_mostly_able(const struct world *w)
 {
     unsigned voters = 0, able = 0;
     for (unsigned i = 0; i < w->host_count; i++) {
-        voters += votes(&w->hosts[i]);
-        able += votes(&w->hosts[i]) && !w->hosts[i].witness;
+        voters += world_is_voter(&w->hosts[i]);
+        able += world_is_voter(&w->hosts[i]) && !w->hosts[i].witness;
     }
     return able > voters / 2;
 }
@@ -374,7 +298,8 @@ static void bring_back(struct world *w, const struct host *ahead)
         if (!w->hosts[i].absent && !w->hosts[i].powered)
             w->hosts[i].sup.up_at_ms = w->now_ms + dice_below(&w->dice, 1000);
     }
-    for (uint64_t end = w->now_ms + SETTLE_MS, behind = 1; behind > 0; world_step(w)) {
+    world_wake(w);
+    for (uint64_t end = w->now_ms + BRING_BACK_MS, behind = 1; behind > 0; world_step(w)) {
         behind = 0;
         for (unsigned i = 0; i < w->host_count; i++) {
             const struct host *h = &w->hosts[i];
@@ -394,9 +319,9 @@ static void scenario_override(struct world *w)
     for (unsigned i = 0; i < w->host_count; i++)
         if (!w->hosts[i].absent)
             supervisor_admin(&w->hosts[i], ADMIN_PAUSE, "");
-    run_ms(w, 200, false);
+    run_ms(w, 200);
     stop_sequencers(w);
-    run_ms(w, 3000, false);
+    run_ms(w, 3000);
     struct host *h = find_on_top(w);
     if (h != NULL && is_mostly_able(w)) {
         bool outage = dice_chance(&w->dice, 50);
@@ -407,10 +332,10 @@ static void scenario_override(struct world *w)
         tell_override(h, true);
         h->opnode.active = true;
         opnode_schedule(&h->opnode);
-        run_ms(w, 3000 + dice_below(&w->dice, 20000), false);
+        run_ms(w, 3000 + dice_below(&w->dice, 20000));
         bring_back(w, h);
         stop_sequencers(w);
-        run_ms(w, 1500, false);
+        run_ms(w, 1500);
         tell_override(h, false);
     }
     for (unsigned i = 0; i < w->host_count; i++)
@@ -421,35 +346,65 @@ static void scenario_override(struct world *w)
 
 /* ---- a cluster is formed: one bootstraps and stays paused, the others are added, then all are resumed ---- */
 
-static void scenario_formation(struct world *w)
+static void scenario_bootstrap(struct world *w)
 {
     for (unsigned i = 1; i < w->host_count; i++) {
         uint64_t end = w->now_ms + JOIN_MS;
         operator_join(w, &w->hosts[i]);
-        for (; operator_is_busy(w); world_step(w)) {
-            if (dice_below(&w->dice, 4000) == 0)
+        for (; operator_is_busy(w); run_ms(w, 20)) {
+            if (dice_below(&w->dice, 200) == 0)
                 faults_power_off(&w->hosts[dice_below(&w->dice, i + 1)], dice_below(&w->dice, 500));
             if (w->now_ms > end)
                 world_fail(w, "%s does not become a voter", w->hosts[i].options.server_id);
         }
     }
-    run_ms(w, dice_below(&w->dice, 3000), false);
+    run_ms(w, dice_below(&w->dice, 3000));
     for (unsigned i = 0; i < w->host_count; i++)
         w->hosts[i].options.paused = false; /* the flag is for the forming */
     for (unsigned i = 0; i < w->host_count; i++) {
         supervisor_admin(&w->hosts[i], ADMIN_RESUME, "");
-        run_ms(w, dice_below(&w->dice, 1000), false);
+        run_ms(w, dice_below(&w->dice, 1000));
     }
     expect_progress(w, 2);
     scenario_many_faults(w);
 }
 
+/* ---- servers with empty disks and --raft.initial-members find each other, under faults ---- */
+
+static bool all_vote(const struct world *w)
+{
+    for (unsigned i = 0; i < w->host_count; i++)
+        if (!world_is_voter(&w->hosts[i]))
+            return false;
+    return true;
+}
+
+static void scenario_listed(struct world *w)
+{
+    faults_plan(w);
+    faults_run(w, dice_below(&w->dice, 15000));
+    faults_end(w, false);
+    for (uint64_t end = w->now_ms + JOIN_MS; !all_vote(w) || world_find_leader(w) == NULL; run_ms(w, 100))
+        if (w->now_ms > end)
+            world_fail(w, "the initial members do not form one cluster");
+    /* A resume does not outlast a restart while the cluster has no block. */
+    for (uint64_t end = w->now_ms + JOIN_MS; !w->has_chain && w->now_ms < end; run_ms(w, 1000))
+        for (struct host *h = w->hosts; h < w->hosts + w->host_count; h++)
+            if (h->sup.up && h->sup_page.paused)
+                supervisor_admin(h, ADMIN_RESUME, "");
+    expect_progress(w, 2);
+    expect_good_chain(w);
+    scenario_many_faults(w);
+}
+
 void scenarios_run(struct world *w)
 {
-    if (w->forming) {
-        scenario_formation(w);
+    if (w->begin == BEGIN_BOOTSTRAP) {
+        scenario_bootstrap(w);
+    } else if (w->begin == BEGIN_LISTED) {
+        scenario_listed(w);
     } else {
-        run_ms(w, 500, false);
+        run_ms(w, 500);
         expect_progress(w, 2);
         uint64_t percent = dice_below(&w->dice, 100);
         if (percent < 12)
@@ -464,6 +419,14 @@ void scenarios_run(struct world *w)
             scenario_no_gossip(w);
         else if (percent < 41)
             scenario_lost_answers(w);
+        else if (percent < 44)
+            scenario_lost_blocks(w);
+        else if (percent < 47)
+            scenario_wrong_op_node(w);
+        else if (percent < 55 && !w->l1.is_stable)
+            scenario_reorg(w);
+        else if (percent < 61 && !w->l1.is_stable)
+            scenario_misleading_l1(w);
         else
             scenario_many_faults(w);
     }

@@ -6,6 +6,10 @@
 #include "shared/base/err.h"
 #include "shared/shm/page.h"
 
+#include <cJSON.h>
+#include <malloc.h>
+#include <stddef.h>
+#include <stdlib.h>
 #include <string.h>
 
 static struct world *the_world;
@@ -13,6 +17,11 @@ static struct world *the_world;
 void stubs_set_world(struct world *w)
 {
     the_world = w;
+}
+
+struct world *stubs_world(void)
+{
+    return the_world;
 }
 
 uint64_t clock_mono_ns(void)
@@ -35,19 +44,67 @@ uint64_t clock_wall_ms(void)
     return the_world != NULL ? world_wall_ms(the_world) : 0;
 }
 
+/* Most of the page is room for servers that no cluster here has. Copies of it would be a tenth of a run. */
+static void copy_page(struct page_consensus *to, const struct page_consensus *from)
+{
+    const size_t rest = offsetof(struct page_consensus, servers) + sizeof from->servers;
+    uint64_t count = earlier(later(to->server_count, from->server_count), CLUSTER_SERVERS_MAX);
+    memcpy(to, from, offsetof(struct page_consensus, servers) + count * sizeof *from->servers);
+    memcpy((char *)to + rest, (const char *)from + rest, sizeof *from - rest);
+}
+
 /* One struct serves as writer and reader. */
 void page_publish(struct page_writer *p, const void *body, uint64_t now_mono_ns)
 {
-    memcpy(&p->body, body, p->len);
+    copy_page(&p->body, body);
     p->published = true;
     p->beat_ns = now_mono_ns;
 }
 
+/* The only reader is the supervisor, whose copy starts as zeros. */
 int page_read(const struct page_reader *r, void *ret_body, size_t len)
 {
     const struct page_writer *p = (const struct page_writer *)(const void *)r;
-    if (!p->published || len > p->len)
+    if (!p->published || len != sizeof p->body)
         return OC_ESTALE;
-    memcpy(ret_body, &p->body, len);
+    copy_page(ret_body, &p->body);
     return 0;
+}
+
+/* ---- memory for cJSON ---- */
+
+/* An answer is parsed, read and freed before the next one. */
+static struct {
+    _Alignas(16) char bytes[1 << 16];
+    size_t used, live;
+} arena;
+
+static void *take_from_arena(size_t size)
+{
+    size = (size + 15) & ~(size_t)15;
+    if (size > sizeof arena.bytes - arena.used)
+        return malloc(size);
+    arena.live++;
+    arena.used += size;
+    return arena.bytes + arena.used - size;
+}
+
+static void give_to_arena(void *p)
+{
+    if ((uintptr_t)p - (uintptr_t)arena.bytes >= sizeof arena.bytes)
+        free(p);
+    else if (--arena.live == 0)
+        arena.used = 0;
+}
+
+void stubs_tune_memory(void)
+{
+#ifndef __SANITIZE_ADDRESS__
+    const int keep_bytes = 32 << 20;
+    cJSON_InitHooks(&(cJSON_Hooks){.malloc_fn = take_from_arena, .free_fn = give_to_arena});
+    mallopt(M_TRIM_THRESHOLD, keep_bytes);
+    mallopt(M_MMAP_THRESHOLD, keep_bytes);
+#else
+    (void)take_from_arena, (void)give_to_arena;
+#endif
 }

@@ -13,6 +13,11 @@ static struct process *process_of(struct host *h, enum proc_role role)
     return role == ROLE_CONSENSUS ? &h->cons : role == ROLE_HEALTHD ? &h->health : &h->rpc;
 }
 
+static void wake(struct host *h)
+{
+    h->sup_wake_ns = h->due_ms = 0;
+}
+
 /* ---- what the conductor asks for ---- */
 
 static int on_send(void *ctx, enum proc_role to, enum msg_type type, uint64_t request_id, const void *body, int fd)
@@ -29,6 +34,9 @@ static int on_send(void *ctx, enum proc_role to, enum msg_type type, uint64_t re
     if (type == MSG_NODE_CMD && ((const struct msg_node_cmd *)body)->verb == NODE_CMD_TAKEOVER &&
         h->storage.identity.fresh_bootstrap && !h->resumed)
         world_fail(h->world, "%s starts its sequencer in a new cluster that nobody resumed", h->options.server_id);
+    if (type == MSG_NODE_CMD && ((const struct msg_node_cmd *)body)->verb == NODE_CMD_TAKEOVER &&
+        h->world->begin == BEGIN_LISTED && !h->world->was_resumed)
+        world_fail(h->world, "%s starts its sequencer, and nobody has resumed an initial member", h->options.server_id);
     if (to != ROLE_RPCD)
         channel_send(h, to == ROLE_CONSENSUS ? SUP_TO_CONS : SUP_TO_HEALTH, type, request_id, body, spec->body_bytes,
                      fd);
@@ -40,6 +48,7 @@ static int on_node_start(void *ctx)
     struct host *h = ctx;
     if (!h->opnode.up)
         h->opnode.up_at_ms = h->world->now_ms;
+    opnode_wake(&h->opnode);
     return 0;
 }
 
@@ -105,12 +114,13 @@ void supervisor_start(struct host *h)
     h->conductor = conductor_new(&h->options, &io, clock_mono_ns());
     if (h->conductor == NULL)
         abort();
-    h->sup_wake_ns = 0;
+    wake(h);
     h->cons.up_at_ms = now_ms + 10 + dice_below(&h->world->dice, 40);
     h->health.up_at_ms = now_ms + 10 + dice_below(&h->world->dice, 40);
     h->rpc.up_at_ms = now_ms + 10 + dice_below(&h->world->dice, 40);
     if (h->managed && !h->opnode.up)
         h->opnode.up_at_ms = now_ms + 20;
+    opnode_wake(&h->opnode);
     if (h->must_resume)
         supervisor_admin(h, ADMIN_RESUME, "");
     h->must_resume = false;
@@ -124,6 +134,7 @@ void supervisor_kill(struct host *h)
     h->sup = (struct process){.up_at_ms = NEVER};
     conductor_free(h->conductor);
     h->conductor = NULL;
+    wake(h);
     consensus_kill(h, true);
     health_kill(h);
     rpc_kill(h);
@@ -136,20 +147,21 @@ void supervisor_kill(struct host *h)
         channel_clear(&h->channels[e]);
 }
 
-static void flush_letters(struct host *h, enum edge e);
+static void flush_letters(struct host *h, enum edge e, unsigned percent);
 
 void supervisor_tell_worker(struct host *h, enum proc_role role, bool up)
 {
     if (!h->sup.up)
         return;
-    if (!up && role == ROLE_CONSENSUS)
-        flush_letters(h, CONS_TO_SUP);
+    /* What a worker sent before READY is read before it. What it sent before it ended may or may not still be read. */
+    if (role == ROLE_CONSENSUS)
+        flush_letters(h, CONS_TO_SUP, up ? 100 : 70);
     if (!up && role == ROLE_HEALTHD)
-        flush_letters(h, HEALTH_TO_SUP);
+        flush_letters(h, HEALTH_TO_SUP, 70);
     conductor_set_page(h->conductor, role,
                        up && role == ROLE_CONSENSUS ? (const struct page_reader *)(void *)&h->cons_page : NULL);
     conductor_on_worker(h->conductor, clock_mono_ns(), role, up);
-    h->sup_wake_ns = 0;
+    wake(h);
 }
 
 void supervisor_tell_node(struct host *h, bool up)
@@ -157,7 +169,7 @@ void supervisor_tell_node(struct host *h, bool up)
     if (!h->sup.up || !h->managed)
         return;
     conductor_on_node(h->conductor, clock_mono_ns(), up, h->opnode.incarnation);
-    h->sup_wake_ns = 0;
+    wake(h);
 }
 
 void supervisor_admin(struct host *h, enum admin_verb verb, const char *id)
@@ -171,8 +183,9 @@ void supervisor_admin(struct host *h, enum admin_verb verb, const char *id)
     body.flag = verb == ADMIN_OVERRIDE && *id != '\0';
     world_log(h->world, h, "operator: verb %d %s", (int)verb, id);
     h->resumed |= verb == ADMIN_RESUME;
+    h->world->was_resumed |= verb == ADMIN_RESUME;
     (void)conductor_on_message(h->conductor, clock_mono_ns(), &msg);
-    h->sup_wake_ns = 0;
+    wake(h);
 }
 
 void supervisor_shutdown(struct host *h)
@@ -182,10 +195,10 @@ void supervisor_shutdown(struct host *h)
     world_log(h->world, h, "is told to shut down");
     h->leaving = true;
     conductor_begin_shutdown(h->conductor, clock_mono_ns());
-    h->sup_wake_ns = 0;
+    wake(h);
 }
 
-/* ---- one millisecond ---- */
+/* ---- a step ---- */
 
 static void take_letter(struct host *h, struct letter *l)
 {
@@ -196,14 +209,13 @@ static void take_letter(struct host *h, struct letter *l)
     letter_free(l);
     if (rc != 0)
         world_fail(h->world, "%s refuses a message of its worker: %d", h->options.server_id, rc);
-    h->sup_wake_ns = 0;
+    wake(h);
 }
 
-/* What a process sent before it ended may or may not still be read. */
-static void flush_letters(struct host *h, enum edge e)
+static void flush_letters(struct host *h, enum edge e, unsigned percent)
 {
     struct channel *c = &h->channels[e];
-    while (c->first != NULL && dice_chance(&h->world->dice, 70)) {
+    while (c->first != NULL && dice_chance(&h->world->dice, percent)) {
         struct letter *l = c->first;
         c->first = l->next;
         take_letter(h, l);
@@ -222,6 +234,13 @@ static void start_workers(struct host *h)
         h->rpc = (struct process){.up = true, .up_at_ms = NEVER};
         supervisor_tell_worker(h, ROLE_RPCD, true);
     }
+}
+
+uint64_t supervisor_due_ms(const struct host *h)
+{
+    uint64_t due_ms = earlier(channel_due_ms(&h->channels[CONS_TO_SUP]), channel_due_ms(&h->channels[HEALTH_TO_SUP]));
+    due_ms = earlier(due_ms, earlier(h->cons.up_at_ms, earlier(h->health.up_at_ms, h->rpc.up_at_ms)));
+    return earlier(due_ms, ms_from_ns(h->sup_wake_ns));
 }
 
 void supervisor_step(struct host *h)

@@ -13,6 +13,7 @@
 #include <string.h>
 
 #define WALL_START_MS UINT64_C(1700000000000)
+#define STEP_MAX_MS 100
 #define RING_BYTES ((size_t)COMMITS_MAX * 4096)
 
 uint64_t world_true_ms(const struct world *w)
@@ -33,13 +34,12 @@ bool world_is_connected(const struct world *w, unsigned a, unsigned b)
 void world_fail(struct world *w, const char *format, ...)
 {
     va_list args;
-    printf("\nFAILED: seed %" PRIu64 " at %" PRIu64 " ms: ", w->seed, w->now_ms);
+    char message[TEXT_SIZE];
+    (void)w;
     va_start(args, format);
-    vprintf(format, args);
+    vsnprintf(message, sizeof message, format, args);
     va_end(args);
-    printf("\nreplay: conductor_sim --seeds 1 --from %" PRIu64 " --verbose\n", w->seed);
-    fflush(stdout);
-    abort();
+    seed_failed(message);
 }
 
 void world_log(struct world *w, const struct host *h, const char *format, ...)
@@ -65,7 +65,52 @@ struct host *world_find_id(struct world *w, uint64_t raft_id)
 
 const struct member *world_member(const struct host *h)
 {
-    return identity_find_id(&h->world->committed, h->raft_id);
+    return identity_find_id(&h->world->cluster->committed, h->raft_id);
+}
+
+bool world_is_voter(const struct host *h)
+{
+    const struct member *m = world_member(h);
+    return m != NULL && m->role == MEMBER_VOTER;
+}
+
+unsigned world_count_voters(const struct world *w)
+{
+    return configuration_count_voters(&w->cluster->committed);
+}
+
+struct host *world_find_leader(struct world *w)
+{
+    struct host *leader = NULL;
+    uint64_t term = 0;
+    for (struct host *h = w->hosts; h < w->hosts + w->host_count; h++) {
+        if (!h->cons.up || !node_view(h->node).leader_ready || node_view(h->node).term < term)
+            continue;
+        leader = h;
+        term = node_view(h->node).term;
+    }
+    return leader;
+}
+
+static struct cluster *find_cluster(struct world *w, const uint8_t id[CLUSTER_ID_BYTES])
+{
+    for (unsigned i = w->cluster_count; i-- > 0;)
+        if (memcmp(w->clusters[i]->id, id, CLUSTER_ID_BYTES) == 0)
+            return w->clusters[i];
+    if (w->cluster_count == CLUSTERS_MAX)
+        world_fail(w, "clusters are formed again and again");
+    struct cluster *c = calloc(1, sizeof *c);
+    if (c == NULL)
+        abort();
+    memcpy(c->id, id, CLUSTER_ID_BYTES);
+    agreement_init(&c->agreement);
+    w->clusters[w->cluster_count++] = c;
+    return c;
+}
+
+struct cluster *world_cluster_of(struct host *h)
+{
+    return find_cluster(h->world, h->storage.identity.cluster_id);
 }
 
 void world_empty_disk(struct host *h)
@@ -82,6 +127,8 @@ void world_empty_disk(struct host *h)
     sim_disk_init(&h->storage.disk, &w->dice);
     h->storage.disk.delay_ms_max = h->lost_disk.delay_ms_max;
     memset(&h->storage.identity, 0, sizeof h->storage.identity);
+    h->storage.has_mark = h->storage.has_mark && h->storage.is_set_aside;
+    h->storage.is_set_aside = false;
     network_drop_of(&w->network, h->index);
     for (unsigned i = 0; i < w->host_count; i++)
         w->hosts[i].peers.coming[h->index].valid = false;
@@ -96,16 +143,25 @@ static void form_cluster(struct world *w, unsigned count)
         m.members[i] = (struct member){.id = w->hosts[i].raft_id, .role = MEMBER_VOTER};
         snprintf(m.members[i].address, sizeof m.members[i].address, "%s@host:%u", w->hosts[i].options.server_id, i + 1);
     }
-    w->committed = m;
-    for (unsigned i = 0; i < count; i++) {
-        struct sim_disk *d = &w->hosts[i].storage.disk;
-        memset(w->hosts[i].storage.identity.cluster_id, 1, sizeof w->hosts[i].storage.identity.cluster_id);
-        struct entry *e = configuration_to_entry(&m, 1);
-        if (e == NULL)
-            abort();
-        logcache_append(&d->log, e);
-        d->term = 1;
+    for (unsigned i = 0; i < count; i++)
+        storage_begin_log(&w->hosts[i], &m, 1);
+    w->cluster = world_cluster_of(&w->hosts[0]);
+    w->cluster->committed = m;
+}
+
+static void list_members(struct world *w)
+{
+    struct member_list list = {.count = w->host_count, .initial_count = w->host_count};
+    for (unsigned i = 0; i < list.count; i++) {
+        memcpy(list.members[i].name, w->hosts[i].options.server_id, sizeof list.members[i].name);
+        snprintf(list.members[i].address, sizeof list.members[i].address, "host:%u", i + 1);
     }
+    for (unsigned i = 0; i < list.count; i++) {
+        w->hosts[i].options.listed = list;
+        w->hosts[i].options.auto_rejoin = true;
+        w->hosts[i].sup.up_at_ms += dice_chance(&w->dice, 30) ? dice_below(&w->dice, 8000) : 0;
+    }
+    w->cluster = world_cluster_of(&w->hosts[0]); /* without an id or members */
 }
 
 /* The chain that exists before the cluster, perhaps only its first block. */
@@ -113,8 +169,13 @@ static void begin_chain(struct world *w)
 {
     unsigned count = dice_chance(&w->dice, 30) ? (unsigned)dice_below(&w->dice, 20) : 0;
     uint32_t parent = block_new(w, 0, world_wall_ms(w) - count * w->block_time_ms, 0);
-    while (count-- > 0)
-        parent = block_new(w, parent, w->blocks[parent].slot_ms + w->block_time_ms, w->l1.head);
+    w->blocks[parent].origin = l1_at(w, w->l1.head, 1);
+    while (count-- > 0) {
+        uint64_t slot_ms = w->blocks[parent].slot_ms + w->block_time_ms;
+        uint32_t origin = w->blocks[parent].origin, next = l1_at(w, w->l1.head, w->l1.blocks[origin].number + 1);
+        bool is_confirmed = w->l1.blocks[next].number + w->l1.confirmations <= w->l1.blocks[w->l1.head].number;
+        parent = block_new(w, parent, slot_ms, is_confirmed && w->l1.blocks[next].time_ms <= slot_ms ? next : origin);
+    }
     w->last_acked = parent;
 }
 
@@ -136,11 +197,13 @@ static void init_host(struct world *w, unsigned index)
     h->storage.host = h->peers.host = h->opnode.host = h;
     sim_disk_init(&h->storage.disk, &w->dice);
     h->storage.disk.delay_ms_max = 1;
-    h->ring = calloc(1, RING_BYTES);
+    h->ring = malloc(RING_BYTES);
     h->sup.up_at_ms = w->now_ms + dice_below(&w->dice, 300);
     h->cons.up_at_ms = h->health.up_at_ms = h->rpc.up_at_ms = NEVER;
     h->opnode.up_at_ms = h->managed ? NEVER : w->now_ms + dice_below(&w->dice, 300);
     h->opnode.caller = index + 1;
+    h->asks = &h->opnode;
+    h->node_l1.delay_ms = dice_below(&w->dice, w->l1.block_time_ms / 2);
     opnode_init(&h->opnode);
 }
 
@@ -154,25 +217,71 @@ static void make_witness(struct host *h)
 /* In some runs, one or two hosts are witnesses. In others, some hosts join later. */
 static void choose_roles(struct world *w)
 {
-    w->forming = dice_chance(&w->dice, 6);
+    uint64_t percent = dice_below(&w->dice, 100);
+    w->begin = percent < 6 ? BEGIN_BOOTSTRAP : percent < 18 ? BEGIN_LISTED : BEGIN_FORMED;
+    const bool is_bootstrap = w->begin == BEGIN_BOOTSTRAP;
     unsigned spares = dice_chance(&w->dice, 30) ? (unsigned)dice_below(&w->dice, w->host_count - 1) : 0;
     unsigned count = w->host_count - spares;
     if (count < 3)
         count = 3;
-    if (w->forming)
+    if (is_bootstrap)
         count = 1;
-    if (!w->forming && dice_chance(&w->dice, 25))
+    if (!is_bootstrap && dice_chance(&w->dice, 25))
         make_witness(&w->hosts[dice_below(&w->dice, w->host_count)]);
-    if (!w->forming && w->host_count > 4 && dice_chance(&w->dice, 15))
+    if (!is_bootstrap && w->host_count > 4 && dice_chance(&w->dice, 15))
         make_witness(&w->hosts[dice_below(&w->dice, w->host_count)]);
+    if (w->begin == BEGIN_LISTED) {
+        list_members(w);
+        return;
+    }
     for (unsigned i = count; i < w->host_count; i++) {
         w->hosts[i].absent = true;
         w->hosts[i].sup.up_at_ms = w->hosts[i].opnode.up_at_ms = NEVER;
     }
     form_cluster(w, count);
-    w->hosts[0].storage.identity.fresh_bootstrap = w->forming;
+    w->hosts[0].storage.identity.fresh_bootstrap = is_bootstrap;
     for (unsigned i = 0; i < w->host_count; i++)
-        w->hosts[i].options.paused = w->forming && dice_chance(&w->dice, 50);
+        w->hosts[i].options.paused = is_bootstrap && dice_chance(&w->dice, 50);
+}
+
+/* All hosts have --l1.rpc, none, or some. In a few runs, some or all of these lead to another network. */
+static void choose_endpoints(struct world *w)
+{
+    static const unsigned SET_PERCENT[] = {100, 100, 0, 0, 50};
+    unsigned set_percent = SET_PERCENT[dice_below(&w->dice, sizeof SET_PERCENT / sizeof *SET_PERCENT)];
+    unsigned wrong_percent = !dice_chance(&w->dice, 12) ? 0 : dice_chance(&w->dice, 30) ? 100 : 40;
+    bool has_same_id = dice_chance(&w->dice, 30);
+    for (struct host *h = w->hosts; h < w->hosts + w->host_count; h++) {
+        struct endpoint *e = &h->endpoint;
+        if (!dice_chance(&w->dice, set_percent))
+            continue;
+        e->source = dice_chance(&w->dice, 60) ? &h->node_l1 : &e->own;
+        strcpy(h->options.l1_rpc, "http://l1");
+        e->own.delay_ms = dice_below(&w->dice, w->l1.block_time_ms / 2);
+        if (dice_chance(&w->dice, wrong_percent))
+            e->network = has_same_id ? NETWORK_OTHER_WITH_SAME_ID : NETWORK_OTHER;
+    }
+}
+
+/* In all op-nodes alike, or mixed. */
+static void choose_modes(struct world *w)
+{
+    static const unsigned FOLLOW_PERCENT[] = {0, 0, 0, 100, 100, 50};
+    unsigned follow_percent = FOLLOW_PERCENT[dice_below(&w->dice, sizeof FOLLOW_PERCENT / sizeof *FOLLOW_PERCENT)];
+    enum opnode_gaps gaps = (enum opnode_gaps)dice_below(&w->dice, GAPS_COUNT);
+    world_log(w, NULL, "blocks of %" PRIu64 " ms, on L1 of %" PRIu64 " ms with %u confirmations; gaps %d",
+              w->block_time_ms, w->l1.block_time_ms, w->l1.confirmations, (int)gaps);
+    for (struct host *h = w->hosts; h < w->hosts + w->host_count; h++) {
+        h->opnode.follows_source = dice_chance(&w->dice, follow_percent);
+        h->opnode.gaps = gaps;
+        world_log(w, h, "%s, %s",
+                  h->witness                 ? "witness"
+                  : h->opnode.follows_source ? "follow mode"
+                                             : "default mode",
+                  h->endpoint.source == NULL             ? "no --l1.rpc"
+                  : h->endpoint.network != NETWORK_RIGHT ? "--l1.rpc of another network"
+                                                         : "--l1.rpc");
+    }
 }
 
 void world_init(struct world *w, uint64_t seed, bool verbose)
@@ -184,16 +293,17 @@ void world_init(struct world *w, uint64_t seed, bool verbose)
     w->network.dice = &w->dice;
     w->host_count = 3 + (unsigned)(dice_chance(&w->dice, 50) ? 0 : dice_below(&w->dice, HOSTS_MAX - 2));
     w->block_time_ms = BLOCK_TIMES_MS[dice_below(&w->dice, 4)];
-    w->blocks = calloc(BLOCKS_MAX, sizeof *w->blocks);
+    w->blocks = malloc(BLOCKS_MAX * sizeof *w->blocks);
     w->acked_at = calloc(BLOCKS_MAX, sizeof *w->acked_at);
     if (w->blocks == NULL || w->acked_at == NULL)
         abort();
-    agreement_init(&w->agreement);
     l1_init(w);
     begin_chain(w);
     for (unsigned i = 0; i < w->host_count; i++)
         init_host(w, i);
     choose_roles(w);
+    choose_endpoints(w);
+    choose_modes(w);
     if (dice_chance(&w->dice, 10)) /* one clock is wrong */
         w->hosts[dice_below(&w->dice, w->host_count)].clock_ms = dice_chance(&w->dice, 50) ? 3600000 : -3600000;
 }
@@ -208,7 +318,10 @@ void world_free(struct world *w)
             sim_disk_free(&w->hosts[i].lost_disk);
         free(w->hosts[i].ring);
     }
-    agreement_free(&w->agreement);
+    for (unsigned i = 0; i < w->cluster_count; i++) {
+        agreement_free(&w->clusters[i]->agreement);
+        free(w->clusters[i]);
+    }
     l1_free(w);
     free(w->blocks);
     free(w->acked_at);
@@ -224,8 +337,6 @@ static bool is_awake(const struct world *w, const struct process *p)
 static void deliver(struct world *w)
 {
     struct packet *p;
-    for (unsigned i = 0; i < w->host_count; i++)
-        w->network.deaf_until_ms[i] = w->hosts[i].cons.frozen_until_ms;
     while ((p = network_take(&w->network, w->now_ms)) != NULL) {
         struct host *h = &w->hosts[p->to];
         if (h->cons.up)
@@ -257,15 +368,20 @@ static void step_host(struct host *h)
         supervisor_start(h);
     }
     /* Only a restart ends an operator's stop. */
-    if (h->sup.up && h->sup_page.stopped != 0 && dice_below(&w->dice, 2000) == 0)
+    if (!h->sup.up || h->sup_page.stopped == 0)
+        h->restart_ms = 0;
+    else if (h->restart_ms == 0)
+        h->restart_ms = w->now_ms + dice_below(&w->dice, 4000);
+    else if (h->restart_ms <= w->now_ms)
         restart(h, "is restarted after a stop");
-    if (is_awake(w, &h->cons))
+    if (is_awake(w, &h->cons) && consensus_due_ms(h) <= w->now_ms)
         consensus_step(h);
-    if (is_awake(w, &h->health))
+    if (is_awake(w, &h->health) && health_due_ms(h) <= w->now_ms)
         health_step(h);
-    if (h->rpc.up)
+    if (h->rpc.up && rpc_due_ms(h) <= w->now_ms)
         rpc_step(h);
-    opnode_step(&h->opnode); /* its own clock is right: the chain has no blocks of the future */
+    if (h->opnode.due_ms <= w->now_ms)
+        opnode_step(&h->opnode); /* its own clock is right: the chain has no blocks of the future */
     if (is_awake(w, &h->sup))
         supervisor_step(h);
     if (h->left)
@@ -273,13 +389,59 @@ static void step_host(struct host *h)
     w->running = NULL;
 }
 
-void world_step(struct world *w)
+static uint64_t host_due_ms(const struct host *h)
 {
-    w->now_ms++;
+    if (h->absent)
+        return NEVER;
+    if (!h->sup.up)
+        return earlier(h->opnode.due_ms, h->sup.up_at_ms);
+    uint64_t due_ms = earlier(h->opnode.due_ms, later(supervisor_due_ms(h), h->sup.frozen_until_ms));
+    if (h->sup.frozen_until_ms > h->world->now_ms)
+        due_ms = earlier(due_ms, h->sup.frozen_until_ms);
+    if (h->cons.up)
+        due_ms = earlier(due_ms, later(consensus_due_ms(h), h->cons.frozen_until_ms));
+    if (h->health.up)
+        due_ms = earlier(due_ms, health_due_ms(h));
+    if (h->rpc.up)
+        due_ms = earlier(due_ms, rpc_due_ms(h));
+    return h->restart_ms != 0 ? earlier(due_ms, h->restart_ms) : due_ms;
+}
+
+void world_wake(struct world *w)
+{
+    for (struct host *h = w->hosts; h < w->hosts + w->host_count; h++)
+        h->due_ms = h->opnode.due_ms = 0;
+}
+
+static uint64_t find_next_event(struct world *w)
+{
+    uint64_t due_ms = earlier(w->l1.next_ms, operator_due_ms(w));
+    for (unsigned i = 0; i < w->host_count; i++) {
+        w->network.deaf_until_ms[i] = w->hosts[i].cons.frozen_until_ms;
+        due_ms = earlier(due_ms, w->hosts[i].due_ms);
+    }
+    for (const struct packet *p = w->network.packets; p != NULL; p = p->next)
+        due_ms = earlier(due_ms, later(p->at_ms, w->network.deaf_until_ms[p->to]));
+    return due_ms;
+}
+
+void world_step_until(struct world *w, uint64_t end_ms)
+{
+    w->now_ms = later(w->now_ms + 1, earlier(end_ms, find_next_event(w)));
     w->ticks = 0;
     l1_step(w);
     deliver(w);
-    operator_step(w);
-    for (unsigned i = 0; i < w->host_count; i++)
-        step_host(&w->hosts[i]);
+    if (operator_due_ms(w) <= w->now_ms)
+        operator_step(w);
+    for (struct host *h = w->hosts; h < w->hosts + w->host_count; h++) {
+        if (h->due_ms > w->now_ms)
+            continue;
+        step_host(h);
+        h->due_ms = host_due_ms(h);
+    }
+}
+
+void world_step(struct world *w)
+{
+    world_step_until(w, w->now_ms + STEP_MAX_MS);
 }

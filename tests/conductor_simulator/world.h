@@ -1,11 +1,16 @@
 /* A cluster of whole conductors in one process, on a simulated clock.
- * Real: the consensus worker without its loop, channels, storage and peers; the supervisor's conductor; healthd's
- * monitor and commands. Simulated: time, disks, network, channels, rpcd, op-node with its execution client, and all
- * faults.
+ * Real: the consensus worker with its formation, but without its loop, channels, storage and peers; the supervisor's
+ * conductor; healthd's monitor and commands. Simulated: time, disks, network, channels, rpcd, L1, op-node with its
+ * execution client, and all faults.
+ *
+ * Time jumps from one event to the next. So each part has a function that says when it is due, and one that does what
+ * is due.
  *
  * At link time the simulator replaces these parts of the product:
  *   shared/base/clock.h, shared/shm/page.h                        stubs.c
- *   consensus/disk/storage.h, consensus/peers/peers.h             consensus.c, peer_probe.c
+ *   consensus/node.c, consensus/dispatch_messages.h               consensus.c
+ *   consensus/disk/storage.h, consensus/disk/was_member_file.h    storage.c
+ *   consensus/peers/peers.h                                       peers.c, peer_probe.c
  *   healthd/http.h, healthd/main.c                                health.c
  */
 #ifndef OC_TESTS_SIMULATION_WORLD_H
@@ -26,6 +31,25 @@
 #define COMMITS_MAX 12
 #define NODE_ET_MS 300
 #define NEVER UINT64_MAX
+#define CLUSTERS_MAX 32
+#define PROPOSED_MAX 64
+#define L2_CHAIN_ID 901
+
+static inline uint64_t earlier(uint64_t a_ms, uint64_t b_ms)
+{
+    return a_ms < b_ms ? a_ms : b_ms;
+}
+
+static inline uint64_t later(uint64_t a_ms, uint64_t b_ms)
+{
+    return a_ms > b_ms ? a_ms : b_ms;
+}
+
+/* The first millisecond that is not before it. */
+static inline uint64_t ms_from_ns(uint64_t ns)
+{
+    return ns / 1000000 + (ns % 1000000 != 0);
+}
 
 /* ---- blocks: known to all by their number in the table, which is also in their hash ---- */
 
@@ -38,6 +62,8 @@ struct sim_block {
     uint64_t built_ms;
     uint64_t acked_ms; /* answered with success; 0: never */
     bool was_fed;      /* to the op-node of a follower */
+    bool was_given_up;
+    bool is_astray; /* its sequencer was started on another head than the consensus head */
 };
 
 /* ---- channels of one host ---- */
@@ -59,12 +85,16 @@ struct channel {
     uint64_t last_ms;
 };
 
+static inline uint64_t channel_due_ms(const struct channel *c)
+{
+    return c->first != NULL ? c->first->at_ms : NEVER;
+}
+
 /* ---- what the replaced parts work on ---- */
 
 struct page_writer {
     bool published;
     uint64_t beat_ns;
-    size_t len;
     struct page_consensus body;
 };
 
@@ -72,6 +102,8 @@ struct storage {
     struct host *host;
     struct sim_disk disk;
     struct storage_identity identity;
+    bool has_mark;     /* of was_member_file.h */
+    bool is_set_aside; /* consensus ends, and comes back with an empty one */
 };
 
 struct peers {
@@ -83,7 +115,12 @@ struct peers {
         uint64_t at_ms, raft_id; /* raft_id: as who it said that */
         struct msg_self_record record;
     } told[HOSTS_MAX], coming[HOSTS_MAX]; /* by who says it */
+    uint64_t coming_ms;                   /* of the next one of these */
     struct peer_probe *probes;
+    struct frame_formation formation;
+    bool is_dialed_by[HOSTS_MAX];
+    uint64_t dial_ms, wanted_ms, other_cluster_ms;
+    bool is_other_cluster_newer;
 };
 
 /* A commit in rpcd. */
@@ -104,6 +141,25 @@ struct process {
 
 struct health;
 
+/* What --l1.rpc leads to. */
+struct endpoint {
+    struct l1_source *source; /* op-node's, or `own`; NULL: the flag is not set */
+    struct l1_source own;
+    enum { NETWORK_RIGHT, NETWORK_OTHER, NETWORK_OTHER_WITH_SAME_ID } network;
+    uint64_t silent_until_ms;
+};
+
+/* What the members of one cluster must agree on. While servers look for each other, they may form several. */
+struct cluster {
+    uint8_t id[CLUSTER_ID_BYTES];
+    struct agreement agreement;
+    struct membership committed; /* the newest that was applied anywhere */
+    uint64_t committed_index;    /* up to which a leader was seen to be right in finding it on a majority */
+    struct {
+        uint64_t index, term, at_ms;
+    } proposed[PROPOSED_MAX]; /* when the newest entries were first given to a disk, by index */
+};
+
 struct host {
     struct world *world;
     unsigned index;
@@ -117,6 +173,10 @@ struct host {
     bool managed;     /* op-node is the conductor's child */
     struct process sup, cons, health, rpc;
     uint64_t rpc_ended_ms;
+    uint64_t due_ms; /* nothing happens here before; 0: something may have changed */
+    struct l1_source node_l1;
+    struct endpoint endpoint;
+    bool may_fork; /* it is of the minority that may see a fork of L1 */
     /* supervisor */
     struct options options;
     char *node_argv[2];
@@ -125,8 +185,9 @@ struct host {
     uint64_t sup_wake_ns;
     uint32_t last_verb; /* of its commands that bring blocks */
     bool leaving, left;
-    bool resumed;     /* by an operator, ever */
-    bool must_resume; /* as soon as it is up */
+    uint64_t restart_ms; /* when an operator ends a stop; 0: not planned */
+    bool resumed;        /* by an operator, ever */
+    bool must_resume;    /* as soon as it is up */
     /* consensus */
     struct node *node;
     struct storage storage;
@@ -135,10 +196,14 @@ struct host {
     struct peers peers;
     struct page_writer cons_page;
     uint64_t last_applied;
+    uint64_t cons_wake_ms; /* 0: it has news */
     /* healthd */
     struct health *healthd;
+    struct opnode *asks; /* its own op-node, or by mistake that of another host */
+    uint64_t call_count;
     /* rpcd */
     struct rpc_commit commits[COMMITS_MAX];
+    unsigned commit_count;
     uint8_t *ring;
     uint64_t next_request_id;
     struct channel channels[EDGE_COUNT];
@@ -148,10 +213,20 @@ struct host {
 /* The operator who changes the membership: one change at a time, asked for until it is done. */
 struct operator
 {
-    enum { MOVE_NONE, MOVE_ADD, MOVE_ADD_STANDBY, MOVE_DEMOTE, MOVE_REMOVE, MOVE_REPLACE, MOVE_COUNT } move;
+    enum {
+        MOVE_NONE,
+        MOVE_ADD,
+        MOVE_ADD_STANDBY,
+        MOVE_DEMOTE,
+        MOVE_REMOVE,
+        MOVE_REPLACE,
+        MOVE_LOSE_DISK,
+        MOVE_COUNT
+    } move;
     struct host *host;  /* whose membership it is about */
     struct host *asked; /* NULL: nobody at present */
     uint64_t request_id, give_up_ms, next_ms;
+    uint64_t look_ms;           /* when it next looks at the cluster */
     uint64_t moves[MOVE_COUNT]; /* done so far */
 };
 
@@ -164,31 +239,42 @@ struct world {
     unsigned host_count;
     struct host hosts[HOSTS_MAX];
     struct network network;
-    struct agreement agreement;
-    struct membership committed; /* the newest that was applied anywhere */
-    uint64_t committed_index;    /* up to which a leader was seen to be right in finding it on a majority */
+    struct cluster *clusters[CLUSTERS_MAX];
+    unsigned cluster_count;
+    struct cluster *cluster;          /* the last one that had a leader */
+    const struct cluster *sequencing; /* the one that has started a sequencer */
+    uint64_t leaders_seen;
     struct operator operator;
     struct l1 l1;
     unsigned gossip_loss_percent;
     uint64_t block_time_ms;
     bool late_duplicates;
-    bool forming; /* the cluster is still to be formed */
+    bool slow_resets;
+    enum { BEGIN_FORMED, BEGIN_BOOTSTRAP, BEGIN_LISTED } begin; /* the last: empty disks and --raft.initial-members */
+    bool was_resumed;                                           /* anywhere, by an operator */
     struct sim_block *blocks;
     uint32_t block_count;
     /* what was acknowledged: the newest block of each height, and how far */
     uint32_t *acked_at; /* by block number; 0: none */
     uint64_t acked_count, last_acked_ms, longest_gap_ms;
     uint32_t last_acked;
-    uint32_t last_sent; /* to the batcher: acknowledged, or built under an override */
-    uint64_t fed_count, starts, rewinds, adoptions, longest_resume_ms;
+    uint32_t chain_head; /* of consensus, after the newest entry that was applied anywhere */
+    bool has_chain;
+    uint64_t first_number; /* of the first head of consensus */
+    uint32_t last_sent;    /* to the batcher: acknowledged, or built under an override */
+    uint64_t fed_count, starts, rewinds, adoptions, forced_heads, longest_resume_ms;
 };
 
 /* ---- world.c ---- */
 void world_init(struct world *w, uint64_t seed, bool verbose);
 void world_free(struct world *w);
-/* One millisecond. */
+/* To the next millisecond in which something happens … */
 void world_step(struct world *w);
-/* Fails the run: prints seed, time and how to replay it, and aborts. */
+/* … but no further than this. */
+void world_step_until(struct world *w, uint64_t end_ms);
+/* Faults and operators change hosts from outside. After that, every host must look again when it is due. */
+void world_wake(struct world *w);
+/* Fails the run: prints seed, time and how to replay it, and ends the process. */
 void world_fail(struct world *w, const char *format, ...) __attribute__((format(printf, 2, 3), noreturn));
 /* With --verbose. */
 void world_log(struct world *w, const struct host *h, const char *format, ...) __attribute__((format(printf, 3, 4)));
@@ -200,17 +286,26 @@ bool world_is_connected(const struct world *w, unsigned a, unsigned b);
 struct host *world_find_id(struct world *w, uint64_t raft_id);
 /* Takes part in the cluster by its newest committed membership, as the one it is now. */
 const struct member *world_member(const struct host *h);
+bool world_is_voter(const struct host *h);
+unsigned world_count_voters(const struct world *w);
+/* The ready leader of the highest term; NULL: none. */
+struct host *world_find_leader(struct world *w);
+/* The cluster that its storage belongs to. */
+struct cluster *world_cluster_of(struct host *h);
 /* Its disk is replaced by an empty one. */
 void world_empty_disk(struct host *h);
 
 /* ---- blocks.c ---- */
-/* Its origin is chosen from the L1 branch that ends in `l1_head`. */
-uint32_t block_new(struct world *w, uint32_t parent, uint64_t slot_ms, uint32_t l1_head);
+uint32_t block_new(struct world *w, uint32_t parent, uint64_t slot_ms, uint32_t origin);
 /* 0 when the hash is of no block. */
 uint32_t block_find(const struct world *w, const uint8_t hash[HASH_SIZE]);
 bool block_is_ancestor(const struct world *w, uint32_t ancestor, uint32_t of);
-/* L1 still has its origin, and so those of all its ancestors, and has replaced none of them. */
+/* The block with that number on the way to `head`, at most `head`. */
+uint32_t block_at(const struct world *w, uint32_t head, uint64_t number);
+/* The canonical L1 has its origin, and so those of all its ancestors, and derives no other block. */
 bool block_is_good(const struct world *w, uint32_t block);
+/* And at no moment since then was it otherwise. */
+bool block_was_always_good(const struct world *w, uint32_t block, uint64_t since_ms);
 
 /* ---- channels.c ---- */
 void channel_send(struct host *h, enum edge e, enum msg_type type, uint64_t request_id, const void *body, size_t len,
@@ -223,6 +318,7 @@ void channel_clear(struct channel *c);
 /* ---- supervisor.c ---- */
 void supervisor_start(struct host *h);
 void supervisor_kill(struct host *h); /* and with it all its workers, and a managed op-node */
+uint64_t supervisor_due_ms(const struct host *h);
 void supervisor_step(struct host *h);
 void supervisor_tell_worker(struct host *h, enum proc_role role, bool up);
 void supervisor_tell_node(struct host *h, bool up);
@@ -233,6 +329,7 @@ void supervisor_shutdown(struct host *h);
 void consensus_start(struct host *h);
 /* Its process ends; the disk keeps what it has, and may or may not get what was under way. */
 void consensus_kill(struct host *h, bool peers_see_it);
+uint64_t consensus_due_ms(const struct host *h);
 void consensus_step(struct host *h);
 void consensus_deliver(struct host *h, struct packet *p);
 /* Its channel to rpcd has ended. */
@@ -240,18 +337,41 @@ void consensus_rpc_gone(struct host *h);
 /* The link between the two hosts works again after a break. */
 void consensus_reconnect(struct host *a, struct host *b);
 
+/* ---- storage.c ---- */
+/* Its empty disk gets the first entry of the cluster with this number. */
+void storage_begin_log(struct host *h, const struct membership *m, unsigned cluster);
+
+/* ---- peers.c ---- */
+void peers_start(struct host *h);
+uint64_t peers_due_ms(const struct host *h);
+void peers_step(struct host *h);
+/* They are not in different clusters. */
+bool peers_may_talk(const struct host *a, const struct host *b);
+void peers_make_hello(const struct host *h, struct frame_hello *ret);
+
 /* ---- peer_probe.c ---- */
+uint64_t peer_probe_due_ms(const struct host *h);
 void peer_probe_step(struct host *h);
 
 /* ---- health.c ---- */
 void health_start(struct host *h);
 void health_kill(struct host *h);
+uint64_t health_due_ms(const struct host *h);
 void health_step(struct host *h);
-/* Answers a request of healthd to op-node: `json` is "\"result\":…" or "\"error\":{…}"; NULL: the connection broke. */
-void health_answer(struct host *h, uint64_t id, const char *json);
+/* Answers a request of a healthd: `json` is "\"result\":…" or "\"error\":{…}"; NULL: the connection broke. */
+void health_answer(struct world *w, uint64_t id, const char *json);
+/* That op-node has ended. */
+void health_drop_connections(struct opnode *o);
+/* healthd has not given that request up. */
+bool health_waits_for(const struct world *w, uint64_t id);
+
+/* ---- l1_endpoint.c ---- */
+/* healthd's JSON-RPC request `id` to --l1.rpc. */
+void endpoint_request(struct host *h, uint64_t id, const char *body);
 
 /* ---- rpc.c ---- */
 void rpc_kill(struct host *h);
+uint64_t rpc_due_ms(const struct host *h);
 void rpc_step(struct host *h);
 /* op-node calls conductor_commitUnsafePayload; answered by opnode_commit_answer with that number. */
 void rpc_commit(struct host *h, uint64_t caller, uint32_t block, uint64_t delay_ms);
@@ -264,7 +384,6 @@ void rpc_consensus_down(struct host *h);
 int rpc_leader(const struct host *h);
 
 /* ---- checks.c ---- */
-void check_applying(struct host *h, uint64_t index, struct entry *e);
 void check_applied(struct host *h, uint64_t index, uint64_t term, struct entry *e);
 void check_restored(struct host *h, const struct snapshot *s);
 void check_view(struct host *h);
@@ -272,37 +391,94 @@ void check_view(struct host *h);
 void check_members(struct host *h);
 /* Consensus answers a commit with success. */
 void check_acknowledged(struct host *h, uint32_t block, uint64_t index);
-/* A conductor gives its op-node `block`. */
-void check_posted(struct host *h, uint32_t block);
-/* op-node begins to sequence on `block`. */
-void check_started(struct host *h, uint32_t block);
 /* NULL when everybody agrees and one sequences; else what is missing. */
 const char *check_settled(struct world *w);
+
+/* ---- check_chain.c ---- */
+/* An entry is given to a disk. */
+void check_appended(struct host *h, uint64_t index, struct entry *e);
+/* An entry was applied for the first time anywhere. */
+void check_head_moved(struct host *h, uint64_t index, struct entry *e);
+/* A conductor gives op-node `block`. */
+void check_posted(struct opnode *o, uint32_t block);
+/* A conductor asks op-node to reset. */
+void check_reset(struct opnode *o);
+/* op-node is about to leave its head. */
+void check_leaving(struct opnode *o);
+/* op-node begins to sequence on its head. */
+void check_started(struct opnode *o);
 
 /* ---- operator.c ---- */
 /* Perhaps begins a change of the membership that leaves a majority. */
 void operator_move(struct world *w);
 /* Switches the machine on and makes it a voter. */
 void operator_join(struct world *w, struct host *h);
-/* One millisecond. */
+uint64_t operator_due_ms(const struct world *w);
 void operator_step(struct world *w);
 /* Consensus answers. */
 void operator_answer(struct host *h, uint64_t request_id, const struct msg_member_result *result);
 bool operator_is_busy(const struct world *w);
+
+/* ---- operator_head.c ---- */
+/* A majority of the voters could know that the head is dead, by their op-nodes or by their endpoints. */
+bool operator_is_needless(const struct world *w);
+/* Perhaps runs conductorctl adopt-head --force. */
+void operator_choose_head(struct world *w);
 
 /* ---- faults.c ---- */
 /* Chooses which faults this run has, and how often … */
 void faults_plan(struct world *w);
 /* … or only faults that must cost nothing: rpcd and healthd crash, or supervisors stand still. */
 void faults_plan_gently(struct world *w, bool freezes);
-/* Perhaps injects faults. Called once a millisecond. */
-void faults_step(struct world *w);
+/* Lets so much time pass, with the faults of the plan. */
+void faults_run(struct world *w, uint64_t ms);
 /* Ends all faults. With `lasting`, a minority may stay broken. */
 void faults_end(struct world *w, bool lasting);
 /* With all its processes, for so long; NEVER: until faults_end. */
 void faults_power_off(struct host *h, uint64_t down_ms);
 
+/* Any host that exists. */
+struct host *faults_any_host(struct world *w);
+
+/* ---- faults_l1.c ---- */
+/* L1 replaces blocks, returns to its former branch, or derives another L2 block. */
+void faults_change_l1(struct world *w);
+/* A host's sources of L1 lag, hang, answer late or not at all. */
+void faults_break_source(struct world *w);
+/* A minority of the voters sees a fork for so long; `first` is among them if it may be. False: there is none. */
+bool faults_fork_l1(struct world *w, struct host *first, uint64_t for_ms);
+/* A majority shares a provider that hangs on a block for so long. L1 orphans that block and moves on. */
+void faults_hang_provider(struct world *w, uint64_t for_ms);
+void faults_end_l1(struct world *w);
+
+/* ---- faults_clients.c ---- */
+/* Several or all execution clients lose the same blocks, up to so many. */
+void faults_lose_same_blocks(struct world *w, unsigned most);
+/* A host gets the op-node of another chain, or asks that of another host. Returns it; NULL: not now. */
+struct host *faults_mix_up_op_node(struct world *w);
+void faults_end_mix_up(struct world *w);
+
 /* ---- scenarios.c ---- */
 void scenarios_run(struct world *w);
+
+/* ---- scenarios_chain.c: one accident of L1 or of the clients, played to its end ---- */
+void scenario_reorg(struct world *w);
+void scenario_misleading_l1(struct world *w);
+void scenario_lost_blocks(struct world *w);
+void scenario_wrong_op_node(struct world *w);
+
+/* ---- expect.c: these let time pass without new faults ---- */
+void run_ms(struct world *w, uint64_t ms);
+/* With --verbose, where every op-node is. */
+void describe(struct world *w);
+void expect_progress(struct world *w, uint64_t blocks);
+/* The blocks that can never become safe are given up. */
+void expect_good_chain(struct world *w);
+/* The cluster becomes healthy again and stays healthy. */
+void expect_settled(struct world *w);
+
+/* ---- run_seeds.c ---- */
+/* Ends the process. */
+void seed_failed(const char *message) __attribute__((noreturn));
 
 #endif

@@ -1,0 +1,203 @@
+/* The invariants about the chain, and about what a conductor does to op-node. They go by the canonical L1 and by what
+ * op-node really has, never by the product's evidence. */
+#include "consensus/head/proposal.h"
+#include "tests/conductor_simulator/world.h"
+
+#include <inttypes.h>
+
+#define DUPLICATE_MS 1000
+/* How long a start lasts at most: the commands for it were given before. */
+#define START_MS 3000
+/* So long may a fact take from op-node's answer to a command that rests on it, with a supervisor that stands still. */
+#define KNOWN_MS 4000
+/* --l1.rpc is asked every 6 s, and a report lives for some seconds more. */
+#define REPORT_MS 10000
+
+/* From when on L1's state may have led to something that was decided at that time. A healthy source is half a block
+ * late, and op-node polls it at least every block and a half. */
+static uint64_t evidence_since_ms(const struct world *w, uint64_t decided_ms)
+{
+    uint64_t life_ms = REPORT_MS + 2 * w->l1.block_time_ms;
+    return later(decided_ms, life_ms) - life_ms;
+}
+
+/* ---- the head of consensus ---- */
+
+void check_appended(struct host *h, uint64_t index, struct entry *e)
+{
+    struct cluster *c = world_cluster_of(h);
+    unsigned slot = index % PROPOSED_MAX;
+    if (index < c->proposed[slot].index ||
+        (index == c->proposed[slot].index && entry_term(e) <= c->proposed[slot].term))
+        return;
+    c->proposed[slot].index = index;
+    c->proposed[slot].term = entry_term(e);
+    c->proposed[slot].at_ms = h->world->now_ms;
+}
+
+/* An entry may be committed long after it was proposed. */
+static uint64_t find_proposed_ms(struct host *h, uint64_t index)
+{
+    const struct cluster *c = world_cluster_of(h);
+    return c->proposed[index % PROPOSED_MAX].index == index ? c->proposed[index % PROPOSED_MAX].at_ms
+                                                            : h->world->now_ms;
+}
+
+/* A block that others may have seen goes only if L1 dropped what it was built on, or derives another one. */
+static void check_given_up(struct host *h, const struct proposal *p, uint32_t block, uint64_t since_ms)
+{
+    struct world *w = h->world;
+    struct sim_block *b = &w->blocks[block];
+    bool is_acked = w->acked_at[b->id.number] == block;
+    b->was_given_up = true;
+    if (b->was_fed && p->kind == PROPOSAL_REPLACE && block_was_always_good(w, block, since_ms))
+        world_fail(w, "%s replaces block %" PRIu64 ", which a follower was given", h->options.server_id, b->id.number);
+    if (!is_acked)
+        return;
+    if (block_was_always_good(w, block, since_ms))
+        world_fail(w, "%s gives up block %" PRIu64 ", which was acknowledged and is still good (%s)",
+                   h->options.server_id, b->id.number, p->kind == PROPOSAL_REPLACE ? "by a commit" : "by a move");
+    w->acked_at[b->id.number] = 0;
+    w->rewinds++;
+}
+
+static void check_one_cluster(struct host *h)
+{
+    struct world *w = h->world;
+    if (w->sequencing != NULL && w->sequencing != world_cluster_of(h))
+        world_fail(w, "%s sequences in a second cluster", h->options.server_id);
+    w->sequencing = world_cluster_of(h);
+}
+
+void check_head_moved(struct host *h, uint64_t index, struct entry *e)
+{
+    struct world *w = h->world;
+    const struct block_id *id = window_head(h->node->window);
+    struct proposal p;
+    if (id == NULL || proposal_decode(entry_payload(e), entry_len(e), &p) != 0)
+        return;
+    uint32_t head = block_find(w, id->hash), before = w->chain_head;
+    if (!block_id_equal(id, &w->blocks[head].id))
+        world_fail(w, "%s adopts a block that was never sealed", h->options.server_id);
+    check_one_cluster(h);
+    if (w->has_chain && head == before)
+        return;
+    bool is_commit = p.kind == PROPOSAL_EXTEND || p.kind == PROPOSAL_REPLACE;
+    if (!is_commit) {
+        w->adoptions++;
+        world_log(w, h, "the head moves from %" PRIu64 " to %" PRIu64 " (%u), reason %u, evidence %u",
+                  w->blocks[before].id.number, id->number, head, (unsigned)p.reason, p.evidence.kind);
+    }
+    if (is_commit && w->has_chain && !block_is_ancestor(w, w->blocks[head].parent, before))
+        world_fail(w, "%s commits block %" PRIu64 ", whose parent is not in the chain", h->options.server_id,
+                   id->number);
+    if (is_commit && w->has_chain && w->blocks[head].is_astray && w->blocks[head].parent != before &&
+        !(w->blocks[before].is_astray && w->blocks[before].parent == w->blocks[head].parent))
+        world_fail(w, "%s commits block %" PRIu64 " of a sequencer that was started on another head",
+                   h->options.server_id, id->number);
+    uint64_t since_ms = evidence_since_ms(w, find_proposed_ms(h, index));
+    for (uint32_t old = before; !block_is_ancestor(w, old, head); old = w->blocks[old].parent)
+        check_given_up(h, &p, old, since_ms);
+    w->chain_head = head;
+    if (!w->has_chain)
+        w->first_number = id->number;
+    w->has_chain = true;
+}
+
+/* ---- commands to op-node ---- */
+
+/* It has told healthd so for long enough, and nothing else since. */
+static bool is_known_to_have(const struct opnode *o, uint64_t number)
+{
+    for (unsigned back = 1; back <= o->told_count && back <= OPNODE_TOLD_MAX; back++) {
+        unsigned i = (o->told_count - back) % OPNODE_TOLD_MAX;
+        if (o->told[i].number < number)
+            return false;
+        if (o->told[i].at_ms + KNOWN_MS <= o->host->world->now_ms)
+            return true;
+    }
+    return false;
+}
+
+void check_posted(struct opnode *o, uint32_t block)
+{
+    struct host *h = o->host;
+    struct world *w = h->world;
+    uint64_t number = w->blocks[block].id.number;
+    world_log(w, h, "op-node is given block %" PRIu64 " (%u)", number, block);
+    if (number <= w->blocks[o->client_head].id.number && is_known_to_have(o, number))
+        world_fail(w, "%s posts block %" PRIu64 ", and knows that op-node's head is not below it", h->options.server_id,
+                   number);
+    if (h->last_verb != NODE_CMD_FOLLOW)
+        return;
+    w->blocks[block].was_fed = true;
+    w->fed_count++;
+}
+
+static bool is_beyond_doubt(const struct world *w, uint32_t block)
+{
+    return block_is_ancestor(w, block, w->chain_head) && !w->blocks[block].was_given_up &&
+           block_was_always_good(w, block, evidence_since_ms(w, w->now_ms));
+}
+
+void check_leaving(struct opnode *o)
+{
+    if (!is_beyond_doubt(o->host->world, o->head))
+        o->astray_ms = o->host->world->now_ms;
+}
+
+void check_reset(struct opnode *o)
+{
+    struct world *w = o->host->world;
+    world_log(w, o->host, "op-node is asked to reset");
+    if (is_beyond_doubt(w, o->head) && o->astray_ms + KNOWN_MS <= w->now_ms)
+        world_fail(w, "%s resets an op-node whose head is good and in the chain", o->host->options.server_id);
+}
+
+static bool is_deposed(const struct host *h)
+{
+    const struct world *w = h->world;
+    for (const struct host *other = w->hosts; other < w->hosts + w->host_count; other++)
+        if (other != h && other->node != NULL && node_view(other->node).leader_ready &&
+            node_view(other->node).term > node_view(h->node).term)
+            return true;
+    return false;
+}
+
+/* A sequencer may run elsewhere to leave blocks that are dead or given up, or to show its origin after it went back to
+ * the end of an epoch, or from a chain that is dead. */
+static bool may_start_astray(const struct world *w, uint32_t block, uint32_t ours)
+{
+    const struct sim_block *b = &w->blocks[block];
+    if (block_is_ancestor(w, block, ours) && w->blocks[block_at(w, ours, b->id.number + 1)].origin != b->origin)
+        return true;
+    for (uint32_t own = block; !block_is_ancestor(w, own, ours); own = w->blocks[own].parent)
+        if (w->blocks[own].was_given_up)
+            return true;
+    uint64_t since_ms = evidence_since_ms(w, w->now_ms);
+    return !block_was_always_good(w, block, since_ms) || !block_was_always_good(w, ours, since_ms);
+}
+
+/* On the consensus head, unless leadership has moved on without this node knowing. */
+void check_started(struct opnode *o)
+{
+    struct host *h = o->host;
+    struct world *w = h->world;
+    const struct block_id *head = window_head(h->node->window);
+    check_one_cluster(h);
+    o->is_started_astray = false;
+    if (is_deposed(h) || !node_view(h->node).leader_ready || head == NULL ||
+        block_id_equal(head, &w->blocks[o->head].id))
+        return;
+    /* A late duplicate of a commit may be accepted while the start is under way; what it adds is posted then. */
+    uint32_t ours = block_find(w, head->hash);
+    bool is_moved = block_is_ancestor(w, o->head, ours) && w->blocks[ours].acked_ms + DUPLICATE_MS > w->now_ms;
+    /* Consensus may give the newest blocks up at that moment, too. Then the sequencer's next block is refused. */
+    bool is_rewound = block_is_ancestor(w, ours, o->head) && h->node->head_changed_ms + START_MS > w->now_ms;
+    if ((w->late_duplicates && is_moved) || is_rewound)
+        return;
+    if (!may_start_astray(w, o->head, ours))
+        world_fail(w, "%s starts to sequence on %" PRIu64 ", the consensus head is %" PRIu64, h->options.server_id,
+                   w->blocks[o->head].id.number, head->number);
+    o->is_started_astray = true;
+}

@@ -1,0 +1,63 @@
+/* An operator who chooses the head, and only where the conductors cannot. Anywhere else a run that needs a person
+ * fails. */
+#include "tests/conductor_simulator/world.h"
+
+#include <inttypes.h>
+
+#define ANSWER_MS 5000
+
+/* That a block was derived, only op-nodes can know. */
+bool operator_is_needless(const struct world *w)
+{
+    unsigned op_nodes = 0, endpoints = 0, half = world_count_voters(w) / 2;
+    bool is_origin_lost = !l1_has(w, w->l1.head, w->blocks[w->chain_head].origin);
+    for (const struct host *h = w->hosts; h < w->hosts + w->host_count; h++) {
+        if (!world_is_voter(h) || h->lost)
+            continue;
+        op_nodes += !h->witness && h->opnode.hang_until_ms != NEVER;
+        endpoints += h->endpoint.source != NULL && h->endpoint.network == NETWORK_RIGHT;
+    }
+    return op_nodes > half || (is_origin_lost && endpoints > half);
+}
+
+/* Unlike the conductors, the operator can look at the canonical L1: the block is good, and the next one is not. */
+static bool is_unproven(const struct world *w, const struct block_id *named)
+{
+    uint32_t block = block_find(w, named->hash), first = w->chain_head;
+    if (!hash_is_known(named->hash) || block_is_ancestor(w, first, block))
+        return false;
+    while (!block_is_ancestor(w, w->blocks[first].parent, block))
+        first = w->blocks[first].parent;
+    return block_is_good(w, block) && !block_is_good(w, first) && !operator_is_needless(w);
+}
+
+/* A new cluster does not begin below the newest block of all members. Only a standby has it, and cannot lead. */
+static bool is_standby_ahead(const struct world *w)
+{
+    uint64_t voters = 0, standbys = 0;
+    for (unsigned i = 0; i < w->host_count; i++) {
+        const struct host *h = &w->hosts[i];
+        uint64_t *highest = world_is_voter(h) ? &voters : &standbys, number = w->blocks[h->opnode.head].id.number;
+        if (h->opnode.up && world_member(h) != NULL && number > *highest)
+            *highest = number;
+    }
+    return standbys > voters;
+}
+
+void operator_choose_head(struct world *w)
+{
+    struct host *leader = world_find_leader(w);
+    struct msg_adopt_head m = {.is_forced = 1, .deadline_mono_ns = (w->now_ms + ANSWER_MS) * UINT64_C(1000000)};
+    if (leader == NULL || !leader->rpc.up || w->operator.move != MOVE_NONE) /* one thing at a time */
+        return;
+    if (is_unproven(w, &leader->cons_page.body.unproven))
+        m.head = leader->cons_page.body.unproven;
+    else if (!w->has_chain && leader->opnode.up && is_standby_ahead(w))
+        m.head = w->blocks[leader->opnode.head].id;
+    else
+        return;
+    world_log(w, leader, "operator chooses block %" PRIu64 " as the head", m.head.number);
+    w->forced_heads++;
+    w->operator.look_ms = w->now_ms + ANSWER_MS;
+    channel_send(leader, RPC_TO_CONS, MSG_ADOPT_HEAD, ++leader->next_request_id, &m, sizeof m, -1);
+}

@@ -1,0 +1,288 @@
+/* The sequencer of the modelled op-node, after rollup/sequencing/sequencer.go and origin_selector.go. */
+#include "shared/base/err.h"
+#include "tests/conductor_simulator/answers.h"
+#include "tests/conductor_simulator/opnode_internal.h"
+
+#include <inttypes.h>
+
+#define COMMIT_TIMEOUT_MS 1000
+#define COMMIT_TRIES 2
+#define TRY_GAP_MS 50
+#define BACKOFF_MS 1000
+#define BUILD_MS 5
+#define SEALING_MS 50
+#define GOSSIP_AGE_MAX_MS 60000
+#define BY_HAND_MS 5000
+
+static void try_stops(struct opnode *o, bool is_head_set);
+
+static uint64_t now_ms(const struct opnode *o)
+{
+    return o->host->world->now_ms;
+}
+
+/* When the wall clock shows that, or now. */
+static uint64_t when_wall_is(const struct opnode *o, uint64_t wall_ms)
+{
+    uint64_t now_wall_ms = world_true_ms(o->host->world);
+    return now_ms(o) + later(wall_ms, now_wall_ms) - now_wall_ms;
+}
+
+bool opnode_is_committing(const struct opnode *o)
+{
+    return o->state == OPNODE_COMMIT || o->state == OPNODE_RETRY;
+}
+
+/* ---- origins ---- */
+
+static void recall_origins(struct opnode *o)
+{
+    if (o->origin == opnode_head(o)->origin)
+        return;
+    o->origin = opnode_head(o)->origin;
+    o->next_origin = L1_NONE;
+}
+
+/* The next origin is fetched once, by its number. It stays, also when L1 has lost it since. */
+void opnode_note_forkchoice(struct opnode *o)
+{
+    const struct l1 *l = &o->host->world->l1;
+    recall_origins(o);
+    uint64_t number = l->blocks[o->origin].number + 1;
+    if (o->next_origin == L1_NONE &&
+        (l->confirmations == 0 || number + l->confirmations <= l->blocks[o->l1_head].number))
+        o->next_origin = opnode_l1_block(o, number);
+    try_stops(o, true);
+}
+
+/* ---- building ---- */
+
+void opnode_schedule(struct opnode *o)
+{
+    o->built = 0;
+    o->state = o->active ? OPNODE_BEGIN : OPNODE_IDLE;
+    if (o->active)
+        o->wake_ms = later(when_wall_is(o, opnode_head(o)->slot_ms), now_ms(o) + 1);
+}
+
+/* Only here does a sequencer look at L1. */
+static void begin_block(struct opnode *o)
+{
+    const struct world *w = o->host->world;
+    uint64_t slot_ms = opnode_head(o)->slot_ms + w->block_time_ms;
+    recall_origins(o);
+    const struct l1_block *next = o->next_origin != L1_NONE ? &w->l1.blocks[o->next_origin] : NULL;
+    if (next != NULL && next->parent != o->origin) {
+        opnode_begin_reset(o, "its sequencer finds the origin lost");
+        return;
+    }
+    o->job_origin = next != NULL && next->time_ms <= slot_ms ? o->next_origin : o->origin;
+    o->state = OPNODE_BUILD;
+    o->wake_ms = later(when_wall_is(o, slot_ms - SEALING_MS), now_ms(o) + BUILD_MS);
+    opnode_note_forkchoice(o);
+}
+
+static void gossip(struct opnode *o, uint32_t block)
+{
+    struct world *w = o->host->world;
+    if (w->blocks[block].slot_ms + GOSSIP_AGE_MAX_MS < world_true_ms(w))
+        return;
+    for (unsigned i = 0; i < w->host_count; i++)
+        if (i != o->host->index && !w->network.cut[o->host->index][i] && !dice_chance(&w->dice, w->gossip_loss_percent))
+            opnode_hear(&w->hosts[i].opnode, block, now_ms(o) + 2 + dice_below(&w->dice, 30));
+}
+
+static void commit_done(struct opnode *o)
+{
+    o->committed = o->built;
+    o->is_started_astray = false;
+    gossip(o, o->built);
+    if (o->client_head == o->head)
+        opnode_adopt(o, o->built);
+    else
+        opnode_schedule(o);
+    try_stops(o, false);
+}
+
+static void try_commit(struct opnode *o)
+{
+    struct world *w = o->host->world;
+    if (o->overridden) {
+        w->last_sent = o->built;
+        commit_done(o);
+        return;
+    }
+    o->tries++;
+    o->state = OPNODE_COMMIT;
+    o->caller += HOSTS_MAX;
+    o->wake_ms = o->commit_deadline_ms;
+    rpc_commit(o->host, o->caller, o->built, dice_below(&w->dice, 3));
+    if (w->late_duplicates && dice_chance(&w->dice, 5))
+        rpc_commit(o->host, 0, o->built, dice_below(&w->dice, 4000));
+}
+
+/* After a failed commit it is the same job, and so the same block. */
+static void seal(struct opnode *o)
+{
+    struct world *w = o->host->world;
+    if (o->built != 0 && o->seals_once) {
+        opnode_schedule(o);
+        o->wake_ms = now_ms(o) + w->block_time_ms;
+        return;
+    }
+    if (o->built == 0) {
+        o->built = block_new(w, o->head, opnode_head(o)->slot_ms + w->block_time_ms, o->job_origin);
+        w->blocks[o->built].is_astray = o->is_started_astray;
+    }
+    o->tries = 0;
+    o->commit_deadline_ms = now_ms(o) + COMMIT_TIMEOUT_MS;
+    try_commit(o);
+}
+
+static void commit_failed(struct opnode *o)
+{
+    rpc_forget_caller(o->host, o->caller);
+    o->state = OPNODE_BACKOFF;
+    o->wake_ms = now_ms(o) + BACKOFF_MS;
+    try_stops(o, false);
+}
+
+void opnode_commit_answer(struct opnode *o, uint64_t caller, int rc)
+{
+    struct world *w = o->host->world;
+    if (!o->up || o->state != OPNODE_COMMIT || caller != o->caller)
+        return;
+    opnode_wake(o);
+    if (rc == 0) {
+        commit_done(o);
+        return;
+    }
+    const struct sim_block *b = &w->blocks[o->built];
+    world_log(w, o->host, "commit of %" PRIu64 " (%u) on origin %" PRIu64 " (%u) fails: %s", b->id.number, o->built,
+              w->l1.blocks[b->origin].number, b->origin, err_text(rc));
+    if (o->tries < COMMIT_TRIES && now_ms(o) + TRY_GAP_MS < o->commit_deadline_ms) {
+        o->state = OPNODE_RETRY;
+        o->wake_ms = now_ms(o) + TRY_GAP_MS;
+    } else {
+        commit_failed(o);
+    }
+}
+
+void opnode_step_sequencer(struct opnode *o)
+{
+    switch (o->state) {
+    case OPNODE_BEGIN:
+        begin_block(o);
+        break;
+    case OPNODE_BUILD:
+    case OPNODE_BACKOFF:
+        seal(o);
+        break;
+    case OPNODE_COMMIT:
+        commit_failed(o);
+        break;
+    case OPNODE_RETRY:
+        try_commit(o);
+        break;
+    case OPNODE_IDLE:
+        break;
+    }
+}
+
+/* ---- admin_startSequencer ---- */
+
+void opnode_ask_start(struct opnode *o, uint64_t id, uint32_t block)
+{
+    struct world *w = o->host->world;
+    if (o->refuse_until_ms > w->now_ms) {
+        answer_error(w, id, "the engine does not answer");
+        return;
+    }
+    if (o->start.id != 0) {
+        answer_error(w, id, "another start is under way");
+        return;
+    }
+    o->start.id = id;
+    o->start.hash_block = block;
+    o->start.at_ms = w->now_ms + dice_below(&w->dice, 4);
+}
+
+void opnode_start_as_leader(struct opnode *o)
+{
+    struct world *w = o->host->world;
+    uint64_t id = o->start.id;
+    int leader = rpc_leader(o->host);
+    o->start.id = 0;
+    if (leader < 0) {
+        answer_error(w, id, "sequencer leader check failed: connection refused");
+    } else if (leader == 0) {
+        answer_error(w, id, "sequencer is not the leader, aborting.");
+    } else if (o->active) {
+        answer_error(w, id, "sequencer already running");
+    } else if (o->start.hash_block != o->head) {
+        answer_error(w, id, "block hash does not match: head H, received R");
+    } else {
+        world_log(w, o->host, "sequencer starts on %u", (unsigned)opnode_head(o)->id.number);
+        check_started(o);
+        w->starts++;
+        o->active = true;
+        opnode_schedule(o);
+        health_answer(w, id, "\"result\":null");
+    }
+}
+
+/* ---- admin_stopSequencer ---- */
+
+/* While its conductor leads, a stop waits until the head is the last block that this sequencer has committed. So it
+ * waits after a start or a reset, until a commit succeeds. It asks again only when the head is set. */
+static bool finish_stop(struct opnode *o, const struct opnode_stop *stop)
+{
+    struct world *w = o->host->world;
+    if (stop->id == NEVER ? stop->give_up_ms <= w->now_ms : !health_waits_for(w, stop->id))
+        return true;
+    if (!o->active) {
+        answer_error(w, stop->id, "sequencer not running");
+        return true;
+    }
+    if ((o->committed == 0 || o->committed != o->head) && (o->overridden || rpc_leader(o->host) == 1)) {
+        if (!stop->awaits_head)
+            world_log(w, o->host, "a stop waits for a block of this sequencer");
+        return false;
+    }
+    o->active = false;
+    opnode_schedule(o);
+    world_log(w, o->host, "sequencer stopped at %u", (unsigned)opnode_head(o)->id.number);
+    if (o->stop_hangs_until_ms <= w->now_ms)
+        answer_hash(w, stop->id, opnode_head(o)->id.hash);
+    return true;
+}
+
+static void try_stops(struct opnode *o, bool is_head_set)
+{
+    unsigned kept = 0;
+    if (opnode_is_committing(o))
+        return;
+    for (unsigned i = 0; i < o->stop_count; i++) {
+        if ((is_head_set || !o->stops[i].awaits_head) && finish_stop(o, &o->stops[i]))
+            continue;
+        o->stops[kept] = o->stops[i];
+        o->stops[kept++].awaits_head = true;
+    }
+    o->stop_count = kept;
+}
+
+void opnode_ask_stop(struct opnode *o, uint64_t id)
+{
+    if (o->stop_count == OPNODE_STOPS_MAX) /* the oldest one was given up long ago */
+        memmove(o->stops, o->stops + 1, --o->stop_count * sizeof *o->stops);
+    o->stops[o->stop_count++] = (struct opnode_stop){.id = id, .give_up_ms = now_ms(o) + BY_HAND_MS};
+    try_stops(o, false);
+}
+
+void opnode_stop_by_hand(struct opnode *o)
+{
+    if (!o->up || o->hang_until_ms > now_ms(o))
+        return;
+    opnode_ask_stop(o, NEVER);
+    opnode_wake(o);
+}

@@ -1,0 +1,250 @@
+/* The connections between conductors, in place of the product's. A server dials the address of each of its members. It
+ * is refused there by a server with another storage, or of another cluster. */
+#include "consensus/entries/identity.h"
+#include "consensus/entries/level.h"
+#include "tests/conductor_simulator/world.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define DIAL_MS 250
+#define OTHER_CLUSTER_MS 5000 /* as in consensus/peers/peer_table.c */
+
+bool peers_may_talk(const struct host *a, const struct host *b)
+{
+    const uint8_t *one = a->storage.identity.cluster_id, *other = b->storage.identity.cluster_id;
+    return one[0] == other[0] || one[0] == 0 || other[0] == 0; /* all bytes of an id are alike here */
+}
+
+/* Who answers at the address of that member; NULL: nobody. */
+static struct host *dial(const struct peers *p, const struct member *m)
+{
+    struct world *w = p->host->world;
+    struct host *to = &w->hosts[m->address[strlen(m->address) - 1] - '1'];
+    return to != p->host && to->cons.up && world_is_connected(w, p->host->index, to->index) ? to : NULL;
+}
+
+/* The host that is reached under that id. A machine with an emptied disk has a new id. */
+static struct host *reached_as(const struct peers *p, uint64_t id)
+{
+    struct host *h = world_find_id(p->host->world, id);
+    return h != NULL && h->raft_id == id && peers_may_talk(p->host, h) ? h : NULL;
+}
+
+void peers_send(struct peers *p, uint64_t id, const struct wire_msg *msg)
+{
+    struct world *w = p->host->world;
+    const struct host *to = reached_as(p, id);
+    if (to == NULL)
+        return;
+    network_send(&w->network, w->now_ms, p->host->index, to->index, msg);
+    if (network_rate(&w->network, w->now_ms) > NETWORK_RATE_MAX)
+        world_fail(w, "messages between %s and %s multiply", p->host->options.server_id, to->options.server_id);
+}
+
+void peers_set_record(struct peers *p, const struct msg_self_record *record)
+{
+    struct world *w = p->host->world;
+    unsigned self = p->host->index;
+    p->told[self].valid = true;
+    p->told[self].record = *record;
+    p->told[self].at_ms = w->now_ms;
+    p->told[self].raft_id = p->host->raft_id;
+    for (unsigned i = 0; i < w->host_count; i++) {
+        struct peers *to = &w->hosts[i].peers;
+        if (i == self || w->network.cut[self][i] || to->coming[self].valid || !w->hosts[i].cons.up ||
+            !peers_may_talk(p->host, to->host))
+            continue;
+        to->coming[self].valid = true;
+        to->coming[self].record = *record;
+        to->coming[self].raft_id = p->host->raft_id;
+        to->coming[self].at_ms = w->now_ms + 1 + dice_below(&w->dice, 4);
+        to->coming_ms = earlier(to->coming_ms, to->coming[self].at_ms);
+        to->host->due_ms = earlier(to->host->due_ms, to->coming_ms);
+    }
+}
+
+static void take_records(struct host *h)
+{
+    struct world *w = h->world;
+    h->peers.coming_ms = NEVER;
+    for (unsigned i = 0; i < w->host_count; i++) {
+        if (!h->peers.coming[i].valid)
+            continue;
+        if (h->peers.coming[i].at_ms > w->now_ms) {
+            h->peers.coming_ms = earlier(h->peers.coming_ms, h->peers.coming[i].at_ms);
+            continue;
+        }
+        h->peers.coming[i].valid = false;
+        if (w->network.cut[i][h->index])
+            continue;
+        h->peers.told[i] = h->peers.coming[i];
+        h->peers.told[i].valid = true;
+        h->peers.contact_ms[i] = w->now_ms;
+        h->peers.contact_id[i] = h->peers.told[i].raft_id;
+    }
+}
+
+bool peers_get_record(const struct peers *p, uint64_t id, uint64_t now_ms, struct msg_self_record *ret_record,
+                      uint64_t *ret_age_ms)
+{
+    unsigned of = (unsigned)((id - 1) % HOSTS_MAX);
+    if (!p->told[of].valid || p->told[of].raft_id != id)
+        return false;
+    memcpy(ret_record, &p->told[of].record, sizeof *ret_record);
+    *ret_age_ms = now_ms - p->told[of].at_ms;
+    return true;
+}
+
+uint64_t peers_contact_ms(const struct peers *p, uint64_t id)
+{
+    const struct host *of = world_find_id(p->host->world, id);
+    return of != NULL && p->contact_id[of->index] == id ? p->contact_ms[of->index] : 0;
+}
+
+bool peers_is_connected(const struct peers *p, uint64_t id)
+{
+    const struct host *to = reached_as(p, id);
+    return to != NULL && world_is_connected(p->host->world, p->host->index, to->index) && to->cons.up;
+}
+
+unsigned peers_proposal_level(const struct peers *p)
+{
+    (void)p;
+    return LEVEL_HIGHEST;
+}
+
+unsigned peers_announced_level(const struct peers *p, uint64_t id)
+{
+    (void)id;
+    return peers_proposal_level(p);
+}
+
+uint64_t peers_tls_refused_total(const struct peers *p)
+{
+    (void)p;
+    return 0;
+}
+
+const char *peers_refusal(const struct peers *p, uint64_t id)
+{
+    if (reached_as(p, id) != NULL)
+        return "";
+    const struct member *m = identity_find_id(node_membership(p->host->node), id);
+    return m != NULL && dial(p, m) != NULL ? "another storage or cluster" : "";
+}
+
+const char *peers_why_shut_out(const struct peers *p)
+{
+    (void)p;
+    return NULL; /* it is only shown to people */
+}
+
+const char *peers_version(const struct peers *p, uint64_t id)
+{
+    (void)p;
+    (void)id;
+    return "";
+}
+
+uint64_t peers_queued_bytes(const struct peers *p, uint64_t id)
+{
+    (void)p;
+    (void)id;
+    return 0;
+}
+
+bool peers_get_sender_cluster(const struct peers *p, uint8_t ret_cluster_id[CLUSTER_ID_BYTES])
+{
+    static const uint8_t NONE[CLUSTER_ID_BYTES];
+    if (p->sender == NULL)
+        return false;
+    memcpy(ret_cluster_id, p->sender->storage.identity.cluster_id, CLUSTER_ID_BYTES);
+    return memcmp(ret_cluster_id, NONE, sizeof NONE) != 0;
+}
+
+enum other_cluster peers_cluster_beside(const struct peers *p, uint64_t now_ms)
+{
+    if (p->other_cluster_ms == 0 || now_ms > p->other_cluster_ms + OTHER_CLUSTER_MS)
+        return OTHER_CLUSTER_NONE;
+    return p->is_other_cluster_newer ? OTHER_CLUSTER_NEWER : OTHER_CLUSTER_OLDER;
+}
+
+bool peers_is_wanted(const struct peers *p, uint64_t now_ms)
+{
+    return p->wanted_ms != 0 && now_ms < p->wanted_ms + OTHER_CLUSTER_MS;
+}
+
+void peers_set_formation(struct peers *p, const struct frame_formation *formation)
+{
+    p->formation = *formation;
+}
+
+void peers_set_cluster_id(struct peers *p, const uint8_t cluster_id[CLUSTER_ID_BYTES], bool is_told)
+{
+    (void)p;
+    (void)cluster_id;
+    (void)is_told;
+}
+
+void peers_sync(struct peers *p, const struct membership *m, bool is_open)
+{
+    (void)p;
+    (void)m;
+    (void)is_open;
+}
+
+/* ---- hellos ---- */
+
+void peers_make_hello(const struct host *h, struct frame_hello *ret)
+{
+    *ret =
+        (struct frame_hello){.raft_id = h->raft_id, .formation = h->peers.formation, .proposal_level = LEVEL_HIGHEST};
+    memcpy(ret->name, h->options.server_id, sizeof ret->name);
+    if (h->node == NULL)
+        return;
+    memcpy(ret->address, h->node->advertised, sizeof ret->address);
+    ret->membership_index = node_membership(h->node)->index;
+    if (node_cluster_counts(h->node))
+        memcpy(ret->cluster_id, h->storage.identity.cluster_id, sizeof ret->cluster_id);
+}
+
+/* A connection that is accepted stays, and has one hello. One that is refused is tried again and again. */
+static void say_hello(struct host *h, const struct member *m)
+{
+    struct host *to = dial(&h->peers, m);
+    if (to == NULL)
+        return;
+    const uint8_t *ours = h->storage.identity.cluster_id, *theirs = to->storage.identity.cluster_id;
+    bool is_accepted = reached_as(&h->peers, m->id) == to;
+    if (ours[0] != theirs[0] && !(is_accepted && to->peers.is_dialed_by[h->index]))
+        to->peers.wanted_ms = h->world->now_ms;
+    to->peers.is_dialed_by[h->index] = is_accepted;
+    if (peers_may_talk(h, to))
+        return;
+    uint64_t our_index = node_membership(h->node)->index, their_index = node_membership(to->node)->index;
+    h->peers.other_cluster_ms = h->world->now_ms;
+    h->peers.is_other_cluster_newer = their_index != our_index ? their_index > our_index : theirs[0] > ours[0];
+}
+
+void peers_start(struct host *h)
+{
+    h->peers = (struct peers){.host = h, .coming_ms = NEVER, .dial_ms = h->world->begin == BEGIN_LISTED ? 0 : NEVER};
+}
+
+uint64_t peers_due_ms(const struct host *h)
+{
+    return earlier(h->peers.coming_ms, h->peers.dial_ms);
+}
+
+void peers_step(struct host *h)
+{
+    if (h->peers.coming_ms <= h->world->now_ms)
+        take_records(h);
+    if (h->peers.dial_ms > h->world->now_ms)
+        return;
+    const struct membership *members = node_membership(h->node);
+    h->peers.dial_ms = h->world->now_ms + DIAL_MS;
+    for (unsigned i = 0; i < members->count; i++)
+        say_hello(h, &members->members[i]);
+}

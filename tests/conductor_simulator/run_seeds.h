@@ -1,0 +1,18 @@
+/* Runs many seeds in several processes, and reports those that fail. */
+#ifndef OC_TESTS_SIMULATION_RUN_SEEDS_H
+#define OC_TESTS_SIMULATION_RUN_SEEDS_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#define JOBS_MAX 256
+
+struct run_options {
+    uint64_t seeds, from, jobs;
+    bool keep_going, stable_l1, verbose;
+};
+
+/* Returns the exit code. */
+int run_seeds(const struct run_options *options);
+
+#endif

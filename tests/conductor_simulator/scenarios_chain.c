@@ -1,0 +1,106 @@
+/* One accident of L1 or of the clients, played for longer than the rounds with many faults last. */
+#include "tests/conductor_simulator/world.h"
+
+/* The chain gets origins that a reorg can take. */
+static struct host *begin(struct world *w)
+{
+    expect_settled(w);
+    run_ms(w, dice_below(&w->dice, 3 * w->l1.block_time_ms));
+    struct host *leader = world_find_leader(w);
+    return leader != NULL ? leader : faults_any_host(w);
+}
+
+static void end(struct world *w, bool lasting)
+{
+    faults_end(w, lasting);
+    expect_progress(w, 3);
+    expect_good_chain(w);
+}
+
+/* Perhaps leadership moves, by a transfer or a crash. */
+static void disturb(struct world *w, bool may_crash)
+{
+    struct host *leader = world_find_leader(w);
+    uint64_t what = dice_below(&w->dice, 4);
+    if (leader == NULL || what == 0)
+        return;
+    if (what == 1 || !may_crash)
+        supervisor_admin(leader, ADMIN_TRANSFER, "");
+    else if (what == 2)
+        opnode_kill(&leader->opnode, 50 + dice_below(&w->dice, 20000), 0);
+    else
+        faults_power_off(leader, dice_below(&w->dice, 20000));
+}
+
+/* ---- L1 reorganises, and perhaps returns ---- */
+
+void scenario_reorg(struct world *w)
+{
+    (void)begin(w);
+    w->slow_resets = dice_chance(&w->dice, 40);
+    l1_reorg(w, 1 + dice_below(&w->dice, L1_REORG_MAX), dice_chance(&w->dice, 50));
+    run_ms(w, dice_below(&w->dice, 2 * w->l1.block_time_ms));
+    disturb(w, true);
+    run_ms(w, dice_below(&w->dice, 2 * w->l1.block_time_ms));
+    if (dice_chance(&w->dice, 30) && l1_return(w))
+        run_ms(w, dice_below(&w->dice, 2 * w->l1.block_time_ms));
+    end(w, dice_chance(&w->dice, 50));
+}
+
+/* ---- some members are told wrong things about L1 ---- */
+
+void scenario_misleading_l1(struct world *w)
+{
+    struct host *leader = begin(w);
+    uint64_t for_ms = 5000 + dice_below(&w->dice, 10 * w->l1.block_time_ms), what = dice_below(&w->dice, 4);
+    uint64_t moves = w->adoptions;
+    if (what < 2)
+        (void)faults_fork_l1(w, what == 0 ? leader : faults_any_host(w), for_ms);
+    else if (what == 2)
+        faults_hang_provider(w, for_ms);
+    for (struct host *h = w->hosts; what == 3 && h < w->hosts + w->host_count; h++)
+        h->node_l1.balanced_until_ms = h->endpoint.own.balanced_until_ms = w->now_ms + for_ms;
+    run_ms(w, for_ms / 2);
+    disturb(w, false);
+    run_ms(w, for_ms / 2);
+    if (what == 3 && w->adoptions != moves)
+        world_fail(w, "the head has moved, although only load balancers were late");
+    end(w, false);
+}
+
+/* ---- execution clients lose the same blocks, which are not on L1 yet ---- */
+
+void scenario_lost_blocks(struct world *w)
+{
+    (void)begin(w);
+    uint64_t count = dice_chance(&w->dice, 40) ? w->hosts[0].options.window_payloads + 20 : 20;
+    /* The batcher is away. Long block times would make the run too long. */
+    w->l1.batches_from_ms = w->now_ms + earlier(count * w->block_time_ms, 60000);
+    run_ms(w, w->l1.batches_from_ms - w->now_ms);
+    w->l1.batches_from_ms = NEVER;
+    faults_lose_same_blocks(w, 2 * (unsigned)count);
+    run_ms(w, dice_below(&w->dice, 6000));
+    disturb(w, true);
+    end(w, false);
+    w->l1.batches_from_ms = 0;
+}
+
+/* ---- a conductor reaches the wrong op-node: the others go on ---- */
+
+void scenario_wrong_op_node(struct world *w)
+{
+    unsigned others = 0;
+    (void)begin(w);
+    const struct host *wrong = faults_mix_up_op_node(w);
+    if (wrong == NULL)
+        return;
+    /* If its op-node counted twice, a minority on a fork would be a majority. */
+    bool is_forked = wrong->asks != &wrong->opnode && !w->l1.is_stable && dice_chance(&w->dice, 50) &&
+                     faults_fork_l1(w, wrong->asks->host, 20000);
+    run_ms(w, 20000);
+    for (const struct host *h = w->hosts; h < w->hosts + w->host_count; h++)
+        others += world_is_voter(h) && !h->witness && h != wrong && h != wrong->asks->host;
+    if (others > 1 && !is_forked)
+        expect_progress(w, 3);
+    end(w, false);
+}

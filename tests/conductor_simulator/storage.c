@@ -1,0 +1,101 @@
+/* The storage of one host, in place of the product's: the log is on a simulated disk. */
+#include "consensus/disk/was_member_file.h"
+#include "consensus/entries/configuration.h"
+#include "tests/conductor_simulator/stubs.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+const struct storage_identity *storage_identity(const struct storage *s)
+{
+    return &s->identity;
+}
+
+int storage_set_cluster_id(struct storage *s, const uint8_t cluster_id[CLUSTER_ID_BYTES])
+{
+    memcpy(s->identity.cluster_id, cluster_id, CLUSTER_ID_BYTES);
+    return 0;
+}
+
+uint64_t storage_disk_bytes(const struct storage *s)
+{
+    return s->disk.log.last;
+}
+
+int storage_save_term_vote(struct storage *s, uint64_t term, uint64_t voted_for)
+{
+    if (!sim_disk_save_vote(&s->disk, term, voted_for))
+        world_fail(s->host->world, "%s takes back a term or vote", s->host->options.server_id);
+    return 0;
+}
+
+void storage_append(struct storage *s, uint64_t index, struct entry *e)
+{
+    check_appended(s->host, index, e);
+    sim_disk_push(&s->disk, s->host->world->now_ms, (struct disk_job){.kind = DISK_APPEND, .index = index, .entry = e});
+}
+
+void storage_truncate(struct storage *s, uint64_t from_index)
+{
+    if (from_index <= s->host->last_applied)
+        world_fail(s->host->world, "%s truncates what it applied", s->host->options.server_id);
+    sim_disk_push(&s->disk, s->host->world->now_ms, (struct disk_job){.kind = DISK_TRUNCATE, .index = from_index});
+}
+
+void storage_save_snapshot(struct storage *s, struct snapshot *snapshot, uint64_t keep_from, bool install)
+{
+    sim_disk_push(
+        &s->disk, s->host->world->now_ms,
+        (struct disk_job){.kind = install ? DISK_INSTALL : DISK_SNAPSHOT, .index = keep_from, .snapshot = snapshot});
+}
+
+/* ---- for the formation ---- */
+
+void storage_begin_log(struct host *h, const struct membership *m, unsigned cluster)
+{
+    struct sim_disk *d = &h->storage.disk;
+    unsigned delay_ms_max = d->delay_ms_max;
+    struct entry *e = configuration_to_entry(m, 1);
+    if (e == NULL)
+        abort();
+    sim_disk_free(d); /* it may have voted */
+    sim_disk_init(d, &h->world->dice);
+    d->delay_ms_max = delay_ms_max;
+    logcache_append(&d->log, e);
+    d->term = 1;
+    memset(h->storage.identity.cluster_id, (int)cluster, CLUSTER_ID_BYTES);
+}
+
+static bool has_blocks(const struct storage *s)
+{
+    const struct logcache *log = &s->disk.log;
+    for (uint64_t i = log->first; i <= log->last; i++) {
+        struct entry *e = logcache_get(log, i);
+        struct proposal p;
+        if (entry_type(e) == ENTRY_COMMAND && proposal_decode(entry_payload(e), entry_len(e), &p) == 0 &&
+            p.record_len > 0)
+            return true;
+    }
+    return window_head(s->host->node->window) != NULL;
+}
+
+/* A majority keeps its disks here once there are blocks. So no other cluster can have replaced such a log. */
+int storage_set_aside(const struct storage *s)
+{
+    if (has_blocks(s))
+        world_fail(s->host->world, "%s sets a log with blocks aside", s->host->options.server_id);
+    s->host->storage.is_set_aside = true;
+    return 0;
+}
+
+bool storage_is_deleted(const struct storage *s)
+{
+    (void)s;
+    return false;
+}
+
+/* The directory is named by the number of its host. */
+bool member_mark_exists(const char *storage_dir)
+{
+    return stubs_world()->hosts[storage_dir[0] - '1'].storage.has_mark;
+}
