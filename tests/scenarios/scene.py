@@ -40,6 +40,18 @@ def scenario(**options):
     return register
 
 
+def with_and_without_l1(**options):
+    """Registers a function twice: as NAME, and with --l1.rpc as NAME_with_l1."""
+
+    def register(play):
+        name = play.__name__ + "_with_l1"
+        scenario(**options)(play)
+        SCENARIOS[name] = Scenario(name, play, {**options, "l1_rpc": True})
+        return play
+
+    return register
+
+
 class WitnessNode(cl.Node):
     """A conductor without op-node."""
 
@@ -53,14 +65,15 @@ class Scene:
     """A cluster, formed unless form=False, with blocks coming.
 
     flags: more conductor flags, for all nodes; node_flags and node_sim: {index: [flag, …]} for one node;
-    kinds: {index: class of the node}; clock_shift_s: {index: seconds} by which its conductor's wall clock is off.
+    kinds: {index: class of the node}; clock_shift_s: {index: seconds} by which its conductor's wall clock is off;
+    l1_rpc: the conductors get --l1.rpc; sim: more flags for all op-node simulators.
     """
 
     def __init__(self, bin_dir, name, directory, nodes=3, block_time_ms=200, payload_bytes=2_000, form=True, flags=(),
-                 node_flags=None, node_sim=None, kinds=None, clock_shift_s=None):
+                 node_flags=None, node_sim=None, kinds=None, clock_shift_s=None, l1_rpc=False, sim=()):
         self.name = name
         self.c = cl.Cluster(directory, nodes=nodes, bin_dir=bin_dir, block_time_ms=block_time_ms,
-                            payload_bytes=payload_bytes)
+                            payload_bytes=payload_bytes, l1_rpc=l1_rpc, sim_extra=sim)
         for index, kind in (kinds or {}).items():
             old = self.c.nodes[index]
             self.c.nodes[index] = kind(self.c, index, (old.rpc_port, old.consensus_port, old.node_port, old.el_port))

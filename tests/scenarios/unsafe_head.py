@@ -262,9 +262,9 @@ def refused_blocks_and_an_operator(s):
     refuse_a_block(s, recover)
 
 
-@scenario(block_time_ms=100)
+@scenario(block_time_ms=100, flags=["--raft.keep-bytes=0"])
 def all_clients_lost_too_many_blocks(s):
-    """All execution clients lose 150 blocks at once, more than the conductors keep. `doctor` says so, and an operator gives
+    """All execution clients lose 150 blocks at once, more than the conductors may keep. `doctor` says so, and an operator gives
     them up."""
     s.wait_moving(170, 60)
 

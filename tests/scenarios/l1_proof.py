@@ -1,0 +1,126 @@
+"""Hard reorgs of L1. Exactly the blocks on lost origins go, and the entry says on whose word."""
+import time
+
+from blocks import block, end_of_epoch, first_on_origin, gave_up, replaced, resets_asked, wait_acknowledged
+from scene import WitnessNode, cl, scenario, with_and_without_l1
+
+UNBATCHED = ["--l1-block-time-ms=1000", "--sim=safe_after_blocks=2000"]
+FOLLOW = [*UNBATCHED, "--sim=follow=1"]
+
+
+def reorg(s, depth, then=lambda: None, within_s=20):
+    """Plays a reorg, and checks that the chain goes on from the last block before the first lost origin."""
+    lead = s.c.wait_sequencer()
+    origins = {n: block(lead, n)["l1origin"]["number"] for n in range(1, s.el_head(lead))}
+    first_dead = 0
+
+    def fault():
+        nonlocal first_dead
+        lost = s.c.reorg_l1(depth)
+        then()
+        first_dead = min(n for n, origin in origins.items() if origin >= lost)
+
+    def recovered():
+        cl.wait_for(lambda: first_dead in replaced(s), 40, f"another block {first_dead}")
+        wait_acknowledged(s)
+
+    s.cost(f"L1 replaces {depth} blocks", fault, recovered, within_s)
+    assert replaced(s)[0] == first_dead, f"{replaced(s)[0]} was replaced, but the first dead block is {first_dead}"
+
+
+@with_and_without_l1(sim=UNBATCHED)
+def deep_reorg_and_a_dead_leader(s):
+    """A reorg takes more blocks than the window has, and the leader's machine dies."""
+    s.wait_moving(100, 60)
+    lead = s.c.wait_sequencer()
+    reorg(s, 16, lead.kill_tree)
+    witnesses = ", ".join(n.name for n in s.others(lead))
+    assert witnesses in s.c.leader().ctl("events"), "the events do not name the witnesses"
+
+
+@with_and_without_l1(sim=FOLLOW)
+def reorg_in_follow_mode(s):
+    """Only the sequencing op-node notices a reorg. Then it dies, and the next one has to leave the dead blocks, too."""
+    s.wait_moving(30)
+    reorg(s, 3)
+    lead = s.c.wait_sequencer()
+    before = replaced(s)[0]
+    kept = block(lead, before)["hash"]
+    s.cost("the leader dies, and both others are on dead blocks", lead.kill_tree, lambda: wait_acknowledged(s, 3, 40), 30)
+    assert block(s.c.wait_sequencer(), before)["hash"] == kept, "the new blocks were replaced again"
+
+
+@with_and_without_l1(sim=[*UNBATCHED, "--sim=reset_ms=5000"])
+def reorg_with_slow_resets(s):
+    """Each op-node needs 5 s to reset."""
+    s.wait_moving(30)
+    reorg(s, 3, within_s=25)
+
+
+@with_and_without_l1(sim=UNBATCHED)
+def reorg_during_a_transfer(s):
+    """An operator moves leadership at the moment of a reorg."""
+    s.wait_moving(30)
+    lead = s.c.wait_sequencer()
+    reorg(s, 3, lambda: s.transfer(lead, s.others(lead)[0]))
+
+
+@with_and_without_l1(sim=UNBATCHED)
+def l1_returns_to_its_old_branch(s):
+    """After the chain has followed a reorg, L1 takes it back."""
+    s.wait_moving(30)
+    reorg(s, 3)
+    first = replaced(s)[0]
+    second = block(s.c.wait_sequencer(), first)["hash"]
+
+    def recovered():
+        cl.wait_for(lambda: sum(n.log_text().count("Gave up blocks") for n in s.c.nodes) >= 6, 40, "a second rewind")
+        wait_acknowledged(s)
+
+    s.cost("L1 returns", s.c.return_l1, recovered, 30)
+    assert block(s.c.wait_sequencer(), first)["hash"] != second
+
+
+@with_and_without_l1(sim=[*UNBATCHED, "--sequencer.l1-confs=4"])
+def reorg_that_touches_no_origin(s):
+    """L1 replaces two blocks that no block builds on yet. That costs nothing."""
+    s.wait_moving(10)
+    lead = s.c.wait_sequencer()
+    s.cost("L1 replaces two young blocks", lambda: s.c.reorg_l1(2), lambda: s.wait_moving(30), 15)
+    assert not gave_up(s) and resets_asked(s) == 0 and s.c.leader() is lead
+
+
+def lose_a_sequencer(s):
+    s.wait_moving(30)
+    lead = s.c.wait_sequencer()
+    next(n for n in s.others(lead) if not isinstance(n, WitnessNode)).kill_tree()
+    s.c.nodes[2].l1_source = s.c.true_l1 = lead
+    assert s.c.nodes[2].stop() == 0
+    s.start(s.c.nodes[2])
+    wait_acknowledged(s)
+    return s.c.wait_sequencer()
+
+
+@scenario(sim=UNBATCHED, kinds={2: WitnessNode}, l1_rpc=True)
+def a_witness_proves_a_reorg(s):
+    """One of two sequencers is down. The witness asks L1, and so makes the majority."""
+    lose_a_sequencer(s)
+    reorg(s, 3)
+
+
+@scenario(sim=UNBATCHED, kinds={2: WitnessNode})
+def no_majority_can_know_of_a_reorg(s):
+    """The same without --l1.rpc. One op-node proves nothing: `doctor` names the command, and an operator decides."""
+    lead = lose_a_sequencer(s)
+    head = s.el_head(lead)
+    last_good = block(lead, end_of_epoch(lead, end_of_epoch(lead, head)))
+    lost = last_good["l1origin"]["number"] + 1
+    assert first_on_origin(lead, lost, head) == last_good["number"] + 1
+    s.switch(lead, l1_reorg=-lost)
+    command = f"adopt-head {last_good['number']} {last_good['hash']} --force"
+    cl.wait_for(lambda: "no majority can tell" in lead.log_text(), 30, "the log to say so")
+    assert command in lead.ctl("doctor", code=4) and not gave_up(s)
+    time.sleep(1)
+    lead.ctl(*command.split(), "--yes")
+    wait_acknowledged(s)
+    assert replaced(s)[0] == last_good["number"] + 1
