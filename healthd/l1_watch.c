@@ -38,8 +38,9 @@ static void report(struct l1_watch *w, enum l1_endpoint state, const struct l1_v
     if (state == w->state && memcmp(view, &w->view, sizeof *view) == 0)
         return;
     if (state == L1_ENDPOINT_OTHER_CHAIN && w->state != state)
-        LOG_ERROR("--l1.rpc is not the L1 of this chain, and does not count", LOG_U("chain_id", w->chain_id),
-                  LOG_U("expected", w->asked.l1_id));
+        LOG_ERROR(
+            "--l1.rpc does not count: it has another chain id, or none of the L1 blocks that this chain builds on",
+            LOG_U("chain_id", w->chain_id), LOG_U("expected", w->asked.l1_id));
     if (hash_is_known(view->instead) && !block_id_equal(&view->lost, &w->view.lost))
         LOG_WARN("L1 has another block in place of an origin of the chain", LOG_U("number", view->lost.number),
                  LOG_HASH("origin", view->lost.hash), LOG_HASH("instead", view->instead));

@@ -228,7 +228,6 @@ static void take_full(struct monitor *m, const struct round_facts *f, uint64_t n
     if (f->el_head.number != 0)
         h->el_head = f->el_head;
     h->peer_count = f->check.peer_count;
-    h->facts.ancestor = f->ancestor;
     take_identity(m, f, now_ns);
     if (v.reason == HEALTH_OK)
         m->page.checks_ok_total++;
@@ -250,6 +249,8 @@ static void on_round(void *ctx, enum round_kind kind, const struct round_facts *
         take_status(m, &f->status, now_ns);
     if (f->check.sync.ok) {
         h->status_ns = m->round_begun_ns;
+        if (block_id_equal(&h->unsafe_head, &f->status.unsafe_head))
+            h->facts.ancestor = f->ancestor;
     } else { /* it may be another process now, whose client lost blocks */
         m->facts.may_have_lost = true;
         m->next_identity_ns = 0;
@@ -322,7 +323,7 @@ static void start_round(struct monitor *m, enum round_kind kind, uint64_t now_ns
     }
     if (kind == ROUND_FULL && now_ns >= m->next_identity_ns)
         round_ask_identity(m->round, timeout_ms);
-    if (kind == ROUND_FULL && m->facts.question.ancestor_number != 0)
+    if (kind != ROUND_PROBE && m->facts.question.ancestor_number != 0)
         round_ask_ancestor(m->round, m->facts.question.ancestor_number);
 }
 
@@ -399,7 +400,7 @@ void monitor_node_event(struct monitor *m, bool up, uint32_t incarnation, uint64
 void monitor_take_question(struct monitor *m, const struct msg_question *question)
 {
     const struct l1_view before = m->page.last.facts.node_l1;
-    m->full_wanted |= question->ancestor_number != 0 && question->ancestor_number != m->facts.question.ancestor_number;
+    m->light_wanted |= question->ancestor_number != 0 && question->ancestor_number != m->facts.question.ancestor_number;
     node_facts_take_question(&m->facts, question, &m->page.last);
     if (memcmp(&before, &m->page.last.facts.node_l1, sizeof before) != 0)
         emit_facts(m);

@@ -15,6 +15,8 @@ void node_facts_take_status(struct node_facts *f, const struct node_status *s, s
     }
     if (s->unsafe_head.number > f->head.number)
         f->may_have_lost = false;
+    if (!block_id_equal(&s->unsafe_head, &f->head))
+        h->facts.ancestor = (struct block_id){0}; /* it may be on another branch now */
     f->head = s->unsafe_head;
     f->origin = s->unsafe_origin;
     h->facts.finalized = s->finalized_head;

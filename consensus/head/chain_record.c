@@ -181,7 +181,8 @@ static void note_given_up(struct chain_record *r, const struct proposal *p)
     for (size_t back = count; back-- > 0;) {
         g.block.number = r->head.number - back;
         memcpy(g.block.hash, chain_record_hash(r, g.block.number), HASH_SIZE);
-        if (g.block.number >= p->block.number && !block_id_equal(&g.block, &p->block))
+        if ((g.block.number >= p->block.number && !block_id_equal(&g.block, &p->block)) ||
+            block_id_equal(&g.block, &p->evidence.lost))
             series_push(&r->given_up, &g);
     }
 }

@@ -28,6 +28,8 @@ struct head_verdict {
     enum rewind_reason reason;
     struct block_id head; /* the new one */
     member_set witnesses;
+    /* Somebody has a newer L1 block than the witnesses. They are about to get it too, or they hang on an orphan. */
+    bool must_wait;
     int rc; /* why an operator's order is refused */
     char text[TEXT_SIZE];
 };

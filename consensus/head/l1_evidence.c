@@ -6,12 +6,19 @@ static bool view_confirms(const struct chain_record *r, const struct l1_view *vi
     return view->confirmed.number >= e->origin.number && chain_record_epoch_on(r, &view->confirmed) != NULL;
 }
 
+/* Members ask at different moments, so one may lack the newest block. */
+static bool is_stuck(const struct head_case *c, const struct l1_view *view)
+{
+    return view->head.number + 1 < c->members->l1_number;
+}
+
 /* An endpoint that has an opinion is newer than op-node, which may ask only every 12 s. */
 static const struct l1_view *view_of(const struct head_case *c, const struct member_head *m, const struct epoch *e)
 {
     const struct l1_view *endpoint = member_heads_endpoint(c->members, m);
-    bool has_opinion = endpoint != NULL && (view_confirms(c->record, endpoint, e) ||
-                                            chain_record_epoch_on(c->record, &endpoint->lost) != NULL);
+    bool has_opinion =
+        endpoint != NULL && !is_stuck(c, endpoint) &&
+        (view_confirms(c->record, endpoint, e) || chain_record_epoch_on(c->record, &endpoint->lost) != NULL);
     return has_opinion ? endpoint : &m->facts.node_l1;
 }
 
@@ -38,16 +45,14 @@ static void find_by_hash(const struct head_case *c, const struct l1_view *claim,
     memcpy(v->evidence.found.hash, claim->instead, HASH_SIZE);
     for (unsigned i = 0; i < c->members->count; i++) {
         const struct l1_view *view = view_of(c, &c->members->of[i], e);
-        /* Members ask at different moments, so one may lack the newest block. But not all of them may. */
         if (!block_id_equal(&view->lost, &e->origin) || memcmp(view->instead, claim->instead, HASH_SIZE) != 0 ||
             view->confirmed.number + 1 != e->origin.number ||
-            chain_record_epoch_on(c->record, &view->confirmed) == NULL || view->head.number + 1 < c->members->l1_number)
+            chain_record_epoch_on(c->record, &view->confirmed) == NULL || is_stuck(c, view))
             continue;
         v->witnesses |= 1u << i;
         is_current |= c->members->of[i].counts && view->head.number >= c->members->l1_number;
     }
-    if (!is_current)
-        v->witnesses = 0;
+    v->must_wait = !is_current;
 }
 
 void l1_evidence_by_hash(const struct head_case *c, const struct member_head *claimant, struct head_verdict *v)
@@ -82,7 +87,7 @@ void l1_evidence_by_sequencer(const struct head_case *c, const struct member_hea
     const struct epoch *e = claimant->is_self ? epoch_above(c->record, &block->parent) : NULL;
     if (e == NULL || !hash_is_known(block->origin.hash) || block_id_equal(&block->origin, &e->origin) ||
         !went_back_to(c->record, claimant, &block->parent) || view_confirms(c->record, view_of(c, claimant, e), e) ||
-        own->head.number + 1 < c->members->l1_number)
+        is_stuck(c, own))
         return;
     bool is_named = block->origin.number == e->origin.number && block->is_head_news;
     *v = (struct head_verdict){.evidence = {.kind = is_named ? EVIDENCE_NEW_ORIGIN : EVIDENCE_WENT_BACK,
@@ -95,8 +100,10 @@ void l1_evidence_by_sequencer(const struct head_case *c, const struct member_hea
         const struct l1_view *endpoint = member_heads_endpoint(c->members, m);
         bool shares = share_head(own, &m->facts.node_l1, e->origin.number) ||
                       (endpoint != NULL && share_head(own, endpoint, e->origin.number));
-        if (shares && !view_confirms(c->record, view_of(c, m, e), e) &&
-            (is_named || went_back_to(c->record, m, &block->parent)))
+        const struct l1_view *view = view_of(c, m, e);
+        bool confirms = view_confirms(c->record, view, e);
+        v->must_wait |= m->counts && confirms && view->head.number > own->head.number;
+        if (shares && !confirms && (is_named || went_back_to(c->record, m, &block->parent)))
             v->witnesses |= 1u << i;
     }
 }

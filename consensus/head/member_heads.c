@@ -55,8 +55,9 @@ static bool is_echo(const struct member_heads *m, const struct member_head *a)
 
 void member_heads_weigh(struct member_heads *m, const struct chain_record *record)
 {
+    const struct epoch *newest = chain_record_epoch_back(record, 0);
     m->voters = 0;
-    m->l1_number = 0;
+    m->l1_number = newest != NULL ? newest->origin.number : 0;
     for (unsigned i = 0; i < m->count; i++)
         m->voters += m->of[i].voter;
     m->chain = find_chain(m, record);

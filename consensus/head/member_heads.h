@@ -27,7 +27,7 @@ struct member_heads {
     /* Set by member_heads_weigh: */
     unsigned voters;
     struct chain_id chain; /* by the record; until that names one, by the op-nodes */
-    uint64_t l1_number;    /* the highest L1 head of all that count */
+    uint64_t l1_number;    /* the highest L1 head of all that count, or the newest origin if that is higher */
 };
 
 /* A set of members: bit i is of[i]. */

@@ -9,8 +9,9 @@ enum placement placement_find(const struct head_case *c, const struct head_verdi
     if (!hash_is_known(m->head.hash) || m->is_foreign)
         return PLACED_ON_CHAIN;
     /* The derived block is all that the verdict knows. An op-node that has come as far has left the others. */
+    bool has_derived = m->safe_head.number >= v->head.number && !chain_record_has(c->record, &m->safe_head);
     if (v->evidence.kind == EVIDENCE_DERIVED)
-        return block_id_equal(&m->safe_head, &v->head) || is_other ? PLACED_LEFT : PLACED_DOOMED;
+        return has_derived || is_other ? PLACED_LEFT : PLACED_DOOMED;
     if (gone == REWIND_L1_REORG || gone == REWIND_MAJORITY)
         return PLACED_DEAD;
     if (gone != REWIND_NONE || is_other)

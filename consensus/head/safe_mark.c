@@ -22,6 +22,20 @@ static uint64_t find_reached(const struct chain_record *record, const struct mem
     return best;
 }
 
+/* The highest L1 block that the op-nodes of a majority have seen. */
+static uint64_t find_l1_number(const struct member_heads *members)
+{
+    uint64_t best = 0;
+    for (const struct member_head *a = members->of; a < members->of + members->count; a++) {
+        member_set reached = 0;
+        for (unsigned i = 0; i < members->count; i++)
+            reached |= (member_set)(members->of[i].facts.node_l1.head.number >= a->facts.node_l1.head.number) << i;
+        if (a->facts.node_l1.head.number > best && member_heads_are_majority(members, reached))
+            best = a->facts.node_l1.head.number;
+    }
+    return best;
+}
+
 static uint64_t lower(uint64_t a, uint64_t b)
 {
     return a < b ? a : b;
@@ -31,15 +45,16 @@ void safe_mark_update(struct safe_mark *mark, const struct chain_record *record,
 {
     const struct block_id *head = chain_record_head(record);
     uint64_t safe = find_reached(record, members, false), final = find_reached(record, members, true);
+    uint64_t l1_number = find_l1_number(members);
     if (head == NULL)
         return;
-    if (safe != 0 && members->l1_number != 0) {
+    if (safe != 0 && l1_number != 0) {
         mark->next = lower(mark->next, safe);
-        if (mark->next > mark->safe && members->l1_number >= mark->next_l1 + SAFE_MARGIN_L1_BLOCKS)
+        if (mark->next > mark->safe && l1_number >= mark->next_l1 + SAFE_MARGIN_L1_BLOCKS)
             mark->safe = mark->next;
         if (mark->next <= mark->safe) {
             mark->next = safe;
-            mark->next_l1 = members->l1_number;
+            mark->next_l1 = l1_number;
         }
     }
     mark->final = lower(final > mark->final ? final : mark->final, head->number);

@@ -84,7 +84,7 @@ static bool is_due(const struct node *n, const struct leader_view *v, bool is_se
     const struct head_verdict *verdict = &n->head_watch.verdict;
     bool comes_back = chain_record_gave_up(v->chain.record, &verdict->head) == REWIND_L1_REORG;
     if (head_verdict_is_by_l1(verdict))
-        return n->head_watch.placement == PLACED_LEFT;
+        return n->head_watch.placement == PLACED_LEFT && !verdict->must_wait;
     switch (verdict->evidence.kind) {
     case EVIDENCE_BAD_HASH:
         return true;

@@ -18,8 +18,8 @@ static bool can_take_blocks(const struct conductor *c)
     const struct msg_health *h = &c->node.health;
     bool has_head = !block_id_equal(&h->unsafe_head, &(struct block_id){0}); /* it may be the genesis block */
     return c->sequencer.state == SEQUENCER_IDLE && c->sequencer.work == WORK_NONE && c->node.is_checked &&
-           op_node_answers(c) && op_node_takes_commands(c) && has_head && h->el_syncing != NODE_YES &&
-           readiness_can_catch_up(c);
+           op_node_answers(c) && op_node_ownership(c).reason == READY_OK && op_node_takes_commands(c) && has_head &&
+           h->el_syncing != NODE_YES && readiness_can_catch_up(c);
 }
 
 /* The newest block that op-node may get now; all zero: none. */

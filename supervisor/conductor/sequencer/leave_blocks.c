@@ -18,7 +18,8 @@ void leave_on_time(struct conductor *c)
         return;
     }
     if (h->l1_head.number < c->reset_from_l1 || !block_id_equal(&c->view.placed_head, &h->unsafe_head) ||
-        c->sequencer.work != WORK_NONE || c->operators.stopped || !op_node_answers(c) || !op_node_takes_commands(c))
+        c->sequencer.work != WORK_NONE || c->operators.stopped || !op_node_answers(c) || !op_node_takes_commands(c) ||
+        op_node_ownership(c).reason != READY_OK)
         return;
     c->reset_from_l1 = h->l1_head.number + RESET_AGAIN_L1_BLOCKS;
     LOG_INFO("op-node is on blocks that L1 has no place for: asking it to reset",
