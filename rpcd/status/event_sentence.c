@@ -86,7 +86,7 @@ static void describe_head(const struct event_record *r, char *ret, size_t size)
     static const struct {
         const char *subject, *sentence;
     } known[] = {
-        {"left", "op-node left the acknowledged blocks and gets them back; refused block:"},
+        {"left", "op-node left the acknowledged blocks; refused block:"},
         {"ahead", "op-node is ahead of consensus; refused block:"},
         {"replaced", "UNSAFE REORG: op-node left the acknowledged blocks again, so its own replace them; first block:"},
         {"rewound", "UNSAFE REORG: the cluster gave up acknowledged blocks; new head:"},

@@ -299,6 +299,8 @@ static int check_command(const struct check *c)
     o->node_argv = by_flag ? o->command_words : c->given->command;
     if (o->node_argv[0] == NULL || *o->node_argv[0] == '\0')
         return FAIL_CONFIG(c, "the op-node command is empty: name the program after '--' or in --node.command");
+    if (strstr(o->node_argv[0], "://") != NULL) /* a URL may hold a key, and the name of a program is logged */
+        return FAIL_CONFIG(c, "the op-node command must begin with the program: set variables in the environment");
     const char *bad = find_bad_argument(o->node_argv);
     if (bad != NULL)
         return FAIL_CONFIG(c,

@@ -3,6 +3,7 @@
 #include "rpcd/ctl/json_field.h"
 
 #include <inttypes.h>
+#include <string.h>
 
 /* 15 blocks of Ethereum. So many in a row are never missed. */
 #define L1_LAG_MAX_S 180
@@ -35,7 +36,12 @@ void doctor_judge_l1(struct doctor_report *r, const cJSON *status)
                    "the newest L1 block that op-node knows is %" PRIu64 " s old", l1_lag_s);
     cJSON_ArrayForEach(server, field_get(status, "servers"))
     {
-        if (field_is(server, "forked"))
+        const bool leads = strcmp(field_text(server, "id"), field_text(field_get(status, "leader"), "id")) == 0;
+        if (field_is(server, "forked") && leads)
+            doctor_add(r, DOCTOR_ERROR, "branch",
+                       "if this lasts, compare the L1 endpoints of the op-nodes: L1 may have had a reorg",
+                       "op-node of the leader, %s, has left the cluster's blocks", field_text(server, "id"));
+        else if (field_is(server, "forked"))
             doctor_add(r, DOCTOR_ERROR, "branch",
                        "if this lasts, compare the L1 endpoints of both op-nodes: one of them shows L1 blocks that a "
                        "reorg removed. Repair it, then restart its op-node",

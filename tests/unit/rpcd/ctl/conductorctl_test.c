@@ -190,6 +190,7 @@ static void doctor_finds(void **state)
         {"{" WELL ",\"l1_lag_s\":181" THREE "}", "l1", DOCTOR_WARNING, "181 s old"},
         {"{" WELL ",\"servers\":[{\"id\":\"b\",\"forked\":true}]}", "branch", DOCTOR_ERROR,
          "b is on another branch of the chain than the leader, a"},
+        {"{" WELL ",\"servers\":[{\"id\":\"a\",\"forked\":true}]}", "branch", DOCTOR_ERROR, "the leader, a, has left"},
         {"{" WELL ",\"refused_block\":{\"number\":7,\"hash\":\"0xab\"},\"servers\":[{\"id\":\"a\",\"suffrage\":0},"
          "{\"id\":\"b\",\"record\":{\"ready_reason\":\"refuses_block\"}}]}",
          "refused-block", DOCTOR_ERROR, "most op-nodes refuse block 7 (0xab), and nobody can take over: b"},

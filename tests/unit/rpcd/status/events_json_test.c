@@ -64,7 +64,7 @@ static void every_kind_has_its_sentence(void **state)
         {FROM(OPERATOR, .code = -3, .subject = "conductor_removeServer", .text = "no such server"),
          "operator request conductor_removeServer was refused: no such server"},
         {FROM(HEAD, .subject = "left", .head = {.number = 8}, .text = "consensus head 10, from 8"),
-         "op-node left the acknowledged blocks and gets them back; refused block: 8 (consensus head 10, from 8)"},
+         "op-node left the acknowledged blocks; refused block: 8 (consensus head 10, from 8)"},
         {FROM(HEAD, .subject = "rewound", .head = {.number = 7}, .text = "consensus head 10, from 8"),
          "UNSAFE REORG: the cluster gave up acknowledged blocks; new head: 7 (consensus head 10, from 8)"},
         {FROM(HEAD, .subject = "adopted", .head = {.number = 12}, .text = "consensus head 10, from 10"),

@@ -85,6 +85,7 @@ static void test_a_mistake_is_named_without_the_key(void **state)
     snprintf(env, sizeof env, "OP_CONDUCTOR_L1_RPC=https://l1/" KEY "%0*d", CONFIG_URL_SIZE, 0);
     expect_refused(env, "--l1.rpc is too long");
     expect_refused("OP_CONDUCTOR_NODE_COMMAND=op-node --l1 'https://l1/" KEY, "--node.command has an open quote");
+    expect_refused("OP_CONDUCTOR_NODE_COMMAND=OP_NODE_L1_ETH_RPC=https://l1/" KEY " op-node", "begin with the program");
 
     assert_int_equal(parse_line(&parsed, REQUIRED QUIET, "OP_CONDUCTOR_L1_URL=https://l1/" KEY), OPTIONS_RUN);
     assert_string_equal(parsed.opts.warnings[0].env_var, "OP_CONDUCTOR_L1_URL=(hidden)");
