@@ -39,6 +39,9 @@ void opnode_poll_l1(struct opnode *o)
     uint32_t head = l1_source_head(w, &o->host->node_l1);
     const struct l1_block *b = l1_block(o, head);
     o->poll_ms = w->now_ms + (o->poll_period_ms != 0 ? o->poll_period_ms : w->l1.block_time_ms);
+    uint64_t announced_ms = w->l1.moments[w->l1.moment_count - 1].at_ms + o->host->node_l1.delay_ms;
+    if (o->poll_period_ms == 0 && announced_ms > w->now_ms) /* a newer head is on its way */
+        o->poll_ms = announced_ms;
     if (head == o->l1_head)
         return;
     if (b->number <= o->l1_cached || !l1_has(w, o->l1_head, b->parent))
