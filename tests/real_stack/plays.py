@@ -132,7 +132,6 @@ def clients_lose_1000(stack, outcome):
         """The hash of the newest block covers all earlier ones."""
         return all(hash_at("el", n, top.number) == top.hash for n in SEQUENCERS)
 
-    until(lambda: min(map(head, SEQUENCERS)) >= top.number, outcome.patience_s)
     if outcome.wait("back", are_back, since, "the blocks are not back") and outcome.wait_in_step():
         outcome.require(not outcome.replaced(), "blocks were replaced")
 
