@@ -10,7 +10,7 @@ target_link_libraries(oc_consensus_peers PUBLIC oc_consensus_core PkgConfig::UV 
 
 # What the worker does between its loop (node.c), its channels, its disk and its peers: the simulator of whole
 # conductors runs it with simulated ones.
-file(GLOB OC_CONSENSUS_REQUESTS_SOURCES CONFIGURE_DEPENDS requests/*.c)
+file(GLOB OC_CONSENSUS_REQUESTS_SOURCES CONFIGURE_DEPENDS requests/*.c kept/*.c)
 add_library(oc_consensus_node STATIC ${OC_CONSENSUS_REQUESTS_SOURCES} node_callbacks.c node_state.c publish_status.c silent_supervisor.c)
 target_link_libraries(oc_consensus_node PUBLIC oc_consensus_core PkgConfig::UV)
 

@@ -43,6 +43,7 @@ static void close_rpcd(struct channels *l)
     commit_drop_callers(l->node);
     log_wait_cancel(&l->node->waits, &l->node->adoption);
     members_drop_callers(l->node);
+    export_drop_callers(l->node);
 }
 
 static int open_ring(struct channels *l, struct chan_msg *msg)

@@ -21,11 +21,13 @@
 #include <sys/random.h>
 #include <unistd.h>
 
-/* Limits for the log on disk and in memory, in addition to the configured numbers of entries. */
+/* Limits for the log on disk and in memory, in addition to the configured numbers of entries. Level 3 has lower ones.
+ */
 #define SNAPSHOT_THRESHOLD_BYTES ((uint64_t)64 << 20)
 #define TRAILING_BYTES ((uint64_t)32 << 20)
 /* How long a server that gave up its cluster waits for the other one, whose leader dials within a second or two. */
 #define OTHER_CLUSTER_WAIT_MS 15000
+#define SPARE_DELAY_MS 1 /* the answer to the commit goes first */
 
 void node_exit(struct node *n, int code)
 {
@@ -82,6 +84,22 @@ static void mark_as_joined(struct node *n)
                  LOG_S("dir", n->config.storage_dir), LOG_E(rc));
 }
 
+/* Gets the memory for the next large block when this one is done. */
+static void prepare_next_entry(struct node *n, uint64_t now_ms)
+{
+    const struct driver_view view = node_view(n);
+    bool is_busy = view.durable_index < view.last_index ||
+                   (view.state == RAFT_ROLE_LEADER && view.applied_index < view.last_index);
+    if (is_busy || entry_lacked_spare_bytes() == 0) {
+        n->spare_ms = 0;
+    } else if (n->spare_ms == 0) {
+        n->spare_ms = now_ms + SPARE_DELAY_MS;
+    } else if (now_ms >= n->spare_ms) {
+        n->spare_ms = 0;
+        entry_make_spare();
+    }
+}
+
 /* Runs before the loop sleeps. */
 static void on_prepare(uv_prepare_t *prepare)
 {
@@ -95,11 +113,14 @@ static void on_prepare(uv_prepare_t *prepare)
     peers_tick(n->peers, now);
     node_publish_changes(n);
     mark_as_joined(n);
+    prepare_next_entry(n, now);
     uint64_t deadline = node_deadline_ms(n), peers_deadline = peers_deadline_ms(n->peers);
     if (peers_deadline < deadline)
         deadline = peers_deadline;
     if (n->bootstrap_again_ms && n->bootstrap_again_ms < deadline)
         deadline = n->bootstrap_again_ms;
+    if (n->spare_ms != 0 && n->spare_ms < deadline)
+        deadline = n->spare_ms;
     uv_update_time(&n->loop);
     uv_timer_start(&n->timer, on_timer, deadline > now ? deadline - now : 0, 0);
 }
@@ -145,8 +166,10 @@ static int fail_storage(struct node *n, const char *what, int rc, const char *te
 static int open_storage(struct node *n)
 {
     char text[STORAGE_TEXT_SIZE] = "";
-    const struct storage_options options = {
-        .dir = n->config.storage_dir, .name = n->config.common.server_id, .is_too_new = window_is_too_new};
+    const struct storage_options options = {.dir = n->config.storage_dir,
+                                            .name = n->config.common.server_id,
+                                            .is_too_new = window_is_too_new,
+                                            .peek = window_peek_block};
     int rc = storage_open(&options, &n->storage, text);
     if (rc != 0)
         return fail_storage(n, "Cannot open the raft storage", rc, text);
@@ -398,6 +421,7 @@ static bool close_all(struct node *n)
     close_log(n);
     for (uint64_t end = clock_mono_ms() + CLOSE_MS; uv_run(&n->loop, UV_RUN_NOWAIT) && clock_mono_ms() < end;)
         (void)usleep(1000);
+    export_close(n);
     window_free(n->window);
     worker_close(&n->worker);
     return uv_loop_close(&n->loop) == 0;

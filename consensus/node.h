@@ -5,6 +5,9 @@
 #include "consensus/disk/storage.h"
 #include "consensus/formation/formation.h"
 #include "consensus/head/payload_window.h"
+#include "consensus/kept/fetch_blocks.h"
+#include "consensus/kept/give_blocks.h"
+#include "consensus/kept/kept_blocks.h"
 #include "consensus/peers/peers.h"
 #include "consensus/publish_status.h"
 #include "consensus/raft/driver.h"
@@ -37,6 +40,10 @@ struct node {
     struct peers *peers;
     struct commits commits;
     struct payload_export exports[EXPORTS_IN_FLIGHT_MAX];
+    struct payload_read payload_reads[EXPORTS_IN_FLIGHT_MAX];
+    struct kept_blocks kept;
+    struct block_fetch fetch;
+    struct block_wishes wishes;
     struct log_wait adoption; /* of a head, requested by an operator */
     struct members members;
     struct formation formation;
@@ -51,6 +58,7 @@ struct node {
     uv_poll_t *disk_poll;
     uint64_t refusal_logged_ms;        /* when a refused entry or snapshot was last logged; 0: never */
     uint64_t bootstrap_again_ms;       /* after giving up its cluster: when to form one again; 0: never */
+    uint64_t spare_ms;                 /* when to get the memory for the next large entry; 0: no need */
     uint64_t head_changed_ms;          /* when the state machine last changed, or the start */
     struct block_id self_head;         /* of this node's op-node */
     uint64_t self_high, self_moved_ms; /* the highest block that it had, and when it got that */

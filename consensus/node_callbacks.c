@@ -1,6 +1,7 @@
 /* The callbacks of Raft and of the peers. */
 #include "consensus/node.h"
 
+#include "consensus/entries/level.h"
 #include "consensus/requests/leader_view.h"
 #include "consensus/requests/report_move.h"
 #include "shared/base/clock.h"
@@ -11,6 +12,11 @@
 #include <string.h>
 
 #define REFUSAL_LOG_PERIOD_MS 10000
+/* From level 3 on, a snapshot is small, and a follower that gets one fetches the blocks. So less of the log stays in
+ * memory. */
+#define KEPT_SNAPSHOT_THRESHOLD_BYTES ((uint64_t)16 << 20)
+#define KEPT_TRAILING_BYTES ((uint64_t)16 << 20)
+#define KEPT_SPARE_BYTES ((size_t)22 << 20) /* what a snapshot frees, with the padding of its buffers */
 
 static int io_save_term_vote(void *ctx, uint64_t term, uint64_t voted_for)
 {
@@ -36,11 +42,30 @@ static bool join_sender(struct node *n)
     return true;
 }
 
+/* Call it before something of level 3 is stored. Returns false if that must not be. */
+static bool enter_level_3(struct node *n)
+{
+    int rc = storage_enter_level_3(n->storage);
+    if (rc == 0)
+        return true;
+    LOG_CRIT("Cannot bring the raft storage to format 3", LOG_S("dir", n->config.storage_dir), LOG_E(rc));
+    node_exit(n, WORKER_EXIT_TRY_LATER);
+    return false;
+}
+
+static bool is_of_level_3(struct entry *e)
+{
+    struct block_id block;
+    struct proposal p;
+    return entry_type(e) == ENTRY_COMMAND && !window_peek_block(entry_payload(e), entry_len(e), &block) &&
+           proposal_decode(entry_payload(e), entry_len(e), &p) == 0 && proposal_kind_level(p.kind) >= LEVEL_KEPT_BLOCKS;
+}
+
 static void io_append(void *ctx, uint64_t index, struct entry *e)
 {
     struct node *n = ctx;
     n->has_logged_block |= entry_type(e) == ENTRY_COMMAND;
-    if (join_sender(n))
+    if (join_sender(n) && (!is_of_level_3(e) || enter_level_3(n)))
         storage_append(n->storage, index, e);
 }
 
@@ -53,7 +78,7 @@ static void io_truncate(void *ctx, uint64_t from_index)
 static void io_save_snapshot(void *ctx, struct snapshot *s, uint64_t keep_from, bool install)
 {
     struct node *n = ctx;
-    if (join_sender(n))
+    if (join_sender(n) && (!window_snapshot_has_record(s) || enter_level_3(n)))
         storage_save_snapshot(n->storage, s, keep_from, install);
 }
 
@@ -98,6 +123,10 @@ static int io_apply(void *ctx, uint64_t index, uint64_t term, struct entry *e)
                  LOG_U("index", index));
         return OC_EVERSION;
     }
+    if (kept_is_on_disk(n)) {
+        driver_limit_log(n->driver, KEPT_SNAPSHOT_THRESHOLD_BYTES, KEPT_TRAILING_BYTES);
+        entry_limit_spare_bytes(KEPT_SPARE_BYTES);
+    }
     n->is_dirty = true;
     log_wait_applied(&n->waits, index, term, result, quorum_ns);
     return 0;
@@ -108,6 +137,7 @@ static int io_restore(void *ctx, const struct snapshot *s)
     struct node *n = ctx;
     n->is_dirty = true;
     n->head_changed_ms = clock_mono_ms();
+    kept_begin_anew(&n->kept);
     return window_restore(n->window, s);
 }
 
@@ -216,6 +246,19 @@ static void peers_progress(void *ctx, uint64_t id)
     driver_peer_progress(n->driver, clock_mono_ms(), id);
 }
 
+static void peers_wanted(void *ctx, uint64_t from_id, const struct block_id *block)
+{
+    give_take_wish(ctx, from_id, block);
+}
+
+static int peers_block(void *ctx, uint64_t from_id, uint64_t number, struct entry *e)
+{
+    int rc = fetch_take_block(ctx, from_id, number, e);
+    if (rc != 0)
+        warn_refused(ctx, "a kept block", rc);
+    return rc;
+}
+
 struct peers_events node_peers_events(struct node *n)
 {
     return (struct peers_events){
@@ -225,5 +268,7 @@ struct peers_events node_peers_events(struct node *n)
         .gone = peers_gone,
         .added_elsewhere = peers_added_elsewhere,
         .progress = peers_progress,
+        .wanted = peers_wanted,
+        .block = peers_block,
     };
 }

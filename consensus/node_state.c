@@ -37,7 +37,7 @@ bool node_has_blocks(const struct node *n)
 
 uint64_t node_kept_count(const struct node *n)
 {
-    return window_count(n->window) > 0 ? window_count(n->window) - (window_at(n->window, 0)->record == NULL) : 0;
+    return kept_count(n);
 }
 
 unsigned node_level(const struct node *n)
@@ -161,7 +161,8 @@ uint64_t node_deadline_ms(const struct node *n)
     ns = earliest(ns, transfer_deadline_ns(&n->transfer));
     ns = earliest(ns, export_deadline_ns(n));
     ns = earliest(ns, n->publisher.page_ns + PAGE_BEAT_MS * UINT64_C(1000000));
-    return earliest(driver_deadline_ms(n->driver), (ns + 999999) / 1000000);
+    uint64_t kept_ms = n->kept.is_walking && kept_is_on_disk(n) ? clock_mono_ms() : fetch_deadline_ms(n);
+    return earliest(earliest(driver_deadline_ms(n->driver), kept_ms), (ns + 999999) / 1000000);
 }
 
 static void publish_changes(struct node *n)
@@ -177,9 +178,23 @@ static void publish_changes(struct node *n)
     transfer_on_view(n, &view);
 }
 
+/* One block in each turn, because a commit may be waiting. The storage wakes the loop for each. */
+static void look_after_blocks(struct node *n, uint64_t now_ms)
+{
+    struct storage_block read;
+    if (storage_take_block(n->storage, &read)) {
+        give_take_read(n, &read);
+        export_take_read(n, &read.block, read.entry);
+        entry_unref(read.entry);
+    }
+    kept_tick(n, now_ms);
+    fetch_tick(n, now_ms);
+}
+
 void node_publish_changes(struct node *n)
 {
     uint64_t now_ms = clock_mono_ms();
+    look_after_blocks(n, now_ms);
     silent_supervisor_tick(n, now_ms); /* here, because the next timer may be far away */
     enum other_cluster other_cluster = peers_cluster_beside(n->peers, now_ms);
     n->is_dirty = n->is_dirty || other_cluster != n->other_cluster;

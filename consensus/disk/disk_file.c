@@ -12,6 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 int disk_file_open_direct(int dir_fd, const char *name, int flags)
@@ -105,6 +106,12 @@ int disk_file_remove_temporary(int dir_fd)
     }
     free(names);
     return rc;
+}
+
+uint64_t disk_file_free_bytes(int dir_fd)
+{
+    struct statvfs room;
+    return fstatvfs(dir_fd, &room) == 0 ? (uint64_t)room.f_bavail * room.f_frsize : UINT64_MAX;
 }
 
 bool disk_file_is_zero(const uint8_t *data, size_t len)

@@ -27,6 +27,9 @@ bool disk_file_is_temporary(const char *name);
 /* Returns 0 or -errno. */
 int disk_file_remove_temporary(int dir_fd);
 
+/* The free space of the file system; UINT64_MAX: not known. */
+uint64_t disk_file_free_bytes(int dir_fd);
+
 bool disk_file_is_zero(const uint8_t *data, size_t len);
 
 /* Makes room for one item behind `count`. The capacity doubles at each power of two. NULL: out of memory. */

@@ -2,6 +2,8 @@
  * exception: it is written in small pieces, with log jobs in between. The loop can void jobs that a truncation or a
  * snapshot from the leader has made obsolete. After the first error nothing more is written, except that a failed
  * snapshot of the own state leaves the log usable. */
+#include "consensus/disk/disk_thread.h"
+#include "consensus/disk/keeper.h"
 #include "consensus/disk/snapshot_file.h"
 #include "consensus/disk/storage_internal.h"
 #include "shared/base/clock.h"
@@ -10,14 +12,11 @@
 
 #include <errno.h>
 #include <inttypes.h>
-#include <pthread.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/eventfd.h>
 #include <sys/queue.h>
-#include <time.h>
 #include <unistd.h>
 
 /* The longest pause between two pieces of a snapshot. */
@@ -152,8 +151,7 @@ static void job_done(struct disk *d, struct job *j)
 /* With the mutex held. Waits for a job, but no longer than until_ns. */
 static void wait_until(struct disk *d, uint64_t until_ns)
 {
-    struct timespec at = {.tv_sec = (time_t)(until_ns / 1000000000), .tv_nsec = (long)(until_ns % 1000000000)};
-    pthread_cond_timedwait(&d->wake, &d->mutex, &at);
+    disk_wait_until(&d->wake, &d->mutex, until_ns);
 }
 
 /* Called between two pieces of a snapshot. Runs waiting log jobs, and pauses for as long as the last piece took: the
@@ -194,6 +192,8 @@ static void run_snapshot(struct disk *d, struct job *j)
         return;
     d->piece_ns = clock_mono_ns();
     int rc = snapshot_file_write(d->dir_fd, j->snapshot, install ? NULL : pause_snapshot, d);
+    while (keeper_make_room(d->segments->keeper, rc))
+        rc = snapshot_file_write(d->dir_fd, j->snapshot, install ? NULL : pause_snapshot, d);
     /* A snapshot lets old log files go, so it may take the space of the spare segment. */
     if (rc == -ENOSPC && segments_release_spare(d->segments, j->snapshot->data_len + SNAPSHOT_EXTRA_BYTES))
         rc = snapshot_file_write(d->dir_fd, j->snapshot, install ? NULL : pause_snapshot, d);
@@ -274,6 +274,8 @@ static void *thread_main(void *arg)
 
 static void disk_free(struct disk *d)
 {
+    keeper_stop(d->segments->keeper);
+    d->segments->keeper = NULL;
     fd_close(&d->event_fd);
     pthread_cond_destroy(&d->wake);
     pthread_mutex_destroy(&d->mutex);
@@ -282,7 +284,6 @@ static void disk_free(struct disk *d)
 
 int disk_start(struct storage *s)
 {
-    sigset_t all, before;
     uint64_t newest;
     struct disk *d = calloc(1, sizeof *d);
     if (d == NULL)
@@ -294,20 +295,16 @@ int disk_start(struct storage *s)
     STAILQ_INIT(&d->waiting);
     STAILQ_INIT(&d->done);
     pthread_mutex_init(&d->mutex, NULL);
-    pthread_condattr_t monotonic;
-    pthread_condattr_init(&monotonic);
-    pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
-    pthread_cond_init(&d->wake, &monotonic);
-    pthread_condattr_destroy(&monotonic);
+    disk_init_condition(&d->wake);
     d->event_fd = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
     int rc = d->event_fd < 0 ? -errno : snapshot_file_newest(d->dir_fd, &newest, &d->snapshot_bytes);
     d->bytes = segments_bytes(d->segments) + d->snapshot_bytes;
-    if (rc == 0) {
-        sigfillset(&all); /* the loop handles signals */
-        pthread_sigmask(SIG_SETMASK, &all, &before);
-        rc = -pthread_create(&d->thread, NULL, thread_main, d);
-        pthread_sigmask(SIG_SETMASK, &before, NULL);
-    }
+    if (rc == 0 && s->peek != NULL)
+        rc = keeper_start(d->segments, s->peek, d->event_fd, &d->segments->keeper);
+    if (s->identity.version >= IDENTITY_VERSION_KEPT)
+        keeper_turn_on(d->segments->keeper);
+    if (rc == 0)
+        rc = disk_start_thread(&d->thread, thread_main, d);
     if (rc != 0) {
         disk_free(d);
         return rc;
@@ -457,5 +454,5 @@ uint64_t storage_disk_bytes(const struct storage *s)
     pthread_mutex_lock(&d->mutex);
     uint64_t n = d->bytes;
     pthread_mutex_unlock(&d->mutex);
-    return n;
+    return n + keeper_bytes(d->segments->keeper);
 }

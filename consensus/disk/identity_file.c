@@ -33,14 +33,14 @@ struct image {
 
 int identity_file_make(struct identity_file *f, const char *name)
 {
-    *f = (struct identity_file){.has_end = true, .version = IDENTITY_VERSION};
+    *f = (struct identity_file){.has_end = true, .version = IDENTITY_VERSION_FIRST};
     snprintf(f->id.name, sizeof f->id.name, "%s", name);
     return getentropy(f->id.uuid, sizeof f->id.uuid) != 0 || getentropy(&f->salt, sizeof f->salt) != 0 ? -errno : 0;
 }
 
 int identity_file_write(const struct identity_file *f, int dir_fd)
 {
-    struct image image = {.magic = htole64(IDENTITY_MAGIC), .version = htole32(IDENTITY_VERSION)};
+    struct image image = {.magic = htole64(IDENTITY_MAGIC), .version = htole32(f->version)};
     uint32_t flags = (f->has_end ? FLAG_HAS_END : 0u) | (f->id.fresh_bootstrap ? FLAG_FRESH : 0u) |
                      (f->bootstrapping ? FLAG_BOOTSTRAPPING : 0u) | (f->has_log ? FLAG_HAS_LOG : 0u) |
                      (f->id.is_forced ? FLAG_FORCED : 0u) | (f->id.gave_up_cluster ? FLAG_GAVE_UP_CLUSTER : 0u);
@@ -64,7 +64,7 @@ int identity_file_read(struct identity_file *f, int dir_fd)
         return OC_ECORRUPT;
     /* The version comes first: another one may have another size and checksum. */
     *f = (struct identity_file){.version = le32toh(image.version)};
-    if (f->version != IDENTITY_VERSION)
+    if (f->version != IDENTITY_VERSION_FIRST && f->version != IDENTITY_VERSION_KEPT)
         return f->version > IDENTITY_VERSION ? OC_EVERSION : OC_ECORRUPT;
     if (file_bytes != sizeof image || le64toh(image.crc) != crc32c(0, &image, offsetof(struct image, crc)) ||
         memchr(image.name, 0, sizeof image.name) == NULL)

@@ -9,7 +9,10 @@
 
 #define IDENTITY_FILE "identity"
 /* The gate of the whole directory: raise it before you store anything that an earlier release would misread. */
-#define IDENTITY_VERSION 1
+#define IDENTITY_VERSION 3
+/* What formats 1 and 2 have there. A new directory begins with it, so that an earlier release can come back. */
+#define IDENTITY_VERSION_FIRST 1
+#define IDENTITY_VERSION_KEPT 3 /* has entries of level 3, their snapshots, and kept blocks */
 
 struct identity_file {
     struct storage_identity id;
@@ -17,7 +20,7 @@ struct identity_file {
     bool bootstrapping; /* a bootstrap was interrupted: the next start discards everything */
     bool has_log;       /* the log was written once, so an empty one means data loss */
     bool has_end;       /* the directory has the file `end`. Formats 1 and 2 differ only in this */
-    uint32_t version;   /* as read */
+    uint32_t version;   /* of the format */
 };
 
 /* Fills in a random uuid and salt. Returns 0 or -errno. */

@@ -1,5 +1,6 @@
 /* The steps from each earlier format of the storage to the next one (docs/formats.md). Never delete a step: an upgrade
  * may skip releases. Each step writes the identity last, so the next start repeats one that was interrupted. */
+#include "consensus/disk/keeper.h"
 #include "consensus/disk/storage_internal.h"
 #include "shared/base/err.h"
 
@@ -19,6 +20,22 @@ static int add_end_file(struct storage *s)
         return rc;
     s->identity.has_end = true;
     return identity_file_write(&s->identity, s->dir_fd);
+}
+
+/* Format 2 to 3. Every file of format 2 is one of format 3, too. This step closes the way back, so it is not taken at
+ * the start, but when the cluster has reached level 3. */
+int storage_enter_level_3(struct storage *s)
+{
+    struct identity_file raised = s->identity;
+    if (s->identity.version >= IDENTITY_VERSION_KEPT)
+        return 0;
+    raised.version = IDENTITY_VERSION_KEPT;
+    int rc = identity_file_write(&raised, s->dir_fd);
+    if (rc != 0)
+        return rc;
+    s->identity = raised;
+    keeper_turn_on(s->segments.keeper);
+    return 0;
 }
 
 int storage_migrate(struct storage *s)

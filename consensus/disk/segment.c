@@ -1,5 +1,6 @@
 /* The log on disk: writing. */
 #include "consensus/disk/segment.h"
+#include "consensus/disk/keeper.h"
 #include "shared/base/crc32c.h"
 #include "shared/base/fd.h"
 
@@ -9,7 +10,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
 /* How far zeros are written ahead of the log, and how much at once. */
@@ -22,6 +22,16 @@ uint32_t segment_header_crc(const struct segment_header *h)
 {
     const uint8_t *p = (const uint8_t *)h;
     return crc32c(0, p + offsetof(struct segment_header, index), sizeof *h - offsetof(struct segment_header, index));
+}
+
+bool segment_read_header(uint64_t salt, const uint8_t *block, struct segment_header *ret_header)
+{
+    struct segment_header h;
+    memcpy(&h, block, sizeof h);
+    if (le32toh(h.magic) != SEGMENT_MAGIC || le64toh(h.salt) != salt || le32toh(h.header_crc) != segment_header_crc(&h))
+        return false;
+    *ret_header = h;
+    return true;
 }
 
 void segments_init(struct segments *s, int dir_fd, uint64_t salt, uint64_t segment_bytes)
@@ -67,15 +77,21 @@ int segment_add_record(struct segment *g, uint64_t term, uint32_t header_crc, ui
     return 0;
 }
 
-static int remove_segment(struct segments *s, unsigned i)
+static void unlist_segment(struct segments *s, unsigned i)
 {
-    char name[NUMBERED_NAME_SIZE];
-    disk_file_name(s->list[i].first, SEGMENT_SUFFIX, name);
     if (i + 1 == s->count)
         fd_close(&s->fd);
     free(s->list[i].records);
     memmove(&s->list[i], &s->list[i + 1], (s->count - i - 1) * sizeof s->list[0]);
     s->count--;
+}
+
+static int remove_segment(struct segments *s, unsigned i)
+{
+    char name[NUMBERED_NAME_SIZE];
+    disk_file_name(s->list[i].first, SEGMENT_SUFFIX, name);
+    keeper_note_cut(s->keeper, s->list[i].first, 0);
+    unlist_segment(s, i);
     return disk_file_remove(s->dir_fd, name);
 }
 
@@ -155,17 +171,11 @@ bool segments_prepare(struct segments *s)
     return s->old_fd >= 0 && free_old_piece(s); /* also makes room if the spare segment did not fit */
 }
 
-static uint64_t free_bytes(const struct segments *s)
-{
-    struct statvfs room;
-    return fstatvfs(s->dir_fd, &room) == 0 ? (uint64_t)room.f_bavail * room.f_frsize : UINT64_MAX;
-}
-
 bool segments_release_spare(struct segments *s, uint64_t bytes)
 {
     const struct segment *g = s->count > 0 ? &s->list[s->count - 1] : NULL;
     if (s->spare_fd < 0 || g == NULL || g->size - g->end < g->size / 4 ||
-        free_bytes(s) / 2 + s->segment_bytes / 2 < bytes / 2)
+        disk_file_free_bytes(s->dir_fd) / 2 + s->segment_bytes / 2 < bytes / 2)
         return false;
     fd_close(&s->spare_fd);
     return unlinkat(s->dir_fd, SEGMENT_SPARE_FILE, 0) == 0;
@@ -217,11 +227,13 @@ static int rotate(struct segments *s, uint64_t index, uint64_t need)
     uint64_t size = s->segment_bytes;
     if (need > size)
         fd_close(&s->spare_fd);
-    if (s->spare_fd < 0 && free_bytes(s) < 4 * size)
+    if (s->spare_fd < 0 && disk_file_free_bytes(s->dir_fd) < 4 * size)
         size = size / 8 & ~(uint64_t)(DISK_BLOCK - 1); /* leave room for a snapshot, which lets old segments go */
     if (need > size)
         size = need;
     int rc = s->spare_fd < 0 ? make_spare(s, size) : 0;
+    while (keeper_make_room(s->keeper, rc))
+        rc = make_spare(s, size);
     disk_file_name(index, SEGMENT_SUFFIX, name);
     if (rc == 0 && (renameat(s->dir_fd, SEGMENT_SPARE_FILE, s->dir_fd, name) != 0 || fsync(s->dir_fd) != 0))
         rc = -errno;
@@ -255,9 +267,12 @@ int segments_append(struct segments *s, uint64_t index, struct entry *e)
     }
     struct segment *g = &s->list[s->count - 1];
     rc = write_record(s, g, s->fd, e, (uint8_t)entry_type(e), &crc);
+    while (keeper_make_room(s->keeper, rc)) /* not every file system allocates in advance */
+        rc = write_record(s, g, s->fd, e, (uint8_t)entry_type(e), &crc);
     if (rc == 0)
         rc = segment_add_record(g, entry_term(e), crc, bytes);
     if (rc == 0) {
+        keeper_note_entry(s->keeper, g->first, g->end - bytes, e);
         s->chain = crc;
         s->next = index + 1;
     }
@@ -294,25 +309,51 @@ int segments_truncate_now(struct segments *s, uint64_t from_index)
     if (keep < g->count) {
         g->end = g->records[keep].offset;
         g->count = keep;
+        keeper_note_cut(s->keeper, g->first, g->end);
     }
     s->chain = g->count > 0 ? g->records[g->count - 1].header_crc : 0;
     return segments_clear_end(s);
 }
 
-int segments_truncate(struct segments *s, uint64_t from_index)
+/* Before several files change: lets the next start finish an interrupted truncation. */
+static int note_truncation(const struct segments *s, uint64_t from_index)
 {
     uint64_t words[2] = {htole64(from_index), htole64(~from_index)};
+    return disk_file_replace(s->dir_fd, SEGMENT_TRUNCATE_FILE, words, sizeof words);
+}
+
+int segments_truncate(struct segments *s, uint64_t from_index)
+{
     if (s->count == 0 || from_index >= s->next)
         return 0;
     if (s->list[s->count - 1].first < from_index)
         return segments_truncate_now(s, from_index);
-    /* Several files change: a note lets the next start finish an interrupted truncation. */
-    int rc = disk_file_replace(s->dir_fd, SEGMENT_TRUNCATE_FILE, words, sizeof words);
+    int rc = note_truncation(s, from_index);
     if (rc == 0)
         rc = segments_truncate_now(s, from_index);
     if (rc == 0)
         rc = disk_file_remove(s->dir_fd, SEGMENT_TRUNCATE_FILE);
     return rc;
+}
+
+/* A snapshot from the leader replaces the log, but most blocks in it are still those of the chain. */
+static int keep_all(struct segments *s)
+{
+    struct segment *last = &s->list[s->count - 1];
+    s->next = s->list[0].first;
+    s->chain = 0;
+    int rc = note_truncation(s, s->next);
+    if (rc == 0 && open_last(s) == 0 && ftruncate(s->fd, (off_t)last->end) == 0)
+        last->size = last->end;
+    while (rc == 0 && s->count > 0) {
+        if (keeper_take_file(s->keeper, s->list[0].first, s->list[0].size))
+            unlist_segment(s, 0);
+        else
+            rc = remove_segment(s, 0);
+    }
+    if (rc == 0 && fsync(s->dir_fd) != 0)
+        rc = -errno;
+    return rc != 0 ? rc : disk_file_remove(s->dir_fd, SEGMENT_TRUNCATE_FILE);
 }
 
 int segments_drop_all(struct segments *s)
@@ -322,14 +363,18 @@ int segments_drop_all(struct segments *s)
     /* Remove a segment without records too: the next entry has another index. */
     if (s->next == s->list[0].first)
         return segments_truncate_now(s, s->next);
-    return segments_truncate(s, s->list[0].first);
+    return keeper_is_on(s->keeper) ? keep_all(s) : segments_truncate(s, s->list[0].first);
 }
 
-/* Removes the oldest segment from the log now. segments_prepare frees its space later. */
+/* Removes the oldest segment from the log now. Unless it is kept, segments_prepare frees its space later. */
 static int retire_oldest(struct segments *s)
 {
     char name[NUMBERED_NAME_SIZE];
     uint64_t size = s->list[0].size;
+    if (keeper_take_file(s->keeper, s->list[0].first, size)) {
+        unlist_segment(s, 0);
+        return fsync(s->dir_fd) != 0 ? -errno : 0;
+    }
     if (s->old_fd >= 0)
         return remove_segment(s, 0);
     disk_file_name(s->list[0].first, SEGMENT_SUFFIX, name);

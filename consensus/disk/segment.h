@@ -14,6 +14,11 @@
 #define SEGMENT_DEFAULT_BYTES ((uint64_t)64 << 20)
 #define SEGMENT_MIN_BYTES ((uint64_t)64 << 10)
 
+/* A segment that was begun for a large record is larger than usual, but never this large. */
+#define SEGMENT_FILE_MAX_BYTES ((uint64_t)1 << 32)
+
+struct keeper;
+
 struct segment_record {
     uint64_t offset;
     uint64_t term;
@@ -40,8 +45,10 @@ struct segments {
     uint64_t spare_ready; /* the spare segment was written with zeros up to here */
     int old_fd;           /* a removed segment whose space is freed in pieces; -1: none */
     uint64_t old_size;
-    uint64_t next;  /* index of the next append */
-    uint32_t chain; /* header checksum of the last record; 0: none before */
+    uint64_t next;         /* index of the next append */
+    uint32_t chain;        /* header checksum of the last record; 0: none before */
+    struct keeper *keeper; /* hears of every change, and takes the files that the log lets go; may be NULL */
+    uint64_t skip_below;   /* segments_load need not read the entries below this one; 0: it reads all */
 };
 
 void segments_init(struct segments *s, int dir_fd, uint64_t salt, uint64_t segment_bytes);
@@ -65,7 +72,7 @@ int segments_load(struct segments *s, int (*take)(void *ctx, uint64_t index, str
 /* index must be s->next, unless the log is empty. Fills in the record header in e's buffer. */
 int segments_append(struct segments *s, uint64_t index, struct entry *e);
 int segments_truncate(struct segments *s, uint64_t from_index);
-/* Removes whole segments below keep_from. */
+/* These remove whole segments from the log: those below keep_from, or all. */
 int segments_purge(struct segments *s, uint64_t keep_from);
 int segments_drop_all(struct segments *s);
 /* Call it when the disk is idle: prepares the next writes by one step, and returns whether there is more to do. It
@@ -80,7 +87,7 @@ uint64_t segments_bytes(const struct segments *s);
 /* Returns the entry's term, or 0 if it is not in the log. */
 uint64_t segments_term_of(const struct segments *s, uint64_t index);
 
-/* ---- shared by segment.c and segment_recovery.c ---- */
+/* ---- shared by segment.c, segment_recovery.c and the keeper ---- */
 
 #define SEGMENT_MAGIC 0x31474553u  /* "SEG1" */
 enum { SEGMENT_RECORD_END = 255 }; /* record type of the end mark: another segment follows */
@@ -104,6 +111,12 @@ struct segment_header {
 _Static_assert(sizeof(struct segment_header) == ENTRY_HEADER_BYTES, "a record header must fill its place in an entry");
 
 uint32_t segment_header_crc(const struct segment_header *h);
+/* Whether the block has a valid record header with this salt. The data is not checked. */
+bool segment_read_header(uint64_t salt, const uint8_t *block, struct segment_header *ret_header);
+static inline uint64_t segment_record_bytes(uint64_t len)
+{
+    return (ENTRY_HEADER_BYTES + len + DISK_BLOCK - 1) & ~(uint64_t)(DISK_BLOCK - 1);
+}
 /* Adds an empty segment to the list. NULL: out of memory. */
 struct segment *segments_add(struct segments *s, uint64_t first, uint64_t size);
 /* Adds a record that is on disk already. Returns 0 or -ENOMEM. */

@@ -1,5 +1,6 @@
 /* The log on disk: reading it back. The last record may be torn, because the machine may have stopped during the write.
  * Any other bad record is damage, and guessing would lose acknowledged entries. */
+#include "consensus/disk/kept_records.h"
 #include "consensus/disk/segment.h"
 #include "consensus/disk/segment_reader.h"
 #include "shared/base/crc32c.h"
@@ -13,9 +14,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* A segment that was begun for a large record is larger than usual, but never this large. */
-#define SEGMENT_FILE_MAX_BYTES ((uint64_t)1 << 32)
-
 struct loader {
     struct segments *s;
     int (*take)(void *ctx, uint64_t index, struct entry *e);
@@ -24,6 +22,7 @@ struct loader {
     struct segments_loaded *loaded;
     char *text;
     size_t text_size;
+    bool has_chain;    /* the record before the next one was read */
     bool is_end_clear; /* the segment read last is fully allocated, with only zeros behind its records */
 };
 
@@ -34,23 +33,6 @@ __attribute__((format(printf, 3, 4))) static int refuse(struct loader *l, int rc
     vsnprintf(l->text, l->text_size, format, args);
     va_end(args);
     return rc;
-}
-
-static uint64_t record_bytes(uint64_t len)
-{
-    return (ENTRY_HEADER_BYTES + len + DISK_BLOCK - 1) & ~(uint64_t)(DISK_BLOCK - 1);
-}
-
-/* Whether the block has a valid record header of this directory. The data is not checked. */
-static bool read_header(const struct segments *s, const uint8_t *block, struct segment_header *ret_header)
-{
-    struct segment_header h;
-    memcpy(&h, block, sizeof h);
-    if (le32toh(h.magic) != SEGMENT_MAGIC || le64toh(h.salt) != s->salt ||
-        le32toh(h.header_crc) != segment_header_crc(&h))
-        return false;
-    *ret_header = h;
-    return true;
 }
 
 /* Hands an entry to take(), unless the interrupted truncation removes it. */
@@ -74,12 +56,13 @@ static int take_record(struct loader *l, struct segment *g, const struct segment
         return -ENOMEM;
     memcpy(entry_payload(e), record + ENTRY_HEADER_BYTES, len);
     entry_set_crc(e, le32toh(h->data_crc));
-    int rc = segment_add_record(g, le64toh(h->term), le32toh(h->header_crc), record_bytes(len));
+    int rc = segment_add_record(g, le64toh(h->term), le32toh(h->header_crc), segment_record_bytes(len));
     if (rc != 0) {
         entry_unref(e);
         return rc;
     }
     l->s->chain = le32toh(h->header_crc);
+    l->has_chain = true;
     return deliver(l, le64toh(h->index), e);
 }
 
@@ -92,14 +75,13 @@ static int check_record(const struct loader *l, const struct segment *g, struct 
 {
     const struct segments *s = l->s;
     uint64_t index = g->first + g->count;
-    bool is_very_first = s->count == 1 && g->count == 0;
     *ret_state = RECORD_BAD;
     memset(ret_header, 0, sizeof *ret_header);
     int rc = segment_reader_view(r, g->end, DISK_BLOCK, ret_record);
     if (rc != 0)
         return rc;
-    if (!read_header(s, *ret_record, ret_header) || le64toh(ret_header->index) != index ||
-        (!is_very_first && le32toh(ret_header->chain) != s->chain))
+    if (!segment_read_header(s->salt, *ret_record, ret_header) || le64toh(ret_header->index) != index ||
+        (l->has_chain && le32toh(ret_header->chain) != s->chain))
         return 0;
     if (ret_header->type == SEGMENT_RECORD_END) {
         *ret_state = RECORD_END_MARK;
@@ -110,10 +92,10 @@ static int check_record(const struct loader *l, const struct segment *g, struct 
         return 0;
     }
     uint32_t len = le32toh(ret_header->len);
-    if (ret_header->type < ENTRY_COMMAND || len > ENTRY_PAYLOAD_MAX_BYTES || record_bytes(len) > g->size - g->end ||
-        le64toh(ret_header->term) == 0)
+    if (ret_header->type < ENTRY_COMMAND || len > ENTRY_PAYLOAD_MAX_BYTES ||
+        segment_record_bytes(len) > g->size - g->end || le64toh(ret_header->term) == 0)
         return 0;
-    rc = segment_reader_view(r, g->end, (size_t)record_bytes(len), ret_record);
+    rc = segment_reader_view(r, g->end, (size_t)segment_record_bytes(len), ret_record);
     if (rc == 0 && le32toh(ret_header->data_crc) == crc32c(0, *ret_record + ENTRY_HEADER_BYTES, len))
         *ret_state = RECORD_GOOD;
     return rc;
@@ -136,7 +118,7 @@ static int check_tail(const struct loader *l, const struct segment *g, struct se
         if (disk_file_is_zero(block, DISK_BLOCK))
             continue;
         *ret_is_blank = false;
-        if (at > g->end && read_header(l->s, block, &h) && le64toh(h.index) > g->first + g->count) {
+        if (at > g->end && segment_read_header(l->s->salt, block, &h) && le64toh(h.index) > g->first + g->count) {
             *ret_later = le64toh(h.index);
             return 0;
         }
@@ -174,6 +156,24 @@ static int take_tail(struct loader *l, struct segment *g, struct segment_reader 
     return 0;
 }
 
+/* Goes to the first record that is needed, so that a start takes no longer when the file is full. The records before it
+ * are only kept blocks: damage there is no reason to refuse the log. */
+static int skip_records(struct loader *l, struct segment *g, const struct segment_reader *r)
+{
+    uint64_t index = 0;
+    if (l->s->skip_below <= g->first || l->truncate_from != 0)
+        return 0;
+    uint64_t offset = kept_records_seek(r->fd, l->s->salt, r->size, l->s->skip_below, &index);
+    if (index <= g->first || index - g->first > offset / DISK_BLOCK)
+        return 0;
+    while (g->count < index - g->first)
+        if (segment_add_record(g, 0, 0, 0) != 0)
+            return -ENOMEM;
+    g->end = g->ready = offset;
+    l->has_chain = false;
+    return 0;
+}
+
 /* Reads one segment. *ret_next: its end mark promises another one. */
 static int load_segment(struct loader *l, uint64_t first, bool is_last, bool *ret_next)
 {
@@ -188,7 +188,7 @@ static int load_segment(struct loader *l, uint64_t first, bool is_last, bool *re
     int rc = segment_reader_open(&r, l->s->dir_fd, name, SEGMENT_FILE_MAX_BYTES);
     if (rc == 0) {
         g = segments_add(l->s, first, r.size);
-        rc = g == NULL ? -ENOMEM : 0;
+        rc = g == NULL ? -ENOMEM : skip_records(l, g, &r);
     }
     if (rc != 0) {
         refuse(l, rc, "%s: %s", name, err_text(rc));

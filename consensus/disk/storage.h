@@ -27,11 +27,15 @@ struct storage;
 /* Whether only a later release understands this entry or part of a snapshot. If so, ret_text names the version. */
 typedef bool (*storage_too_new_fn)(struct entry *e, char ret_text[TEXT_SIZE]);
 
+/* Whether a COMMAND entry that begins with these bytes holds a block, and which. Any thread may call it. */
+typedef bool (*storage_peek_fn)(const uint8_t *start, size_t len, struct block_id *ret_block);
+
 struct storage_options {
     const char *dir;               /* created with its parents if missing */
     const char *name;              /* another server's directory is refused; NULL: any, but it must exist */
     uint64_t segment_bytes;        /* 0: 64 MiB. At least 64 KiB. A larger entry gets its own segment */
     storage_too_new_fn is_too_new; /* NULL: recovery does not look into entries */
+    storage_peek_fn peek;          /* NULL: no blocks are kept, and the functions for them must not be called */
 };
 
 struct storage_identity {
@@ -89,6 +93,10 @@ int storage_recover(struct storage *s, struct driver_recovered *ret_recovered, c
 /* Forgets that the log has lost its end. Blocks until that is durable. */
 int storage_accept_loss(struct storage *s);
 
+/* Call it before anything of level 3 is stored. From then on blocks are kept, and no earlier release opens the
+ * directory. The first call blocks until that is durable. Returns 0 or -errno. */
+int storage_enter_level_3(struct storage *s);
+
 /* Starts the disk thread. Returns 0 or a negative code. */
 int storage_start(struct storage *s);
 
@@ -122,7 +130,46 @@ struct storage_event {
 /* Takes the next event, in order. Returns 1, or 0 when there is none. */
 int storage_poll(struct storage *s, struct storage_event *ret_event);
 
-/* The disk space that is allocated for the log and the snapshots. */
+/* The disk space that is allocated for the log, the snapshots and the kept blocks. */
 uint64_t storage_disk_bytes(const struct storage *s);
+
+/* ---- kept blocks (keeper.h): those in the log, and from level 3 on those that it has let go ----
+ * Call these after storage_start. None waits for the disk. storage_fd wakes the loop when they have news. */
+
+/* Which blocks to keep, by their numbers. Files go as a whole, so some more stay. */
+struct keep_rule {
+    uint64_t from, head;
+    uint64_t floor;     /* the blocks from this one on stay whatever the limit is, unless the disk is full */
+    uint64_t max_bytes; /* of the files that the log has let go */
+};
+/* Nothing is deleted before the first call. */
+void storage_set_keep_rule(struct storage *s, const struct keep_rule *rule);
+
+struct kept_state {
+    uint64_t changes;       /* rises when blocks come or go */
+    uint64_t lost_number;   /* the highest block that has gone since the last call; 0: none */
+    uint64_t capped_number; /* the highest that has gone for lack of room, since the start */
+    uint64_t damaged_total; /* reads that have failed */
+    uint64_t block_bytes;   /* of all blocks on disk */
+    uint64_t file_bytes;    /* of the files that count for the limit */
+    uint64_t limit_bytes;   /* by the rule, or by the free space if that allows less */
+    uint64_t step_bytes;    /* how much goes at a time */
+    bool is_loading;        /* after a start: not all blocks are found yet */
+    bool is_writing;        /* storage_keep_block is at work */
+};
+struct kept_state storage_take_kept_state(struct storage *s);
+
+/* Damage shows only when the block is read. */
+bool storage_has_block(struct storage *s, const struct block_id *block);
+/* Begins to read a block. storage_take_block gets the answers in order. OC_EFULL: too many are asked for. */
+int storage_read_block(struct storage *s, const struct block_id *block);
+struct storage_block {
+    struct block_id block;
+    struct entry *entry; /* the receiver owns the reference; NULL: the block cannot be read */
+};
+bool storage_take_block(struct storage *s, struct storage_block *ret_block);
+/* Begins to store a block that is not on its way into the log. Takes its own reference. Errors: OC_EFULL, and
+ * OC_EVERSION before storage_enter_level_3. */
+int storage_keep_block(struct storage *s, struct entry *e);
 
 #endif

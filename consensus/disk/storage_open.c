@@ -165,6 +165,7 @@ int storage_open(const struct storage_options *options, struct storage **ret_sto
         return -ENOMEM;
     s->text = ret_text;
     s->is_too_new = options->is_too_new;
+    s->peek = options->peek;
     s->dir_fd = s->lock_fd = s->meta.fd = s->end.fd = -1;
     snprintf(s->dir, sizeof s->dir, "%s", options->dir);
     segments_init(&s->segments, -1, 0, SEGMENT_DEFAULT_BYTES);

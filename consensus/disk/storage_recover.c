@@ -9,6 +9,8 @@
 
 /* Entries up to the snapshot that stay in memory after a start, for slow followers. */
 enum { RECOVER_TRAILING = 64 };
+/* The same from format 3 on. There they are no parts of the snapshot, and to send a snapshot instead is cheap. */
+enum { RECOVER_TRAILING_KEPT = 8 };
 
 /* A snapshot's parts are log entries. If e is one of them, both share one copy in memory. A part that has no term yet
  * gets e's. Takes over the reference to e and returns one. */
@@ -204,7 +206,10 @@ int storage_recover(struct storage *s, struct driver_recovered *ret, char ret_te
     if (rc != 0)
         goto fail;
     uint64_t covered = snapshot != NULL ? snapshot->index : 0;
-    s->keep_from = covered > RECOVER_TRAILING ? covered - RECOVER_TRAILING : 1;
+    bool keeps_blocks = s->identity.version >= IDENTITY_VERSION_KEPT;
+    uint64_t trailing = keeps_blocks ? RECOVER_TRAILING_KEPT : RECOVER_TRAILING;
+    s->keep_from = covered > trailing ? covered - trailing : 1;
+    s->segments.skip_below = keeps_blocks ? s->keep_from : 0;
     rc = read_log(s, snapshot, &loaded);
     if (rc == 0 && s->segments.count == 0 && s->end.file_term != 0) {
         loaded.is_cut = true;

@@ -27,6 +27,7 @@ struct entry {
 
 enum { KEPT_MIN_BYTES = 64 << 10, KEPT_COUNT = 512 };
 #define KEPT_MAX_BYTES ((size_t)48 << 20)
+#define AHEAD_MAX_BYTES ((size_t)4 << 20) /* a larger buffer would keep the loop busy for too long */
 
 /* How much memory an announced payload gets ahead of its bytes. */
 #define ANNOUNCED_STEP_BYTES ((size_t)256 << 10)
@@ -34,27 +35,90 @@ enum { KEPT_MIN_BYTES = 64 << 10, KEPT_COUNT = 512 };
 static struct {
     pthread_mutex_t mutex;
     unsigned count;
-    size_t bytes;
+    size_t bytes, max_bytes;
+    size_t lacked; /* the size of the last buffer that was needed, if there is no second one; else 0 */
     struct {
         uint8_t *buffer;
         size_t room;
-    } list[KEPT_COUNT];
-} kept = {.mutex = PTHREAD_MUTEX_INITIALIZER};
+    } list[KEPT_COUNT]; /* oldest first */
+} kept = {.mutex = PTHREAD_MUTEX_INITIALIZER, .max_bytes = KEPT_MAX_BYTES};
 
-/* Returns a buffer that is large enough, and at most a quarter larger. NULL: there is none. */
+/* With the mutex held. Finds the newest buffer that is large enough, and at most a quarter larger. -1: none. */
+static int find_kept(size_t need)
+{
+    int i = (int)kept.count - 1;
+    while (i >= 0 && (kept.list[i].room < need || kept.list[i].room > need + need / 4))
+        i--;
+    return i;
+}
+
+/* With the mutex held. */
+static uint8_t *remove_kept(unsigned i)
+{
+    uint8_t *buffer = kept.list[i].buffer;
+    kept.bytes -= kept.list[i].room;
+    memmove(&kept.list[i], &kept.list[i + 1], (--kept.count - i) * sizeof kept.list[0]);
+    return buffer;
+}
+
+/* NULL: there is none. */
 static uint8_t *take_kept(size_t need, size_t *ret_room)
 {
     uint8_t *buffer = NULL;
     pthread_mutex_lock(&kept.mutex);
-    for (unsigned i = 0; i < kept.count && buffer == NULL; i++)
-        if (kept.list[i].room >= need && kept.list[i].room <= need + need / 4) {
-            buffer = kept.list[i].buffer;
-            *ret_room = kept.list[i].room;
-            kept.bytes -= *ret_room;
-            kept.list[i] = kept.list[--kept.count];
-        }
+    int i = find_kept(need);
+    if (i >= 0) {
+        *ret_room = kept.list[i].room;
+        buffer = remove_kept((unsigned)i);
+    }
+    kept.lacked = need <= AHEAD_MAX_BYTES && find_kept(need) < 0 ? need : 0;
     pthread_mutex_unlock(&kept.mutex);
     return buffer;
+}
+
+/* The oldest buffers make room: blocks of their size may never come again. */
+static void give_kept(uint8_t *buffer, size_t room)
+{
+    pthread_mutex_lock(&kept.mutex);
+    if (room <= kept.max_bytes) {
+        while (kept.count == KEPT_COUNT || kept.bytes + room > kept.max_bytes)
+            free(remove_kept(0));
+        kept.list[kept.count].buffer = buffer;
+        kept.list[kept.count++].room = room;
+        kept.bytes += room;
+        kept.lacked = find_kept(kept.lacked) < 0 ? kept.lacked : 0;
+        buffer = NULL;
+    }
+    pthread_mutex_unlock(&kept.mutex);
+    free(buffer);
+}
+
+void entry_limit_spare_bytes(size_t bytes)
+{
+    pthread_mutex_lock(&kept.mutex);
+    kept.max_bytes = bytes;
+    pthread_mutex_unlock(&kept.mutex);
+}
+
+size_t entry_lacked_spare_bytes(void)
+{
+    pthread_mutex_lock(&kept.mutex);
+    size_t bytes = kept.lacked;
+    pthread_mutex_unlock(&kept.mutex);
+    return bytes;
+}
+
+void entry_make_spare(void)
+{
+    void *buffer = NULL;
+    pthread_mutex_lock(&kept.mutex);
+    size_t room = kept.lacked;
+    kept.lacked = 0;
+    pthread_mutex_unlock(&kept.mutex);
+    if (room == 0 || posix_memalign(&buffer, ENTRY_ALIGN, room) != 0)
+        return;
+    (void)madvise(buffer, room, MADV_POPULATE_WRITE);
+    give_kept(buffer, room);
 }
 
 static bool buffer_new(struct entry *e)
@@ -90,18 +154,10 @@ static void populate(struct entry *e, size_t until)
 
 static void buffer_free(const struct entry *e)
 {
-    uint8_t *buffer = e->buffer;
-    if (e->room >= KEPT_MIN_BYTES && e->there == e->room) {
-        pthread_mutex_lock(&kept.mutex);
-        if (kept.count < KEPT_COUNT && kept.bytes + e->room <= KEPT_MAX_BYTES) {
-            kept.list[kept.count].buffer = buffer;
-            kept.list[kept.count++].room = e->room;
-            kept.bytes += e->room;
-            buffer = NULL;
-        }
-        pthread_mutex_unlock(&kept.mutex);
-    }
-    free(buffer);
+    if (e->room >= KEPT_MIN_BYTES && e->there == e->room)
+        give_kept(e->buffer, e->room);
+    else
+        free(e->buffer);
 }
 
 struct entry *entry_new_announced(enum entry_type type, uint64_t term, size_t len)
@@ -136,6 +192,14 @@ size_t entry_room(struct entry *e, size_t have)
     if (at >= e->there)
         populate(e, (at + ANNOUNCED_STEP_BYTES) & ~(size_t)(ENTRY_ALIGN - 1));
     return (e->there < end ? e->there : end) - at;
+}
+
+bool entry_shorten(struct entry *e, size_t len)
+{
+    if (len > e->len || ENTRY_HEADER_BYTES + len <= e->bytes - ENTRY_ALIGN)
+        return false;
+    e->len = len;
+    return true;
 }
 
 struct entry *entry_ref(struct entry *e)

@@ -23,6 +23,8 @@ struct entry *entry_new(enum entry_type type, uint64_t term, size_t len);
 struct entry *entry_new_announced(enum entry_type type, uint64_t term, size_t len);
 /* How many bytes may be written after the payload's first `have` bytes: at least 1. `have` is less than its length. */
 size_t entry_room(struct entry *e, size_t have);
+/* For an entry that was read with its padding. False: the record of that length would have another size. */
+bool entry_shorten(struct entry *e, size_t len);
 struct entry *entry_ref(struct entry *e);
 void entry_unref(struct entry *e); /* accepts NULL */
 
@@ -37,6 +39,13 @@ uint64_t entry_term(const struct entry *e);
 void entry_set_term(struct entry *e, uint64_t term);
 /* The whole buffer, for the disk writer. Its size is a multiple of ENTRY_ALIGN. */
 uint8_t *entry_buffer(struct entry *e, size_t *ret_bytes);
+
+/* The buffers of large entries are used again, because new memory takes longer than all that is done with it. */
+void entry_limit_spare_bytes(size_t bytes);
+/* The size of the buffer that one more entry like the last large one would lack; 0: none. */
+size_t entry_lacked_spare_bytes(void);
+/* Gets that buffer now. Call it when nobody is waiting. */
+void entry_make_spare(void);
 
 /* In place of a log's last index: that log may have had any entry of its term. */
 #define LOG_END_UNKNOWN UINT64_MAX

@@ -12,6 +12,8 @@
 #define LEVEL_HIGHEST 3
 /* Every release that can share a cluster with this one knows this level. Never raise it with LEVEL_HIGHEST. */
 #define LEVEL_COMMON 2
+/* From this level on, blocks are kept on disk and members ask each other for them. */
+#define LEVEL_KEPT_BLOCKS 3
 
 /* What this server announces. max_level: --raft.max-level; 0: not set. */
 static inline unsigned level_announce(uint64_t max_level)

@@ -11,8 +11,8 @@
 #include <stdint.h>
 
 #define SNAPSHOT_PARTS_MAX 2048
-/* The largest window, and what a snapshot adds to it. */
-#define SNAPSHOT_MAX_BYTES ((size_t)WINDOW_BYTES_MAX + ((size_t)1 << 20))
+/* The largest window, the record of the chain, and what a snapshot adds to them. */
+#define SNAPSHOT_MAX_BYTES ((size_t)WINDOW_BYTES_MAX + ENTRY_PAYLOAD_MAX_BYTES + ((size_t)1 << 20))
 
 struct snapshot {
     int refs;

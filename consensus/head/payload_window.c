@@ -1,4 +1,5 @@
 #include "consensus/head/payload_window.h"
+#include "consensus/entries/level.h"
 #include "shared/base/crc32c.h"
 #include "shared/base/err.h"
 
@@ -8,17 +9,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-struct slot {
-    struct window_item item;
-    struct entry *entry;
-};
-
 struct window {
     unsigned limit;
     size_t limit_bytes;
     unsigned first, count; /* slots in use, circular */
+    unsigned released;     /* so many of the oldest have no entry */
     size_t bytes;
-    struct slot *slots; /* limit of them */
+    struct window_item *slots; /* limit of them */
     struct chain_record *record;
 };
 
@@ -38,28 +35,30 @@ struct window *window_new(unsigned payloads, size_t bytes)
     return w;
 }
 
-static struct slot *slot_at(const struct window *w, unsigned i)
+static struct window_item *slot_at(const struct window *w, unsigned i)
 {
     unsigned at = w->first + i; /* i <= count <= limit */
     return &w->slots[at < w->limit ? at : at - w->limit];
 }
 
-static void release(struct window *w, struct slot *s)
+static void drop(struct window *w, struct window_item *s)
 {
-    w->bytes -= s->item.record_len;
+    w->bytes -= s->record_len;
     entry_unref(s->entry);
     w->count--;
 }
 
 static void drop_oldest(struct window *w)
 {
-    release(w, slot_at(w, 0));
+    drop(w, slot_at(w, 0));
+    w->released -= w->released > 0;
     w->first = w->first + 1 < w->limit ? w->first + 1 : 0;
 }
 
 static void drop_newest(struct window *w)
 {
-    release(w, slot_at(w, w->count - 1));
+    drop(w, slot_at(w, w->count - 1));
+    w->released = w->released < w->count ? w->released : w->count;
 }
 
 void window_free(struct window *w)
@@ -73,16 +72,18 @@ void window_free(struct window *w)
     free(w);
 }
 
-/* Makes this block the head, and drops the oldest ones if a limit is reached. Takes its own reference. */
+/* Makes this block the head, and drops the oldest ones if a limit is reached. Takes its own reference to e,
+ * which is NULL for a released block. */
 static void push(struct window *w, uint64_t index, const struct proposal *p, struct entry *e)
 {
     while (w->count == w->limit || (w->count > 0 && w->bytes + p->record_len > w->limit_bytes))
         drop_oldest(w);
-    struct slot *s = slot_at(w, w->count);
-    s->item = (struct window_item){.block = p->block, .index = index, .record = p->record, .record_len = p->record_len};
-    memcpy(s->item.parent_hash, p->parent_hash, HASH_SIZE);
-    s->item.origin = p->origin;
-    s->entry = entry_ref(e);
+    struct window_item *s = slot_at(w, w->count);
+    *s = (struct window_item){.block = p->block, .index = index, .record = p->record, .record_len = p->record_len};
+    if (e != NULL)
+        s->entry = entry_ref(e);
+    else
+        w->released++;
     w->count++;
     w->bytes += p->record_len;
 }
@@ -108,7 +109,7 @@ struct chain_record *window_record(const struct window *w)
 
 const struct block_id *window_head(const struct window *w)
 {
-    return w->count > 0 ? &slot_at(w, w->count - 1)->item.block : NULL;
+    return w->count > 0 ? &slot_at(w, w->count - 1)->block : NULL;
 }
 
 unsigned window_count(const struct window *w)
@@ -123,34 +124,67 @@ size_t window_bytes(const struct window *w)
 
 const struct window_item *window_at(const struct window *w, unsigned i)
 {
-    return i < w->count ? &slot_at(w, i)->item : NULL;
+    return i < w->count ? slot_at(w, i) : NULL;
 }
 
 const struct window_item *window_find_number(const struct window *w, uint64_t number)
 {
     for (unsigned i = w->count; i-- > 0;)
-        if (slot_at(w, i)->item.block.number == number)
-            return &slot_at(w, i)->item;
+        if (slot_at(w, i)->block.number == number)
+            return slot_at(w, i);
     return NULL;
 }
 
 const struct window_item *window_find_hash(const struct window *w, const uint8_t hash[HASH_SIZE])
 {
     for (unsigned i = w->count; i-- > 0;)
-        if (memcmp(slot_at(w, i)->item.block.hash, hash, HASH_SIZE) == 0)
-            return &slot_at(w, i)->item;
+        if (memcmp(slot_at(w, i)->block.hash, hash, HASH_SIZE) == 0)
+            return slot_at(w, i);
     return NULL;
 }
 
+const struct window_item *window_oldest_held(const struct window *w)
+{
+    return window_at(w, w->released);
+}
+
+static bool has_level_3(const struct window *w)
+{
+    return chain_record_level(w->record) >= LEVEL_KEPT_BLOCKS;
+}
+
+bool window_release_oldest(struct window *w)
+{
+    if (!has_level_3(w) || w->released + 1 >= w->count)
+        return false;
+    struct window_item *s = slot_at(w, w->released++);
+    entry_unref(s->entry);
+    s->entry = NULL;
+    s->record = NULL;
+    return true;
+}
+
+bool window_peek_block(const uint8_t *start, size_t len, struct block_id *ret_block)
+{
+    struct payload_record_header h;
+    if (len < PROPOSAL_HEADER_BYTES + sizeof h)
+        return false;
+    memcpy(&h, start + PROPOSAL_HEADER_BYTES, sizeof h);
+    ret_block->number = le64toh(h.block_number);
+    memcpy(ret_block->hash, h.block_hash, HASH_SIZE);
+    return le32toh(h.magic) == PAYLOAD_RECORD_MAGIC;
+}
+
 /* ---- snapshots ----
- * The first part is a head with one item for each payload, oldest first. After it comes one part for each item: the
- * payload of its entry (proposal header and record). All integers are little-endian. */
+ * The first part is a head with one item for each block of the window, oldest first. In version 3, the record of the
+ * chain comes next. Then there is one part for each item that is not released: the payload of its entry (proposal
+ * header and record). All integers are little-endian. */
 
 #define SNAPSHOT_MAGIC 0x31575756u
 
 struct head_item {
     uint64_t index;
-    uint32_t bytes, crc;
+    uint32_t bytes, crc; /* of the entry. Released: crc is 0 */
 };
 
 struct head {
@@ -160,97 +194,174 @@ struct head {
     uint32_t crc; /* of all items; the seed is their count */
 };
 _Static_assert(sizeof(struct head_item) == 16 && sizeof(struct head) == 16, "layout of the head");
-_Static_assert(WINDOW_PAYLOADS_MAX < SNAPSHOT_PARTS_MAX &&
-                   WINDOW_BYTES_MAX + sizeof(struct head) +
+_Static_assert(WINDOW_PAYLOADS_MAX + 1 < SNAPSHOT_PARTS_MAX && WINDOW_PAYLOADS_MAX <= RECORD_BLOCKS_MIN &&
+                   WINDOW_BYTES_MAX + ENTRY_PAYLOAD_MAX_BYTES + sizeof(struct head) +
                            (size_t)WINDOW_PAYLOADS_MAX * (sizeof(struct head_item) + PROPOSAL_HEADER_BYTES) <=
                        SNAPSHOT_MAX_BYTES,
                "every window fits into a snapshot");
 
-static struct entry *make_head(const struct window *w)
+/* Where the items begin that the record has. A faulty leader may have replaced a block by one with another parent. */
+static unsigned first_recorded(const struct window *w)
 {
-    struct entry *e = entry_new(ENTRY_COMMAND, 0, sizeof(struct head) + w->count * sizeof(struct head_item));
+    unsigned first = w->count;
+    while (first > 0 && chain_record_has(w->record, &slot_at(w, first - 1)->block))
+        first--;
+    return first;
+}
+
+static struct entry *make_head(const struct window *w, unsigned first, uint16_t version)
+{
+    unsigned count = w->count - first;
+    struct entry *e = entry_new(ENTRY_COMMAND, 0, sizeof(struct head) + count * sizeof(struct head_item));
     if (e == NULL)
         return NULL;
     uint8_t *items = entry_payload(e) + sizeof(struct head);
-    for (unsigned i = 0; i < w->count; i++) {
-        const struct slot *s = slot_at(w, i);
-        struct head_item item = {.index = htole64(s->item.index),
-                                 .bytes = htole32((uint32_t)entry_len(s->entry)),
-                                 .crc = htole32(entry_crc(s->entry))};
+    for (unsigned i = 0; i < count; i++) {
+        const struct window_item *s = slot_at(w, first + i);
+        size_t bytes = s->entry != NULL ? entry_len(s->entry) : PROPOSAL_HEADER_BYTES + s->record_len;
+        struct head_item item = {.index = htole64(s->index),
+                                 .bytes = htole32((uint32_t)bytes),
+                                 .crc = htole32(s->entry != NULL ? entry_crc(s->entry) : 0)};
         memcpy(items + i * sizeof item, &item, sizeof item);
     }
     const struct head head = {.magic = htole32(SNAPSHOT_MAGIC),
-                              .version = htole16(WINDOW_SNAPSHOT_VERSION),
-                              .count = htole32(w->count),
-                              .crc = htole32(crc32c(w->count, items, w->count * sizeof(struct head_item)))};
+                              .version = htole16(version),
+                              .count = htole32(count),
+                              .crc = htole32(crc32c(count, items, count * sizeof(struct head_item)))};
     memcpy(entry_payload(e), &head, sizeof head);
     return e;
 }
 
+/* Takes over the reference. */
+static int add_new_part(struct snapshot *s, struct entry *part)
+{
+    int rc = part != NULL ? snapshot_add_part(s, part) : -ENOMEM;
+    entry_unref(part);
+    return rc;
+}
+
 int window_save(const struct window *w, struct snapshot *s)
 {
-    struct entry *head = make_head(w);
-    if (head == NULL)
-        return -ENOMEM;
-    int rc = snapshot_add_part(s, head);
-    entry_unref(head);
-    for (unsigned i = 0; i < w->count && rc == 0; i++)
+    bool has_record = has_level_3(w);
+    unsigned first = has_record ? first_recorded(w) : 0;
+    int rc = add_new_part(s, make_head(w, first, has_record ? WINDOW_SNAPSHOT_VERSION : WINDOW_SNAPSHOT_VERSION_PLAIN));
+    if (rc == 0 && has_record)
+        rc = add_new_part(s, chain_record_save(w->record));
+    for (unsigned i = first > w->released ? first : w->released; i < w->count && rc == 0; i++)
         rc = snapshot_add_part(s, slot_at(w, i)->entry);
     return rc;
+}
+
+/* Returns 0 if the part is no head. */
+static unsigned version_of(struct entry *part)
+{
+    struct head head;
+    if (entry_len(part) < sizeof head)
+        return 0;
+    memcpy(&head, entry_payload(part), sizeof head);
+    return le32toh(head.magic) == SNAPSHOT_MAGIC ? le16toh(head.version) : 0;
+}
+
+bool window_snapshot_has_record(const struct snapshot *s)
+{
+    return s->part_count > 0 && version_of(s->parts[0]) >= WINDOW_SNAPSHOT_VERSION;
 }
 
 /* Checks the head against the parts. Returns the number of items or a negative code. */
 static int check_head(const struct snapshot *s)
 {
     struct head head;
-    if (s->part_count == 0 || entry_len(s->parts[0]) < sizeof head)
+    unsigned version = s->part_count > 0 ? version_of(s->parts[0]) : 0;
+    if (version == 0)
         return OC_ECORRUPT;
     memcpy(&head, entry_payload(s->parts[0]), sizeof head);
-    if (le32toh(head.magic) != SNAPSHOT_MAGIC || head.zero != 0)
+    if (head.zero != 0)
         return OC_ECORRUPT;
-    if (le16toh(head.version) != WINDOW_SNAPSHOT_VERSION)
+    if (version != WINDOW_SNAPSHOT_VERSION && version != WINDOW_SNAPSHOT_VERSION_PLAIN)
         return OC_EVERSION;
     uint32_t count = le32toh(head.count);
     size_t bytes = count * sizeof(struct head_item);
-    if (count > WINDOW_PAYLOADS_MAX || count != s->part_count - 1 || entry_len(s->parts[0]) != sizeof head + bytes ||
+    bool has_its_parts = version == WINDOW_SNAPSHOT_VERSION
+                             ? count > 0 && s->part_count >= 2 && s->part_count - 2 <= count
+                             : count == s->part_count - 1;
+    if (count > WINDOW_PAYLOADS_MAX || !has_its_parts || entry_len(s->parts[0]) != sizeof head + bytes ||
         le32toh(head.crc) != crc32c(count, entry_payload(s->parts[0]) + sizeof head, bytes))
         return OC_ECORRUPT;
     return (int)count;
 }
 
-/* Adds one part to a window that is being restored. */
-static int restore_item(struct window *w, const struct head_item *item, struct entry *e)
+static struct head_item item_of(const struct snapshot *s, unsigned i)
 {
-    struct proposal p;
-    if (entry_len(e) != le32toh(item->bytes) || entry_crc(e) != le32toh(item->crc))
+    struct head_item item;
+    memcpy(&item, entry_payload(s->parts[0]) + sizeof(struct head) + i * sizeof item, sizeof item);
+    return (struct head_item){.index = le64toh(item.index), .bytes = le32toh(item.bytes), .crc = le32toh(item.crc)};
+}
+
+/* Checks that the part is the item's, and that it can follow the window's head. */
+static int decode_part(const struct window *w, const struct head_item *item, struct entry *e, struct proposal *p)
+{
+    const struct block_id *before = window_head(w);
+    if (entry_len(e) != item->bytes || entry_crc(e) != item->crc)
         return OC_ECORRUPT;
-    int rc = proposal_decode(entry_payload(e), entry_len(e), &p);
+    int rc = proposal_decode(entry_payload(e), entry_len(e), p);
+    if (rc != 0 || before == NULL)
+        return rc;
+    bool linked = p->kind != PROPOSAL_EXTEND || memcmp(p->parent_hash, before->hash, HASH_SIZE) == 0;
+    return p->kind < PROPOSAL_ADOPT && p->block.number == before->number + 1 && linked ? 0 : OC_ECORRUPT;
+}
+
+/* The record gets only what the payloads tell. */
+static int restore_plain(struct window *w, const struct snapshot *s, unsigned count)
+{
+    for (unsigned i = 0; i < count; i++) {
+        struct head_item item = item_of(s, i);
+        struct proposal p;
+        int rc = decode_part(w, &item, s->parts[i + 1], &p);
+        if (rc != 0)
+            return rc;
+        chain_record_apply(w->record, &p);
+        push(w, item.index, &p, s->parts[i + 1]);
+    }
+    return 0;
+}
+
+static int restore_with_record(struct window *w, const struct snapshot *s, unsigned count)
+{
+    struct chain_record *record;
+    int rc = chain_record_load(s->parts[1], &record);
     if (rc != 0)
         return rc;
-    if (w->count > 0) {
-        const struct block_id *before = window_head(w);
-        bool linked = p.kind != PROPOSAL_EXTEND || memcmp(p.parent_hash, before->hash, HASH_SIZE) == 0;
-        if (p.kind >= PROPOSAL_ADOPT || p.block.number != before->number + 1 || !linked)
+    chain_record_free(w->record);
+    w->record = record;
+    const struct block_id *head = chain_record_head(record);
+    if (head == NULL || !has_level_3(w) || head->number - chain_record_first(record) < count - 1)
+        return OC_ECORRUPT;
+    for (unsigned i = 0; i < count; i++) {
+        struct head_item item = item_of(s, i);
+        struct entry *e = count - i <= s->part_count - 2 ? s->parts[s->part_count - (count - i)] : NULL;
+        struct block_id block = {.number = head->number - (count - 1 - i)};
+        memcpy(block.hash, chain_record_hash(record, block.number), HASH_SIZE);
+        struct proposal p = {.block = block, .record_len = item.bytes - PROPOSAL_HEADER_BYTES};
+        if (item.bytes < PROPOSAL_HEADER_BYTES || item.bytes > ENTRY_PAYLOAD_MAX_BYTES)
             return OC_ECORRUPT;
+        rc = e != NULL ? decode_part(w, &item, e, &p) : 0;
+        if (rc != 0 || !block_id_equal(&p.block, &block))
+            return rc != 0 ? rc : OC_ECORRUPT;
+        push(w, item.index, &p, e);
     }
-    chain_record_apply(w->record, &p);
-    push(w, le64toh(item->index), &p, e);
     return 0;
 }
 
 int window_restore(struct window *w, const struct snapshot *s)
 {
-    struct head_item item;
-    int count = check_head(s), rc = 0;
+    int count = check_head(s);
     if (count < 0)
         return count;
     struct window *fresh = window_new(w->limit, w->limit_bytes);
     if (fresh == NULL)
         return -ENOMEM;
-    for (unsigned i = 0; i < (unsigned)count && rc == 0; i++) {
-        memcpy(&item, entry_payload(s->parts[0]) + sizeof(struct head) + i * sizeof item, sizeof item);
-        rc = restore_item(fresh, &item, s->parts[i + 1]);
-    }
+    int rc = window_snapshot_has_record(s) ? restore_with_record(fresh, s, (unsigned)count)
+                                           : restore_plain(fresh, s, (unsigned)count);
     if (rc == 0) {
         struct window old = *w;
         *w = *fresh;
@@ -271,12 +382,12 @@ int window_check_snapshot(const struct window *w, const struct snapshot *s)
         rc = OC_ECORRUPT;
     uint64_t before = 0;
     for (unsigned i = 0; i < scratch->count && rc == 0; i++) {
-        const struct slot *item = slot_at(scratch, i);
-        if (item->item.index <= before || item->item.index > s->index)
+        const struct window_item *item = slot_at(scratch, i);
+        if (item->index <= before || item->index > s->index)
             rc = OC_ECORRUPT;
-        else
+        else if (item->entry != NULL)
             rc = proposal_check(entry_payload(item->entry), entry_len(item->entry));
-        before = item->item.index;
+        before = item->index;
     }
     window_free(scratch);
     return rc;
@@ -284,13 +395,11 @@ int window_check_snapshot(const struct window *w, const struct snapshot *s)
 
 bool window_is_too_new(struct entry *e, char ret_text[TEXT_SIZE])
 {
-    struct head head;
-    if (entry_type(e) != ENTRY_COMMAND || entry_len(e) < sizeof head)
+    if (entry_type(e) != ENTRY_COMMAND)
         return false;
-    memcpy(&head, entry_payload(e), sizeof head);
-    if (le32toh(head.magic) != SNAPSHOT_MAGIC)
+    unsigned version = version_of(e);
+    if (version == 0)
         return proposal_is_too_new(entry_payload(e), entry_len(e), ret_text);
-    snprintf(ret_text, TEXT_SIZE, "has version %u, and this release reads up to %d", le16toh(head.version),
-             WINDOW_SNAPSHOT_VERSION);
-    return le16toh(head.version) > WINDOW_SNAPSHOT_VERSION;
+    snprintf(ret_text, TEXT_SIZE, "has version %u, and this release reads up to %d", version, WINDOW_SNAPSHOT_VERSION);
+    return version > WINDOW_SNAPSHOT_VERSION;
 }

@@ -255,10 +255,22 @@ static bool report_progress(const struct peer *peer)
     return true;
 }
 
+/* Only members get and give kept blocks. */
+static int on_kept(const struct conn *c, const struct frame *f)
+{
+    const struct peers_events *events = &c->peers->events;
+    if (peers_find(c->peers, c->hello.raft_id) == NULL)
+        return 0;
+    if (f->kind == FRAME_BLOCK)
+        return events->block(events->ctx, c->hello.raft_id, f->block.number, f->kept);
+    events->wanted(events->ctx, c->hello.raft_id, &f->block);
+    return 0;
+}
+
 static int on_frame(struct conn *c, struct frame *f)
 {
     struct peers *p = c->peers;
-    bool is_log_kind = f->kind <= WIRE_TIMEOUT_NOW && conn_is_log_msg(&f->msg);
+    bool is_log_kind = f->kind == FRAME_BLOCK || (f->kind <= WIRE_TIMEOUT_NOW && conn_is_log_msg(&f->msg));
     if (!c->is_up) {
         if (f->kind == FRAME_HELLO && c->hello.raft_id == 0)
             return on_hello(c, &f->hello);
@@ -288,6 +300,8 @@ static int on_frame(struct conn *c, struct frame *f)
         on_record(c, &f->record);
     } else if (f->kind == FRAME_PROGRESS) {
         (void)report_progress(peers_find(p, c->hello.raft_id));
+    } else if (f->kind == FRAME_WANT || f->kind == FRAME_BLOCK) {
+        return on_kept(c, f);
     } else {
         p->sender = c;
         int rc = p->events.receive(p->events.ctx, c->hello.raft_id, &f->msg);
@@ -328,6 +342,7 @@ int conn_take_bytes(struct conn *c, size_t n)
     if (rc > 0) {
         rc = on_frame(c, &f);
         wire_msg_clear(&f.msg);
+        entry_unref(f.kept);
     }
     if (rc >= 0 || c->is_closed || !conn_may_log_refusal(c))
         return rc;

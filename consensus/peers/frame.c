@@ -350,6 +350,23 @@ void frame_put_proof(struct frame_out *out, const struct frame_token *token)
     finish_small(out, (struct frame_fields){.kind = FRAME_PROOF}, &l);
 }
 
+void frame_put_want(struct frame_out *out, const struct block_id *block)
+{
+    struct layout l = {out->small, true};
+    struct block_id b = *block;
+    bytes(&l, b.hash, HASH_SIZE);
+    finish_small(out, (struct frame_fields){.kind = FRAME_WANT, .a = b.number}, &l);
+}
+
+void frame_put_block(struct frame_out *out, uint64_t number, struct entry *e)
+{
+    const struct frame_fields f = {.kind = FRAME_BLOCK, .a = number};
+    if (e != NULL)
+        finish(out, f, entry_payload(e), entry_len(e), entry_crc(e));
+    else
+        finish(out, f, NULL, 0, 0);
+}
+
 /* ---- reading ---- */
 
 static struct layout reader(const uint8_t *data)

@@ -37,6 +37,8 @@ enum frame_kind {
     FRAME_RECORD,
     FRAME_PROGRESS, /* the sender is still receiving a payload from the other side */
     FRAME_PROOF,    /* the token that the other side sent to this server's address */
+    FRAME_WANT,     /* level 3: asks for a kept block {a: number}; the payload is its hash */
+    FRAME_BLOCK,    /* level 3: the answer {a: number}; the payload is its entry, or empty if the sender lacks it */
 };
 
 /* 128 random bits. All zero: no token. */
@@ -117,6 +119,8 @@ void frame_put_refuse(struct frame_out *out, const char *text);
 void frame_put_record(struct frame_out *out, const struct frame_record *record);
 void frame_put_progress(struct frame_out *out);
 void frame_put_proof(struct frame_out *out, const struct frame_token *token);
+void frame_put_want(struct frame_out *out, const struct block_id *block);
+void frame_put_block(struct frame_out *out, uint64_t number, struct entry *e); /* e may be NULL */
 
 /* ---- receiving ---- */
 
@@ -128,7 +132,9 @@ struct frame {
         struct frame_record record;
         char text[TEXT_SIZE];     /* of REFUSE */
         struct frame_token token; /* of PROOF */
+        struct block_id block;    /* of WANT. BLOCK has only the number */
     };
+    struct entry *kept; /* of BLOCK, or NULL; the receiver owns it */
 };
 
 /* Puts frames together from a byte stream. Payloads go straight to their final buffer. */

@@ -103,6 +103,8 @@ static bool is_allowed(const struct frame_fields *f)
         [FRAME_RECORD] = {true, 0, RECORD_MIN_BYTES, FRAME_SMALL_MAX_BYTES},
         [FRAME_PROGRESS] = {true, 0, 0, 0},
         [FRAME_PROOF] = {true, 0, TOKEN_BYTES, TOKEN_BYTES},
+        [FRAME_WANT] = {true, 0, HASH_SIZE, HASH_SIZE},
+        [FRAME_BLOCK] = {true, 0, 0, ENTRY_PAYLOAD_MAX_BYTES},
     };
     if (f->kind >= sizeof KINDS / sizeof KINDS[0] || !KINDS[f->kind].exists ||
         (f->flags & ~KINDS[f->kind].flags) != 0 || f->payload_len < KINDS[f->kind].least ||
@@ -129,7 +131,8 @@ static bool is_in_scope(const struct frame_receiver *r)
     case FRAMES_GREETING:
         return f->kind == FRAME_HELLO || f->kind == FRAME_REFUSE || f->kind == FRAME_PROOF;
     case FRAMES_SMALL:
-        return f->kind != FRAME_SNAPSHOT && f->kind != FRAME_CHUNK && !(f->flags & FLAG_ENTRY);
+        return f->kind != FRAME_SNAPSHOT && f->kind != FRAME_CHUNK && f->kind != FRAME_BLOCK &&
+               !(f->flags & FLAG_ENTRY);
     case FRAMES_ALL:
         break;
     }
@@ -170,8 +173,10 @@ static int begin_payload(struct frame_receiver *r)
     r->target_at = 0;
     if (f->kind == FRAME_CHUNK)
         return begin_chunk(r);
-    if (f->kind == WIRE_APPEND && (f->flags & FLAG_ENTRY)) {
-        r->entry = entry_new_announced((enum entry_type)f->entry_type, f->d, f->payload_len);
+    bool is_block = f->kind == FRAME_BLOCK && f->payload_len > 0;
+    if (is_block || (f->kind == WIRE_APPEND && (f->flags & FLAG_ENTRY))) {
+        r->entry = is_block ? entry_new_announced(ENTRY_COMMAND, 0, f->payload_len)
+                            : entry_new_announced((enum entry_type)f->entry_type, f->d, f->payload_len);
         if (r->entry == NULL)
             return -ENOMEM;
         r->target = r->entry;
@@ -224,6 +229,15 @@ static int end_chunk(struct frame_receiver *r, struct frame *ret)
     return rc == OC_ERANGE ? OC_EPROTO : rc ? rc : end_snapshot(r, ret);
 }
 
+static struct entry *take_entry(struct frame_receiver *r)
+{
+    struct entry *e = r->entry;
+    r->entry = NULL;
+    if (e != NULL)
+        entry_set_crc(e, r->crc);
+    return e;
+}
+
 /* The frame has arrived. Returns 1 with it, 0 for a part of a snapshot, or a negative code. */
 static int complete(struct frame_receiver *r, struct frame *ret)
 {
@@ -254,13 +268,18 @@ static int complete(struct frame_receiver *r, struct frame *ret)
     case FRAME_PROOF:
         ret->token = frame_get_token(r->small);
         break;
+    case FRAME_WANT:
+        ret->block.number = f->a;
+        memcpy(ret->block.hash, r->small, HASH_SIZE);
+        break;
+    case FRAME_BLOCK:
+        ret->block = (struct block_id){.number = f->a};
+        ret->kept = take_entry(r);
+        break;
     default:
         ret->msg = frame_get_msg(f);
-        if (r->entry != NULL) {
-            entry_set_crc(r->entry, r->crc);
-            ret->msg.append.entry = r->entry;
-            r->entry = NULL;
-        }
+        if (r->entry != NULL)
+            ret->msg.append.entry = take_entry(r);
         break;
     }
     ret->kind = f->kind;

@@ -196,6 +196,22 @@ void peers_send(struct peers *p, uint64_t id, const struct wire_msg *msg)
         }
 }
 
+void peers_want_block(struct peers *p, uint64_t id, const struct block_id *block)
+{
+    struct frame_out out = {.payload_len = 0};
+    const struct peer *peer = peers_find(p, id);
+    frame_put_want(&out, block);
+    if (peer != NULL && peer->control.state == DIAL_UP && peer->proposal_level >= LEVEL_KEPT_BLOCKS)
+        conn_send_small(peer->control.conn, &out);
+}
+
+void peers_send_block(struct peers *p, uint64_t id, uint64_t number, struct entry *e)
+{
+    const struct peer *peer = peers_find(p, id);
+    if (peer != NULL && peer->log.state == DIAL_UP && peer->proposal_level >= LEVEL_KEPT_BLOCKS)
+        conn_send_block(peer->log.conn, number, e);
+}
+
 void peers_set_record(struct peers *p, const struct msg_self_record *record)
 {
     bool is_news =

@@ -1,7 +1,7 @@
 /* Connections to the other conductors. This server dials two connections to each member. The control connection carries
- * urgent messages: votes, heartbeats, results and self records. The log connection carries entries and snapshots, so
- * that large payloads delay nothing urgent. A server that is not in the configuration yet gets its answers on the
- * connection that it dialed.
+ * urgent messages: votes, heartbeats, results and self records. The log connection carries entries, snapshots and kept
+ * blocks, so that large payloads delay nothing urgent. A server that is not in the configuration yet gets its answers
+ * on the connection that it dialed.
  *
  * Queues have a size limit. Messages that do not fit are dropped; Raft sends them again. Nothing is accepted before a
  * valid hello. A connection under a member's name also needs a proof (prove_address.c). */
@@ -30,6 +30,10 @@ struct peers_events {
      * member. */
     void (*added_elsewhere)(void *ctx);
     void (*progress)(void *ctx, uint64_t id); /* it is sending a large payload, or receiving ours */
+    void (*wanted)(void *ctx, uint64_t from_id, const struct block_id *block); /* a member asks for a kept block */
+    /* A member's answer, maybe to no question. Borrows e; NULL: it lacks the block. A negative code closes the
+     * connection. */
+    int (*block)(void *ctx, uint64_t from_id, uint64_t number, struct entry *e);
     /* A server has probed this one. Without TLS, its hello is only a claim. May be NULL. */
     void (*probed)(void *ctx, const struct frame_hello *hello);
 };
@@ -58,6 +62,10 @@ void peers_set_cluster_id(struct peers *p, const uint8_t cluster_id[CLUSTER_ID_B
  * server. */
 void peers_sync(struct peers *p, const struct membership *m, bool is_uncommitted);
 void peers_send(struct peers *p, uint64_t id, const struct wire_msg *msg);
+/* Ask a member for a kept block, and answer it; e is NULL if this server lacks the block. Both are dropped if the
+ * member is not connected or is below level 3. An answer is also dropped if it would hold up much else. */
+void peers_want_block(struct peers *p, uint64_t id, const struct block_id *block);
+void peers_send_block(struct peers *p, uint64_t id, uint64_t number, struct entry *e);
 /* Does what is due now or very soon. Call it before the loop sleeps, which may last until peers_deadline_ms. */
 void peers_tick(struct peers *p, uint64_t now_ms);
 uint64_t peers_deadline_ms(const struct peers *p);

@@ -199,6 +199,7 @@ void peers_close_silent(struct peers *p, uint64_t now_ms);
 /* Whether a message belongs on the log connection: entries and snapshots do. */
 bool conn_is_log_msg(const struct wire_msg *msg);
 void conn_send_msg(struct conn *c, const struct wire_msg *msg);
+void conn_send_block(struct conn *c, uint64_t number, struct entry *e);
 void conn_forget_snapshot(struct conn *c);
 
 /* ---- socket_io.c ---- */

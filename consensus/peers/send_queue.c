@@ -7,6 +7,7 @@
 #include <string.h>
 
 #define LOG_QUEUE_MAX_BYTES ((size_t)64 << 20)
+#define BLOCK_QUEUE_MAX_BYTES ((size_t)8 << 20) /* a kept block leaves the rest to entries */
 #define CONTROL_QUEUE_MAX_BYTES ((size_t)1 << 20)
 #define ANSWER_QUEUE_MAX_BYTES ((size_t)64 << 10) /* on accepted connections, whose other side may never read */
 
@@ -68,6 +69,18 @@ static void send_entry(struct conn *c, const struct wire_msg *msg)
         return;
     if (frame_put_msg(&out, msg) == 0)
         send_payload(c, &out, entry_ref(e), NULL);
+}
+
+void conn_send_block(struct conn *c, uint64_t number, struct entry *e)
+{
+    struct frame_out out = {.payload_len = 0};
+    if (c->snapshot != NULL || conn_queued_bytes(c) > BLOCK_QUEUE_MAX_BYTES)
+        return;
+    frame_put_block(&out, number, e);
+    if (e != NULL)
+        send_payload(c, &out, entry_ref(e), NULL);
+    else
+        conn_send_small(c, &out);
 }
 
 /* Queues the next chunks of the snapshot. on_sent goes on from there. */

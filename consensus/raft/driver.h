@@ -60,7 +60,7 @@ struct wire_msg {
 /* Releases the message's entry or snapshot, and clears the message. */
 void wire_msg_clear(struct wire_msg *m);
 
-/* ---- callbacks. They must not call the driver, except for the functions under "state" below. ---- */
+/* ---- callbacks. They must not call the driver, except for driver_limit_log and those under "state" below. ---- */
 
 struct driver_io {
     void *ctx;
@@ -155,6 +155,9 @@ void driver_peer_connected(struct driver *d, uint64_t now_ms, uint64_t peer_id);
 void driver_set_turn(struct driver *d, uint64_t now_ms, enum driver_turn turn);
 /* When the leader is lost, this server gives that voter a short head start. 0: none. */
 void driver_set_preferred(struct driver *d, uint64_t id);
+
+/* Lowers snapshot_threshold_bytes and trailing_bytes of the options to these. */
+void driver_limit_log(struct driver *d, uint64_t threshold_bytes, uint64_t trailing_bytes);
 
 /* Stops the driver for good, for example because the disk failed. */
 void driver_fail(struct driver *d, int rc, const char *why);

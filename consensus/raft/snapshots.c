@@ -20,6 +20,14 @@ static unsigned count_trailing(const struct driver *d, uint64_t index)
     return n;
 }
 
+void driver_limit_log(struct driver *d, uint64_t threshold_bytes, uint64_t trailing_bytes)
+{
+    if (threshold_bytes < d->options.snapshot_threshold_bytes)
+        d->options.snapshot_threshold_bytes = threshold_bytes;
+    if (trailing_bytes < d->options.trailing_bytes)
+        d->options.trailing_bytes = trailing_bytes;
+}
+
 static bool is_due(const struct driver *d)
 {
     uint64_t since = d->snapshot_index;

@@ -6,19 +6,11 @@
 #include "shared/base/err.h"
 #include "shared/base/fd.h"
 
-/* The loop copies this much in one turn. The whole window could take longer than an election timeout. */
-#define TURN_BYTES ((size_t)2 << 20)
-
-/* Seals a memfd after a write with result rc. Returns the memfd, or closes it and returns a negative code. */
-static int seal(int fd, int rc)
-{
-    if (rc == 0)
-        rc = fd_seal(fd, FD_SEALS_FINAL);
-    if (rc == 0)
-        return fd;
-    fd_close(&fd);
-    return rc;
-}
+/* The loop copies this much in one turn, because a commit may be waiting. */
+#define TURN_BYTES ((size_t)512 << 10)
+/* A longer wait would delay the handover to a member that has the blocks. */
+#define PATIENCE_NS UINT64_C(500000000)
+#define LOOK_AGAIN_NS UINT64_C(5000000)
 
 static void send_error(struct node *n, uint64_t request_id, int rc)
 {
@@ -26,106 +18,164 @@ static void send_error(struct node *n, uint64_t request_id, int rc)
     channels_send_supervisor(n->channels, MSG_EXPORT_RESULT, request_id, &result, -1);
 }
 
-/* Chooses the records, and makes a memfd if there are any. */
-static int begin_copy(const struct window *w, struct payload_export *job)
+static void free_job(struct payload_export *job)
 {
-    const struct msg_export *req = &job->request;
-    struct msg_export_result *result = &job->result;
-    unsigned end = window_count(w);
-    while (req->up_to.number != 0 && end > 0 && !block_id_equal(&window_at(w, end - 1)->block, &req->up_to))
-        end--;
-    result->term = job->wait.term;
-    if (end == 0)
-        return req->up_to.number != 0 ? OC_EUNKNOWN : 0;
-    result->head_valid = 1;
-    result->head = window_at(w, end - 1)->block;
-    unsigned first = end;
-    while (first > 0 && window_at(w, first - 1)->record != NULL &&
-           window_at(w, first - 1)->block.number > req->above_number)
-        first--;
-    unsigned oldest = first;
-    while (oldest < first && window_at(w, oldest)->record == NULL)
-        oldest++;
-    if (oldest == end)
-        return 0;
-    for (unsigned i = oldest; i < end; i = i < first ? first : i + 1) {
-        result->record_count++;
-        result->total_bytes += sizeof(uint64_t) + window_at(w, i)->record_len;
+    fd_close(&job->fd);
+    entry_unref(job->entry);
+    job->entry = NULL;
+    job->state = EXPORT_FREE;
+}
+
+static void answer(struct node *n, struct payload_export *job, int rc)
+{
+    if (job->result.record_count == 0) {
+        fd_close(&job->fd);
+    } else if (job->last.number < job->result.head.number) {
+        job->result.is_partial = 1;
+        job->result.head = job->last;
     }
-    job->number = window_at(w, oldest)->block.number;
-    job->first_number = job->number + (first - oldest);
-    job->fd = fd_make_memfd("op-conductor-export", result->total_bytes);
-    return job->fd < 0 ? job->fd : 0;
-}
-
-static bool has_more(const struct payload_export *job)
-{
-    return job->fd >= 0 && job->number <= job->result.head.number;
-}
-
-/* Writes the next part of the records, each after its length. */
-static int copy_part(const struct window *w, struct payload_export *job)
-{
-    int rc = 0;
-    for (size_t left = TURN_BYTES; rc == 0 && left > 0 && has_more(job);) {
-        const struct window_item *item = window_find_number(w, job->number);
-        /* The window may change between two turns. While it has the last block, those below are the same ones. */
-        if (item == NULL || item->record == NULL || item->record_len <= job->copied_bytes ||
-            window_find_hash(w, job->result.head.hash) == NULL)
-            return OC_ESTALE;
-        uint64_t len = item->record_len;
-        size_t part = len - job->copied_bytes < left ? len - job->copied_bytes : left;
-        if (job->copied_bytes == 0)
-            rc = fd_write_all(job->fd, &len, sizeof len);
-        if (rc == 0)
-            rc = fd_write_all(job->fd, item->record + job->copied_bytes, part);
-        left -= part;
-        job->copied_bytes += part;
-        if (job->copied_bytes == len) {
-            job->copied_bytes = 0;
-            job->number = job->number < job->first_number ? job->first_number : job->number + 1;
-        }
-    }
-    return rc;
-}
-
-/* Copies a part, and answers after the last one. With an error in rc, it answers at once. */
-static void take_turn(struct node *n, struct payload_export *job, int rc)
-{
-    if (rc == 0)
-        rc = copy_part(n->window, job);
-    job->next_turn_ns = rc == 0 && has_more(job) ? clock_mono_ns() : 0;
-    if (job->next_turn_ns != 0)
-        return;
     if (rc == 0 && job->fd >= 0)
         rc = fd_seal(job->fd, FD_SEALS_FINAL);
     if (rc == 0)
         channels_send_supervisor(n->channels, MSG_EXPORT_RESULT, job->wait.request_id, &job->result, job->fd);
     else
         send_error(n, job->wait.request_id, rc);
-    fd_close(&job->fd);
+    free_job(job);
+}
+
+/* The steps below return 1 when the answer is complete, 0 if there is more to do, or a negative code. */
+
+/* Finds the first block. If op-node is further behind than the kept blocks reach, it gets the window at once: its
+ * execution client may find the rest by itself. */
+static int choose(struct node *n, struct payload_export *job, uint64_t now_ns)
+{
+    const struct block_id *head = &job->result.head;
+    uint64_t number = job->request.above_number + 1;
+    if (job->request.above_number >= head->number)
+        return 1;
+    kept_tick(n, now_ns / 1000000);
+    job->has_gap = number < kept_first(n);
+    if (job->has_gap && now_ns < job->patience_ns && fetch_may_bring(n, number)) {
+        job->next_turn_ns = now_ns + LOOK_AGAIN_NS;
+        return 0;
+    }
+    if (job->has_gap) {
+        uint64_t oldest = window_at(n->window, 0)->block.number;
+        number = oldest > kept_first(n) ? oldest : kept_first(n);
+    }
+    if (number > head->number)
+        return 1;
+    if (job->fd < 0)
+        job->fd = fd_make_memfd("op-conductor-export", 0);
+    job->block.number = number;
+    job->state = EXPORT_COPYING;
+    return job->fd < 0 ? job->fd : 0;
+}
+
+/* Sends what there is, or begins again. */
+static int miss_block(struct node *n, struct payload_export *job, uint64_t now_ns)
+{
+    kept_note_missing(&n->kept, job->block.number);
+    job->state = EXPORT_CHOOSING;
+    job->next_turn_ns = now_ns + LOOK_AGAIN_NS;
+    return job->result.record_count > 0;
+}
+
+/* Writes the next part of the block's record, after its length. */
+static int copy_part(struct payload_export *job, size_t *left, uint64_t now_ns)
+{
+    uint64_t len = proposal_entry_record_len(job->entry);
+    size_t part = len - job->copied_bytes < *left ? len - job->copied_bytes : *left;
+    int rc = job->copied_bytes == 0 ? fd_write_all(job->fd, &len, sizeof len) : 0;
+    if (rc == 0)
+        rc = fd_write_all(job->fd, proposal_entry_record(job->entry) + job->copied_bytes, part);
+    *left -= part;
+    job->copied_bytes += part;
+    if (rc != 0 || job->copied_bytes < len)
+        return rc;
+    entry_unref(job->entry);
+    job->entry = NULL;
+    job->copied_bytes = 0;
+    job->last = job->block;
+    job->block.number++;
+    job->result.record_count++;
+    job->result.total_bytes += sizeof len + len;
+    bool is_full = job->result.record_count >= EXPORT_BLOCKS_MAX || job->result.total_bytes >= EXPORT_BYTES_MAX ||
+                   now_ns >= job->patience_ns;
+    return job->last.number == job->result.head.number || (is_full && !job->has_gap);
+}
+
+static int copy(struct node *n, struct payload_export *job, uint64_t now_ns)
+{
+    int rc = 0;
+    for (size_t left = TURN_BYTES; rc == 0 && left > 0;) {
+        if (job->entry == NULL) {
+            rc = kept_name_block(n, job->block.number, &job->block) ? kept_read(n, &job->block, &job->entry)
+                                                                    : OC_EUNKNOWN;
+            if (rc == 0)
+                job->state = EXPORT_READING;
+            if (rc <= 0)
+                return rc == OC_EUNKNOWN ? miss_block(n, job, now_ns) : rc;
+        }
+        rc = copy_part(job, &left, now_ns);
+    }
+    return rc;
+}
+
+static void take_turn(struct node *n, struct payload_export *job, uint64_t now_ns)
+{
+    /* The chain may change between two turns. While it has the last block, those below are the same ones. */
+    int rc = chain_record_has(window_record(n->window), &job->result.head) ? 0 : OC_ESTALE;
+    job->next_turn_ns = now_ns;
+    if (rc == 0 && job->state == EXPORT_CHOOSING)
+        rc = choose(n, job, now_ns);
+    if (rc == 0 && job->state == EXPORT_COPYING)
+        rc = copy(n, job, now_ns);
+    if (rc != 0)
+        answer(n, job, rc < 0 ? rc : 0);
+    else if (job->state == EXPORT_READING)
+        job->next_turn_ns = job->wait.deadline_ns;
 }
 
 static void on_barrier(void *ctx, struct log_wait *w, int rc)
 {
     struct node *n = ctx;
     struct payload_export *job = (struct payload_export *)w;
-    take_turn(n, job, rc == 0 ? begin_copy(n->window, job) : rc);
+    const struct block_id *up_to = &job->request.up_to, *head = up_to->number != 0 ? up_to : window_head(n->window);
+    uint64_t now_ns = clock_mono_ns();
+    job->result.term = w->term;
+    if (rc == 0 && up_to->number != 0 && !chain_record_has(window_record(n->window), up_to))
+        rc = OC_EUNKNOWN;
+    if (rc != 0 || head == NULL) {
+        answer(n, job, rc);
+        return;
+    }
+    job->result.head_valid = 1;
+    job->result.head = *head;
+    job->state = EXPORT_CHOOSING;
+    job->patience_ns = w->deadline_ns > now_ns ? now_ns + (w->deadline_ns - now_ns) / 2 : 0;
+    if (job->patience_ns > now_ns + PATIENCE_NS)
+        job->patience_ns = now_ns + PATIENCE_NS;
+    take_turn(n, job, now_ns);
 }
 
 void export_tick(struct node *n, uint64_t now_ns)
 {
-    for (struct payload_export *job = n->exports; job < n->exports + EXPORTS_IN_FLIGHT_MAX; job++)
-        if (job->next_turn_ns != 0)
-            take_turn(n, job, now_ns < job->wait.deadline_ns ? 0 : OC_EDEADLINE);
+    for (struct payload_export *job = n->exports; job < n->exports + EXPORTS_IN_FLIGHT_MAX; job++) {
+        if (job->state != EXPORT_FREE && now_ns >= job->wait.deadline_ns)
+            answer(n, job, OC_EDEADLINE);
+        else if (job->state == EXPORT_COPYING || (job->state == EXPORT_CHOOSING && now_ns >= job->next_turn_ns))
+            take_turn(n, job, now_ns);
+    }
 }
 
 uint64_t export_deadline_ns(const struct node *n)
 {
+    uint64_t deadline = UINT64_MAX;
     for (unsigned i = 0; i < EXPORTS_IN_FLIGHT_MAX; i++)
-        if (n->exports[i].next_turn_ns != 0)
-            return n->exports[i].next_turn_ns;
-    return UINT64_MAX;
+        if (n->exports[i].state != EXPORT_FREE && n->exports[i].next_turn_ns < deadline)
+            deadline = n->exports[i].next_turn_ns;
+    return deadline;
 }
 
 void export_request(struct node *n, const struct chan_msg *msg)
@@ -133,7 +183,7 @@ void export_request(struct node *n, const struct chan_msg *msg)
     const struct msg_export *req = msg->body;
     struct payload_export *job = n->exports;
     int rc = req->is_local != 0 ? 0 : node_check_leader(n);
-    while (job < n->exports + EXPORTS_IN_FLIGHT_MAX && (job->wait.is_waiting || job->next_turn_ns != 0))
+    while (job < n->exports + EXPORTS_IN_FLIGHT_MAX && (job->wait.is_waiting || job->state != EXPORT_FREE))
         job++;
     if (rc == 0 && job == n->exports + EXPORTS_IN_FLIGHT_MAX)
         rc = OC_EFULL;
@@ -154,20 +204,74 @@ void export_request(struct node *n, const struct chan_msg *msg)
         log_wait_start(&n->waits, &job->wait);
 }
 
+/* ---- single payloads ---- */
+
+/* Without an entry, rc is the answer. */
+static void send_payload(struct node *n, const struct payload_read *read, struct entry *e, int rc)
+{
+    struct msg_payload_result result = {.rc = rc};
+    int fd = -1;
+    if (e != NULL) {
+        result.block = read->block;
+        result.bytes = proposal_entry_record_len(e);
+        fd = fd_make_memfd("op-conductor-payload", result.bytes);
+        result.rc = fd < 0 ? fd : fd_write_all(fd, proposal_entry_record(e), result.bytes);
+        if (result.rc == 0)
+            result.rc = fd_seal(fd, FD_SEALS_FINAL);
+    }
+    channels_send_rpcd(n->channels, MSG_PAYLOAD_RESULT, read->request_id, &result, result.rc == 0 ? fd : -1);
+    fd_close(&fd);
+}
+
 void export_get_payload(struct node *n, const struct chan_msg *msg)
 {
     const struct msg_payload_get *req = msg->body;
-    struct msg_payload_result result = {.rc = OC_EUNKNOWN};
-    const struct window_item *item =
-        req->number ? window_find_number(n->window, req->number) : window_at(n->window, window_count(n->window) - 1);
-    int fd = -1;
-    if (item != NULL && item->record != NULL) {
-        fd = fd_make_memfd("op-conductor-payload", item->record_len);
-        fd = seal(fd, fd < 0 ? fd : fd_write_all(fd, item->record, item->record_len));
-        result.rc = fd < 0 ? fd : 0;
-        result.block = item->block;
-        result.bytes = item->record_len;
+    const struct block_id *head = window_head(n->window);
+    struct payload_read read = {.is_waiting = true, .request_id = msg->request_id};
+    struct entry *e = NULL;
+    int rc = head != NULL && kept_name_block(n, req->number != 0 ? req->number : head->number, &read.block)
+                 ? kept_read(n, &read.block, &e)
+                 : OC_EUNKNOWN;
+    for (unsigned i = 0; rc == 0 && i < EXPORTS_IN_FLIGHT_MAX; i++)
+        if (!n->payload_reads[i].is_waiting) {
+            n->payload_reads[i] = read;
+            return;
+        }
+    send_payload(n, &read, e, rc != 0 ? rc : OC_EFULL);
+    entry_unref(e);
+}
+
+void export_drop_callers(struct node *n)
+{
+    memset(n->payload_reads, 0, sizeof n->payload_reads);
+}
+
+/* ---- both ---- */
+
+void export_take_read(struct node *n, const struct block_id *block, struct entry *e)
+{
+    uint64_t now_ns = clock_mono_ns();
+    for (struct payload_read *read = n->payload_reads; read < n->payload_reads + EXPORTS_IN_FLIGHT_MAX; read++)
+        if (read->is_waiting && block_id_equal(&read->block, block)) {
+            read->is_waiting = false;
+            send_payload(n, read, chain_record_has(window_record(n->window), block) ? e : NULL, OC_EUNKNOWN);
+        }
+    for (struct payload_export *job = n->exports; job < n->exports + EXPORTS_IN_FLIGHT_MAX; job++) {
+        if (job->state != EXPORT_READING || !block_id_equal(&job->block, block))
+            continue;
+        if (e != NULL) {
+            job->state = EXPORT_COPYING;
+            job->entry = entry_ref(e);
+            take_turn(n, job, now_ns);
+        } else if (miss_block(n, job, now_ns) != 0) {
+            answer(n, job, chain_record_has(window_record(n->window), &job->result.head) ? 0 : OC_ESTALE);
+        }
     }
-    channels_send_rpcd(n->channels, MSG_PAYLOAD_RESULT, msg->request_id, &result, fd);
-    fd_close(&fd);
+}
+
+void export_close(struct node *n)
+{
+    for (struct payload_export *job = n->exports; job < n->exports + EXPORTS_IN_FLIGHT_MAX; job++)
+        if (job->state != EXPORT_FREE)
+            free_job(job);
 }

@@ -1,26 +1,40 @@
-/* Hands out payloads in sealed memfds: for op-node the head and all payloads above a height (EXPORT),
+/* Hands out payloads in sealed memfds: for op-node the head and the next batch of payloads above a height (EXPORT),
  * and single payloads for readers (PAYLOAD_GET).
  */
 #ifndef OC_CONSENSUS_REQUESTS_EXPORT_H
 #define OC_CONSENSUS_REQUESTS_EXPORT_H
 
+#include "consensus/entries/entry.h"
 #include "consensus/requests/log_wait.h"
 #include "shared/ipc/chan.h"
 
 #define EXPORTS_IN_FLIGHT_MAX 4
+/* A batch ends when it has reached one of these. */
+#define EXPORT_BLOCKS_MAX 64
+#define EXPORT_BYTES_MAX ((uint64_t)8 << 20)
 
 struct node;
 
 struct payload_export {
     struct log_wait wait; /* for a barrier. Must be first: `done` gets only this. */
+    /* After the barrier. The copy may take many turns of the loop. */
+    enum { EXPORT_FREE, EXPORT_CHOOSING, EXPORT_COPYING, EXPORT_READING } state;
     struct msg_export request;
     struct msg_export_result result;
-    /* The copy, which may take many turns of the loop: */
-    uint64_t next_turn_ns; /* 0: none is under way */
+    uint64_t next_turn_ns;
+    uint64_t patience_ns; /* until then it waits for blocks that this member is about to get, or reads slowly */
+    bool has_gap;         /* this member lacks the next block that op-node needs */
     int fd;
-    uint64_t number;       /* of the block that is being copied … */
-    size_t copied_bytes;   /* … and how much of it is done */
-    uint64_t first_number; /* where to go on after the oldest block */
+    struct block_id block, last; /* the one that is being copied, and the one before */
+    struct entry *entry;         /* of `block`; NULL: not read yet */
+    size_t copied_bytes;
+};
+
+/* A PAYLOAD_GET that waits for the disk. */
+struct payload_read {
+    bool is_waiting;
+    uint64_t request_id;
+    struct block_id block;
 };
 
 /* Handles EXPORT from the supervisor; answers after a barrier in this term. */
@@ -28,7 +42,11 @@ void export_request(struct node *n, const struct chan_msg *msg);
 /* Goes on with large exports. */
 void export_tick(struct node *n, uint64_t now_ns);
 uint64_t export_deadline_ns(const struct node *n); /* UINT64_MAX: none */
-/* Handles PAYLOAD_GET from rpcd; answers at once. */
+/* Handles PAYLOAD_GET from rpcd. */
 void export_get_payload(struct node *n, const struct chan_msg *msg);
+/* Takes what the disk has read. e is borrowed; NULL: the block cannot be read. */
+void export_take_read(struct node *n, const struct block_id *block, struct entry *e);
+void export_drop_callers(struct node *n); /* rpcd is gone */
+void export_close(struct node *n);
 
 #endif

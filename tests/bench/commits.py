@@ -97,5 +97,5 @@ def during_snapshot(figures, quiet, quick):
 
 def disk_use(figures, quiet):
     for n in quiet.cluster.nodes:
-        total = sum(f.stat().st_blocks * 512 for f in (n.raft_dir / n.name).iterdir() if f.is_file())
+        total = sum(f.stat().st_blocks * 512 for f in (n.raft_dir / n.name).iterdir() if f.suffix != ".kept")
         figures.add("disk of one node after the load", total / 2**20, "MiB")

@@ -19,11 +19,11 @@ def windows(figures, bench, directory, payloads, count):
 
 
 def disk_mib(node):
-    return sum(f.stat().st_blocks * 512 for f in (node.raft_dir / node.name).iterdir() if f.is_file()) / 2**20
+    return sum(f.stat().st_blocks * 512 for f in (node.raft_dir / node.name).iterdir() if f.suffix != ".kept") / 2**20
 
 
 def many_commits(figures, bench, directory, count):
-    """Compares commits after 100 blocks with commits after `count` blocks. Nothing may grow."""
+    """Compares commits after 100 blocks with commits after `count` blocks. Only the kept blocks may grow."""
     with QuietCluster(bench, directory, 1) as quiet:
         quiet.commit(1_000, "ssz", 100)
         for name, between in (("early", 0), ("late", count)):

@@ -199,11 +199,11 @@ def costs(figures, name, executable, bin_dir, directory, seconds):
                 figures.add(f"{name}: {load}: {role} PSS", sum(map(pss_mb, of)), "MB")
 
 
-def compare(figures, steps, bench, directory, executable, quick):
+def compare(figures, steps, bench, directory, executable, quick, only_commits=False):
     bin_dir = bench.parent / "bin"
     executables = {"ours": bin_dir / "op-conductor", "peer": executable}
     steps.run("commits and questions, both", lambda: commit_rounds(figures, bench, directory, executables, quick))
-    for name, path in executables.items():
+    for name, path in () if only_commits else executables.items():
         steps.run(f"cost, {name}", functools.partial(
             costs, figures, name, path, bin_dir, directory / f"{name}-cost", 5 if quick else 30))
         steps.run(f"failover, {name}", functools.partial(

@@ -7,6 +7,7 @@ import re
 import subprocess
 
 import encryption
+import kept
 from tools import SIZES, STAGES
 
 # Name, figure, limit: the figure must not be above the limit, or with ">" not below it.
@@ -25,10 +26,11 @@ ABSOLUTE = [
     *((f"flashblock of {kib} KiB to 100 clients, p99", f"flashblock of {kib} KiB to 100 clients p99", 1, "<") for kib in (33, 200)),
     ("memory of a node, idle", "idle: leader all PSS", 25, "<"),
     ("memory of a node, 1 s x 100 KB", "1 s x 100 KB: leader all PSS", 60, "<"),
-    ("memory of a node, 200 ms x 2 MB", "200 ms x 2 MB: leader all PSS", 164, "<"),
+    ("memory of a node, 200 ms x 2 MB", "200 ms x 2 MB: leader all PSS", 80, "<"),
     ("CPU of an idle follower, 1 s blocks", "idle: follower all CPU", 0.5, "<"),
-    ("disk of a node (4 segments + 2 snapshots)", "disk of one node after the load", 4 * 64 + 2 * 65, "<"),
+    ("disk of a node without its kept blocks (4 segments)", "disk of one node after the load", 4 * 64 + 2, "<"),
 ]
+TIMES_GO = {"10 KB": 4, "100 KB": 8, "1 MB": 12}
 RELATIVE = [("10 KB", 3), ("100 KB", 2), ("1 MB", 1.5)]
 
 
@@ -71,7 +73,7 @@ def verdicts(figures):
         low, high = figures.spread(trials if trials in figures.values else figure)
         rows.append((name, f"{value:.4g} {figures.units[figure]}", f"{sign}= {limit:g}", "met" if met else "MISSED",
                      f"{low:.4g} - {high:.4g}"))
-    return rows
+    return rows + kept.verdicts(figures)
 
 
 def table(head, rows):
@@ -144,7 +146,8 @@ def render_beside(figures, about, version):
         spreads = (f"{low:.4g} - {high:.4g}" for low, high in (figures.spread(name), figures.spread(other)))
         rows.append((what, *(f"{v:.4g}" for v in values), figures.units[name],
                      f"{values[1] / values[0]:.2f}" if values[0] else "-", *spreads))
-    return title(about) + f"\n\nOurs beside {version}, medians\n\n" + table(
+    budget = ", ".join(f"{times} at {size}" for size, times in TIMES_GO.items())
+    return title(about) + f"\n\nBudget for a commit's p50, Go op-conductor / ours: {budget}\n\nOurs beside {version}, medians\n\n" + table(
         ("figure", "ours", "peer", "unit", "peer / ours", "rounds of ours", "rounds of the peer"), rows)
 
 
@@ -155,6 +158,11 @@ def render(figures, about):
         "What the machine can do at best, ms (p50)", floors_table(figures),
         "Commits, ms (stages: means)", commits_table(figures),
         "All other figures", rest_table(figures)])
+
+
+def render_kept(figures, about):
+    return "\n\n".join([title(about), table(("what", "measured", "budget", "", ""), kept.verdicts(figures)),
+                        rest_table(figures)])
 
 
 def compare(figures, path):

@@ -29,6 +29,10 @@ static void send_again(const struct frame *f)
         frame_put_record(&out, &f->record);
     } else if (f->kind == FRAME_REFUSE) {
         frame_put_refuse(&out, f->text);
+    } else if (f->kind == FRAME_WANT) {
+        frame_put_want(&out, &f->block);
+    } else if (f->kind == FRAME_BLOCK) {
+        frame_put_block(&out, f->block.number, f->kept);
     }
 }
 
@@ -57,6 +61,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
             send_again(&f);
             if (f.kind <= WIRE_TIMEOUT_NOW)
                 wire_msg_clear(&f.msg);
+            entry_unref(f.kept);
         }
     }
     frame_receiver_free(r);

@@ -119,7 +119,10 @@ static void go_on(struct storage *s, const struct driver_recovered *recovered)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    const struct identity_file identity = {.id = {.uuid = {1}, .name = "a"}, .has_log = size > 0 && (data[0] & 1) != 0};
+    const struct identity_file identity = {.id = {.uuid = {1}, .name = "a"},
+                                           .has_log = size > 0 && (data[0] & 1) != 0,
+                                           .version = size > 0 && (data[0] & 2) != 0 ? IDENTITY_VERSION_KEPT
+                                                                                     : IDENTITY_VERSION_FIRST};
     const struct storage_options options = {.dir = path, .name = "a", .segment_bytes = SEGMENT_MIN_BYTES};
     struct input in = {data, data + size};
     struct driver_recovered recovered;

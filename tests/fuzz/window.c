@@ -1,5 +1,6 @@
 /* What a member can bring into the replicated state, and then everybody who reads it. The first byte: 'S' a snapshot
- * with a valid head, 'H' one with any head, otherwise entries of the log. Then the parts, each behind its length. */
+ * with a valid head, 'H' one with any head, 'K' entries whose payloads are released, otherwise entries of the log. Then
+ * the parts, each behind its length. */
 #include "consensus/head/payload_window.h"
 #include "shared/payload/json.h"
 #include "tests/fuzz/target.h"
@@ -42,7 +43,7 @@ static struct entry *make_head(struct entry **parts, uint32_t count)
             uint64_t index;
             uint32_t bytes, crc;
         } items[PARTS_MAX];
-    } head = {.magic = 0x31575756, .version = WINDOW_SNAPSHOT_VERSION, .count = count};
+    } head = {.magic = 0x31575756, .version = WINDOW_SNAPSHOT_VERSION_PLAIN, .count = count};
     for (uint32_t i = 0; i < count; i++) {
         head.items[i].index = i + 1;
         head.items[i].bytes = (uint32_t)entry_len(parts[i]);
@@ -88,6 +89,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     else
         for (unsigned i = 0; i < count; i++)
             (void)window_apply(w, i + 1, parts[i]);
+    while (mode == 'K' && window_release_oldest(w))
+        continue;
     read_all(w);
     save_and_restore(w);
     for (unsigned i = 0; i < count; i++)

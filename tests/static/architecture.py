@@ -41,6 +41,7 @@ MAY_KNOW = {
     "consensus/tls": set(),
     "consensus/peers": {"consensus/entries", "consensus/raft", "consensus/tls"},
     "consensus/requests": {"consensus/entries", "consensus/raft", "consensus/head"},
+    "consensus/kept": {"consensus/entries", "consensus/head", "consensus/disk", "consensus/peers"},
     "consensus/formation": {"consensus/entries", "consensus/disk", "consensus/peers", "consensus/requests"},
     "consensus/offline": {"consensus/entries", "consensus/head", "consensus/disk"},
     "supervisor/config": set(),
@@ -68,6 +69,7 @@ MAY_KNOW = {
 UPWARDS = {
     "consensus/requests": {"consensus/node.h", "consensus/dispatch_messages.h"},
     "consensus/formation": {"consensus/node.h", "consensus/dispatch_messages.h"},
+    "consensus/kept": {"consensus/node.h"},
     "rpcd/methods": {"rpcd/rpcd.h", "rpcd/channels.h"},
     "supervisor/conductor/observe": {"supervisor/conductor/conductor_internal.h"},
     "supervisor/conductor/decide": {"supervisor/conductor/conductor_internal.h"},

@@ -57,6 +57,11 @@ def storage(node):
     return node.raft_dir / node.name
 
 
+def format_of(node):
+    """The version in the identity file. Formats 1 and 2 both have a 1 there."""
+    return struct.unpack_from("<I", (storage(node) / "identity").read_bytes(), 8)[0]
+
+
 def knowledge(node):
     """What the log holds, once this member has applied all of it."""
     cl.wait_for(lambda: (s := node.try_status()) and s["leader"]["id"] and s["applied_index"] == s["last_index"] > 0,
@@ -153,6 +158,31 @@ def opens_whole(bin_dir):
                 assert c.stop()[:3] == [0, 0, 0]
             (storage(voters[0]) / "end").unlink()
             assert "/end (last log position) is missing" in refusal(voters[0])
+
+
+def format_3_comes_with_level_3(bin_dir):
+    """The standby, which never answers, holds the level. Afterwards the old window is kept as blocks."""
+    def assert_whole(node):
+        knows = knowledge(node)
+        assert all(knows[key] == c.told["knowledge"][key] for key in ("head", "window", "payload")), knows
+        cl.wait_for(lambda: node.status()["kept"]["blocks"] >= knows["window"]["payloads"], 20, "the kept blocks")
+
+    with cluster(bin_dir, RELEASES[-1], flags=SNAPSHOTS) as c:
+        voters, first = c.nodes[:3], c.nodes[0]
+        start(*voters)
+        assert all(knowledge(n) and format_of(n) == 1 for n in voters)
+        leader = next(n for n in voters if n.name == first.status()["leader"]["id"])
+        leader.call("conductor_removeServer", c.nodes[3].name, 0)
+        cl.wait_for(lambda: all(format_of(n) == 3 for n in voters), 20, "format 3")
+        index = leader.status()["last_index"]
+        cl.wait_for(lambda: int(max(storage(first).glob("*.snap")).stem) >= index, 20, "a snapshot of level 3")
+        assert c.stop()[:3] == [0, 0, 0]
+        first.ctl("backup", storage(first), c.dir / "copy")
+        shutil.rmtree(storage(first))
+        first.ctl("restore", c.dir / "copy", storage(first))
+        first.ctl("force-new-cluster", storage(first), "--yes")
+        start(first)
+        assert_whole(first)
 
 
 def losses_are_noticed(bin_dir):
@@ -256,9 +286,9 @@ def backups_are_restored(bin_dir):
             assert not [p for p in node.raft_dir.iterdir() if p.is_dir()], "a damaged copy was left"
 
 
-CASES = {f.__name__: f for f in (opens_whole, losses_are_noticed, a_cut_log_elects_no_shorter_one,
-                                 an_interrupted_migration_is_repeated, what_is_too_new_stays_untouched,
-                                 backups_are_restored)}
+CASES = {f.__name__: f for f in (opens_whole, format_3_comes_with_level_3, losses_are_noticed,
+                                 a_cut_log_elects_no_shorter_one, an_interrupted_migration_is_repeated,
+                                 what_is_too_new_stays_untouched, backups_are_restored)}
 
 if __name__ == "__main__":
     sys.exit(support.run_cases(CASES, sys.argv))

@@ -1,5 +1,6 @@
 # Folders as in consensus/; worker/ tests the whole process.
 oc_add_unit_test(consensus_configuration SOURCES entries/configuration_test.c LIBS oc_consensus_core PkgConfig::RAFT)
+oc_add_unit_test(consensus_entry SOURCES entries/entry_test.c LIBS oc_consensus_core)
 oc_add_unit_test(consensus_identity SOURCES entries/identity_test.c LIBS oc_consensus_peers)
 
 include(head/tests.cmake)
@@ -15,11 +16,15 @@ oc_add_unit_test(consensus_damage SOURCES disk/damage_test.c disk/storage_suppor
 oc_add_unit_test(consensus_log_end SOURCES disk/log_end_test.c disk/storage_support.c LIBS oc_consensus_core)
 oc_add_unit_test(consensus_power_cut SOURCES disk/power_cut_test.c disk/power_cut.c disk/storage_support.c
                  LIBS oc_consensus_core)
+oc_add_unit_test(consensus_keeper SOURCES disk/keeper_test.c disk/storage_support.c head/make_record.c
+                 LIBS oc_consensus_core)
 oc_add_unit_test(consensus_segment_reader SOURCES disk/segment_reader_test.c LIBS oc_consensus_core)
 
 # Some objects stand in for the product's, so they come before the libraries.
 oc_add_unit_test(consensus_commit_payload SOURCES requests/commit_payload_test.c LIBS oc_consensus_node head_examples)
-oc_add_unit_test(consensus_export SOURCES requests/export_test.c head/make_record.c LIBS oc_consensus_node)
+oc_add_unit_test(consensus_export SOURCES requests/export_test.c head/make_record.c
+                 LIBS oc_consensus_node oc_consensus_peers)
+oc_add_unit_test(consensus_kept_blocks SOURCES kept/kept_blocks_test.c head/make_record.c LIBS oc_consensus_node)
 oc_add_unit_test(consensus_members_quorum SOURCES requests/members_quorum_test.c LIBS oc_consensus_node oc_consensus_peers)
 oc_add_unit_test(consensus_members SOURCES requests/members_test.c LIBS oc_consensus_node oc_consensus_peers)
 oc_add_unit_test(consensus_silent_supervisor SOURCES silent_supervisor_test.c LIBS oc_consensus_node oc_consensus_peers)
@@ -32,13 +37,14 @@ set(PEER_RIG peers/peer_rig.c tls/make_certificate.c)
 oc_add_unit_test(peers_peers SOURCES peers/peers_test.c ${PEER_RIG} LIBS oc_consensus_peers)
 add_test(NAME unit.peers_peers_with_tls COMMAND peers_peers)
 set_tests_properties(unit.peers_peers_with_tls PROPERTIES TIMEOUT 120 ENVIRONMENT PEERS_TLS=1)
+oc_add_unit_test(peers_kept_frames SOURCES peers/kept_frames_test.c peers/frame_examples.c ${PEER_RIG} LIBS oc_consensus_peers)
 oc_add_unit_test(peers_tls SOURCES peers/peers_tls_test.c ${PEER_RIG} LIBS oc_consensus_peers)
 oc_add_unit_test(tls_certificates SOURCES tls/certificates_test.c tls/make_certificate.c LIBS oc_consensus_peers)
 oc_add_unit_test(peers_strangers SOURCES peers/strangers_test.c peers/caller.c ${PEER_RIG} LIBS oc_consensus_peers)
 oc_add_unit_test(peers_prove_address SOURCES peers/prove_address_test.c peers/caller.c ${PEER_RIG} LIBS oc_consensus_peers)
 oc_add_unit_test(peers_name_lookup SOURCES peers/name_lookup_test.c LIBS oc_consensus_peers)
 
-foreach(name cluster faults head membership newer_version foreign_cluster)
+foreach(name cluster faults head membership newer_version foreign_cluster kept)
   oc_add_unit_test(worker_${name} SOURCES worker/${name}_test.c worker/three_voters.c worker/cluster.c
                    worker/cluster_block.c ${CMAKE_SOURCE_DIR}/tests/l1_attributes.c LIBS oc_consensus_peers TIMEOUT 300)
   target_compile_definitions(worker_${name} PRIVATE CONSENSUS_EXECUTABLE="$<TARGET_FILE:op-conductor-consensus>")

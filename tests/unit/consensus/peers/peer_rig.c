@@ -53,6 +53,24 @@ static void on_progress(void *ctx, uint64_t id)
     ((struct side *)ctx)->progress++;
 }
 
+static void on_wanted(void *ctx, uint64_t from, const struct block_id *block)
+{
+    struct side *s = ctx;
+    s->wanted++;
+    s->from = from;
+    s->block = *block;
+}
+
+static int on_block(void *ctx, uint64_t from, uint64_t number, struct entry *e)
+{
+    struct side *s = ctx;
+    s->blocks++;
+    s->from = from;
+    s->block.number = number;
+    s->block_bytes = e != NULL ? entry_len(e) : 0;
+    return 0;
+}
+
 void side_open(struct side *s, const char *name, uint8_t storage, uint8_t cluster, uint16_t port)
 {
     const struct peers_events events = {.ctx = s,
@@ -60,7 +78,9 @@ void side_open(struct side *s, const char *name, uint8_t storage, uint8_t cluste
                                         .connected = on_connected,
                                         .added_elsewhere = on_taken_in,
                                         .gone = on_gone,
-                                        .progress = on_progress};
+                                        .progress = on_progress,
+                                        .wanted = on_wanted,
+                                        .block = on_block};
     char text[64];
     memset(s, 0, sizeof *s);
     snprintf(s->self.name, sizeof s->self.name, "%s", name);

@@ -121,6 +121,7 @@ static int make_config(const struct cnode *n)
         .trailing_logs = 8,
         .window_payloads = 64,
         .window_bytes = 64u << 20,
+        .keep_bytes = 1u << 30,
     };
     snprintf(config.common.build_id, sizeof config.common.build_id, "%s", build_id());
     snprintf(config.common.server_id, sizeof config.common.server_id, "%s", n->name);
@@ -519,13 +520,24 @@ int node_transfer(struct cluster *c, unsigned i, const char *target)
     return wait_answer(c, &n->transfer_answers, before, &n->sup) ? n->transfer.rc : OC_ECLOSED;
 }
 
-int node_export(struct cluster *c, unsigned i, uint64_t above_number)
+static int ask_export(struct cluster *c, unsigned i, uint64_t above_number, bool is_local)
 {
     struct cnode *n = &c->nodes[i];
-    struct msg_export req = {.above_number = above_number, .deadline_mono_ns = clock_mono_ns() + 5000000000u};
+    struct msg_export req = {
+        .above_number = above_number, .deadline_mono_ns = clock_mono_ns() + 5000000000u, .is_local = is_local};
     unsigned before = n->export_answers;
     assert_int_equal(chan_send(n->sup, MSG_EXPORT, ++request_id, &req, -1), 0);
     return wait_answer(c, &n->export_answers, before, &n->sup) ? n->export_result.rc : OC_ECLOSED;
+}
+
+int node_export(struct cluster *c, unsigned i, uint64_t above_number)
+{
+    return ask_export(c, i, above_number, false);
+}
+
+int node_export_local(struct cluster *c, unsigned i, uint64_t above_number)
+{
+    return ask_export(c, i, above_number, true);
 }
 
 int node_adopt_head(struct cluster *c, unsigned i, const struct block_id *head, bool is_forced)
@@ -542,13 +554,6 @@ void node_send_permit(struct cluster *c, unsigned i, bool is_granted)
 {
     const struct msg_permit permit = {.term = node_page(c, i).term, .is_granted = is_granted};
     assert_int_equal(chan_send(c->nodes[i].sup, MSG_PERMIT, 0, &permit, -1), 0);
-}
-
-void node_send_left_blocks(struct cluster *c, unsigned i, const struct block_id *stands)
-{
-    const struct page_consensus page = node_page(c, i);
-    const struct msg_left_blocks left = {.term = page.term, .has_compared = 1, .had = page.head, .stands = *stands};
-    assert_int_equal(chan_send(c->nodes[i].sup, MSG_LEFT_BLOCKS, 0, &left, -1), 0);
 }
 
 int node_get_payload(struct cluster *c, unsigned i, uint64_t number)

@@ -101,12 +101,11 @@ int node_member_op(struct cluster *c, unsigned i, enum member_verb verb, const s
                    unsigned deadline_ms);
 int node_transfer(struct cluster *c, unsigned i, const char *target);
 int node_export(struct cluster *c, unsigned i, uint64_t above_number);
+int node_export_local(struct cluster *c, unsigned i, uint64_t above_number);
 /* An operator's word; answered like a membership operation. */
 int node_adopt_head(struct cluster *c, unsigned i, const struct block_id *head, bool is_forced);
-/* As its supervisor: op-node stands on the head, or not; or it compared its blocks with L1, and went back to that one.
- */
+/* As its supervisor: op-node stands on the head, or not. */
 void node_send_permit(struct cluster *c, unsigned i, bool is_granted);
-void node_send_left_blocks(struct cluster *c, unsigned i, const struct block_id *stands);
 int node_get_payload(struct cluster *c, unsigned i, uint64_t number);
 
 #endif

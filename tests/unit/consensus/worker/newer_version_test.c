@@ -157,7 +157,7 @@ static void a_later_entry_stops_it(void **state)
     static const struct {
         size_t at;
         uint8_t value;
-    } rows[] = {{VERSION_AT, PROPOSAL_VERSION + 1}, {KIND_AT, PROPOSAL_REWIND + 1}};
+    } rows[] = {{VERSION_AT, PROPOSAL_VERSION + 1}, {KIND_AT, PROPOSAL_NAME_CHAIN + 1}};
     (void)state;
     for (unsigned i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         write_log(&cluster.nodes[1 + i], rows[i].at, rows[i].value, 0);

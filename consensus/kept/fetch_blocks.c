@@ -1,0 +1,138 @@
+#include "consensus/kept/fetch_blocks.h"
+
+#include "consensus/node.h"
+
+#define ROUND_BYTES ((size_t)1 << 20)
+#define ROUND_MAX_MS 5000
+/* When no member has the block. One may be starting, or may get it from another. */
+#define BACKOFF_MIN_MS 250
+#define BACKOFF_MAX_MS 30000
+
+static bool is_worth_asking(const struct node *n, uint64_t number)
+{
+    return kept_wants(n, number) && kept_has_room(n, number);
+}
+
+static bool is_due(const struct node *n)
+{
+    return !n->kept.is_walking && !n->kept.disk.is_loading && is_worth_asking(n, kept_first(n) - 1);
+}
+
+/* The leader comes last, because its connections carry the commits. 0: there are not so many. */
+static uint64_t choose_member(const struct node *n, unsigned turn)
+{
+    const struct driver_view view = node_view(n);
+    for (unsigned i = 0; i < view.membership->count; i++) {
+        uint64_t id = view.membership->members[i].id;
+        if (id != n->raft_id && id != view.leader_id && peers_is_connected(n->peers, id) && turn-- == 0)
+            return id;
+    }
+    return turn == 0 && view.leader_id != n->raft_id && peers_is_connected(n->peers, view.leader_id) ? view.leader_id
+                                                                                                     : 0;
+}
+
+static void back_off(struct block_fetch *f, uint64_t now_ms)
+{
+    /* With nobody connected, nobody was asked. */
+    f->backoff_ms = f->backoff_ms == 0 || f->turn == 0 ? BACKOFF_MIN_MS : 2 * f->backoff_ms;
+    if (f->backoff_ms > BACKOFF_MAX_MS)
+        f->backoff_ms = BACKOFF_MAX_MS;
+    f->until_ms = now_ms + f->backoff_ms;
+    f->turn = 0;
+}
+
+static void begin_round(struct node *n, uint64_t now_ms)
+{
+    struct block_fetch *f = &n->fetch;
+    size_t most = f->block_bytes > 0 ? ROUND_BYTES / f->block_bytes : 0;
+    f->number = kept_first(n) - 1;
+    f->member_id = choose_member(n, f->turn);
+    if (f->member_id == 0) {
+        back_off(f, now_ms);
+        return;
+    }
+    f->state = FETCH_ASKING;
+    f->began_ms = now_ms;
+    f->until_ms = now_ms + ROUND_MAX_MS;
+    f->open_count = 0;
+    for (size_t i = 0; i < FETCH_BLOCKS_MAX && (i == 0 || i < most) && is_worth_asking(n, f->number - i); i++) {
+        struct block_id *block = &f->open[f->open_count];
+        if (kept_name_block(n, f->number - i, block) && !kept_has(n, block)) {
+            f->open_count++;
+            peers_want_block(n->peers, f->member_id, block);
+        }
+    }
+}
+
+static void end_round(struct node *n, uint64_t now_ms)
+{
+    struct block_fetch *f = &n->fetch;
+    bool has_come = kept_first(n) <= f->number;
+    f->state = FETCH_RESTING;
+    f->until_ms = now_ms + 1 + (has_come ? now_ms - f->began_ms : 0);
+    if (has_come)
+        f->backoff_ms = 0;
+    else
+        f->turn++;
+}
+
+void fetch_tick(struct node *n, uint64_t now_ms)
+{
+    struct block_fetch *f = &n->fetch;
+    if (f->state == FETCH_ASKING &&
+        (f->open_count == 0 || now_ms >= f->until_ms || !peers_is_connected(n->peers, f->member_id))) {
+        f->state = FETCH_STORING;
+        f->open_count = 0;
+    }
+    if (f->state == FETCH_STORING && !n->kept.disk.is_writing && !n->kept.is_walking)
+        end_round(n, now_ms);
+    if (f->state != FETCH_RESTING || !is_due(n))
+        return;
+    if (f->backoff_ms != 0 && f->number != kept_first(n) - 1) /* another block is missing now */
+        f->backoff_ms = f->until_ms = f->turn = 0;
+    if (now_ms >= f->until_ms)
+        begin_round(n, now_ms);
+}
+
+uint64_t fetch_deadline_ms(const struct node *n)
+{
+    const struct block_fetch *f = &n->fetch;
+    return f->state == FETCH_ASKING || (f->state == FETCH_RESTING && is_due(n)) ? f->until_ms : UINT64_MAX;
+}
+
+static bool is_in_chain(const struct chain_record *record, const struct proposal *p)
+{
+    const uint8_t *parent_hash = chain_record_hash(record, p->block.number - 1);
+    return p->record != NULL && chain_record_has(record, &p->block) && parent_hash != NULL &&
+           memcmp(parent_hash, p->parent_hash, HASH_SIZE) == 0;
+}
+
+int fetch_take_block(struct node *n, uint64_t from_id, uint64_t number, struct entry *e)
+{
+    struct block_fetch *f = &n->fetch;
+    struct proposal p;
+    unsigned i = 0;
+    while (i < f->open_count && f->open[i].number != number)
+        i++;
+    /* The block itself is welcome from a member that was asked earlier: a large one may take longer than a round. */
+    if (i == f->open_count || (e == NULL && from_id != f->member_id))
+        return 0;
+    f->open[i] = f->open[--f->open_count];
+    if (e == NULL)
+        return 0;
+    int rc = proposal_check(entry_payload(e), entry_len(e));
+    if (rc == 0)
+        rc = proposal_decode(entry_payload(e), entry_len(e), &p);
+    if (rc == 0 && p.block.number == number && is_in_chain(window_record(n->window), &p) &&
+        storage_keep_block(n->storage, e) == 0)
+        f->block_bytes = entry_len(e);
+    return rc;
+}
+
+bool fetch_may_bring(const struct node *n, uint64_t number)
+{
+    if (!kept_is_on_disk(n) || number < chain_record_first(window_record(n->window)))
+        return false;
+    bool is_stuck = n->fetch.backoff_ms != 0 && n->fetch.number == kept_first(n) - 1;
+    return n->kept.is_walking || n->kept.disk.is_loading || (is_worth_asking(n, number) && !is_stuck);
+}

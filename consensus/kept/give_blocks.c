@@ -1,0 +1,36 @@
+#include "consensus/kept/give_blocks.h"
+
+#include "consensus/node.h"
+
+static bool has_room_for(const struct block_wishes *w, uint64_t member_id)
+{
+    unsigned own = 0;
+    for (unsigned i = 0; i < w->count; i++)
+        own += w->list[i].member_id == member_id;
+    return w->count < GIVE_WISHES_MAX && own < FETCH_BLOCKS_MAX;
+}
+
+void give_take_wish(struct node *n, uint64_t from_id, const struct block_id *block)
+{
+    struct block_wishes *w = &n->wishes;
+    struct entry *e = NULL;
+    if (chain_record_has(window_record(n->window), block) && has_room_for(w, from_id) && kept_read(n, block, &e) == 0) {
+        w->list[w->count].member_id = from_id;
+        w->list[w->count++].block = *block;
+        return;
+    }
+    peers_send_block(n->peers, from_id, block->number, e);
+    entry_unref(e);
+}
+
+void give_take_read(struct node *n, const struct storage_block *read)
+{
+    struct block_wishes *w = &n->wishes;
+    struct entry *e = chain_record_has(window_record(n->window), &read->block) ? read->entry : NULL;
+    for (unsigned i = 0; i < w->count; i++)
+        if (block_id_equal(&w->list[i].block, &read->block)) {
+            peers_send_block(n->peers, w->list[i].member_id, read->block.number, e);
+            memmove(&w->list[i], &w->list[i + 1], (--w->count - i) * sizeof w->list[0]);
+            return;
+        }
+}

@@ -1,0 +1,211 @@
+#include "consensus/kept/kept_blocks.h"
+
+#include "consensus/entries/level.h"
+#include "consensus/node.h"
+#include "shared/base/err.h"
+#include "shared/base/log.h"
+
+#define WALK_STEPS_MAX 4096 /* in one turn of the loop */
+#define STORE_AGAIN_MS 1000
+#define DAMAGE_LOG_PERIOD_MS 10000
+
+bool kept_is_on_disk(const struct node *n)
+{
+    return chain_record_level(window_record(n->window)) >= LEVEL_KEPT_BLOCKS && window_head(n->window) != NULL;
+}
+
+/* ---- single blocks ---- */
+
+bool kept_name_block(const struct node *n, uint64_t number, struct block_id *ret_block)
+{
+    const uint8_t *hash = chain_record_hash(window_record(n->window), number);
+    ret_block->number = number;
+    if (hash != NULL)
+        memcpy(ret_block->hash, hash, HASH_SIZE);
+    return hash != NULL;
+}
+
+static bool is_entry_of(struct entry *e, const struct block_id *block)
+{
+    struct block_id found;
+    return e != NULL && entry_type(e) == ENTRY_COMMAND && window_peek_block(entry_payload(e), entry_len(e), &found) &&
+           block_id_equal(&found, block);
+}
+
+/* Borrowed; NULL: not in memory. */
+static struct entry *find_in_memory(const struct node *n, const struct block_id *block)
+{
+    const struct window_item *oldest = window_at(n->window, 0), *item = NULL;
+    if (oldest != NULL && block->number - oldest->block.number < window_count(n->window))
+        item = window_at(n->window, (unsigned)(block->number - oldest->block.number));
+    if (item != NULL && is_entry_of(item->entry, block))
+        return item->entry;
+    if (!kept_is_on_disk(n))
+        return NULL;
+    struct entry *e = item != NULL ? driver_entry_at(n->driver, item->index) : NULL;
+    if (is_entry_of(e, block))
+        return e;
+    /* The others may have committed a block that is still on its way to this disk. */
+    const struct driver_view view = node_view(n);
+    for (uint64_t index = view.applied_index; index > view.durable_index; index--)
+        if (is_entry_of(driver_entry_at(n->driver, index), block))
+            return driver_entry_at(n->driver, index);
+    return NULL;
+}
+
+bool kept_has(const struct node *n, const struct block_id *block)
+{
+    return (kept_is_on_disk(n) && storage_has_block(n->storage, block)) || find_in_memory(n, block) != NULL;
+}
+
+int kept_read(struct node *n, const struct block_id *block, struct entry **ret_entry)
+{
+    struct entry *e = find_in_memory(n, block);
+    if (e != NULL) {
+        *ret_entry = entry_ref(e);
+        return 1;
+    }
+    if (kept_is_on_disk(n) && storage_has_block(n->storage, block))
+        return storage_read_block(n->storage, block);
+    return OC_EUNKNOWN;
+}
+
+/* ---- how far back they reach ---- */
+
+uint64_t kept_first(const struct node *n)
+{
+    const struct window_item *oldest = window_at(n->window, 0);
+    if (oldest == NULL)
+        return UINT64_MAX;
+    if (!kept_is_on_disk(n))
+        return oldest->block.number + (oldest->record == NULL);
+    uint64_t recorded = chain_record_first(window_record(n->window));
+    return n->kept.first > recorded ? n->kept.first : recorded;
+}
+
+uint64_t kept_count(const struct node *n)
+{
+    const struct block_id *head = window_head(n->window);
+    return head != NULL && kept_first(n) <= head->number ? head->number - kept_first(n) + 1 : 0;
+}
+
+/* Of the record's first block, mostly only the hash was ever known. */
+bool kept_wants(const struct node *n, uint64_t number)
+{
+    return kept_is_on_disk(n) && number >= n->kept.rule.from && number <= n->kept.top.number &&
+           number > chain_record_first(window_record(n->window));
+}
+
+bool kept_has_room(const struct node *n, uint64_t number)
+{
+    const struct kept_state *disk = &n->kept.disk;
+    /* What the limit has cost comes back only when a whole file fits. Else it would come and go for ever. */
+    uint64_t needed = number <= disk->capped_number ? disk->step_bytes : 0;
+    return number >= n->kept.rule.floor || disk->file_bytes + needed < disk->limit_bytes;
+}
+
+bool kept_is_capped(const struct node *n)
+{
+    uint64_t missing = kept_first(n) - 1;
+    return !n->kept.is_walking && !n->kept.disk.is_loading && kept_wants(n, missing) && !kept_has_room(n, missing);
+}
+
+void kept_begin_anew(struct kept_blocks *k)
+{
+    k->top = (struct block_id){0};
+    k->first = UINT64_MAX;
+    k->joined_end = 0;
+}
+
+void kept_note_missing(struct kept_blocks *k, uint64_t number)
+{
+    uint64_t above = (number < k->top.number ? number : k->top.number) + 1;
+    if (above > k->first)
+        k->first = above;
+    if (above > k->joined_first)
+        k->joined_first = above;
+    k->is_walking = true;
+}
+
+static void follow_head(struct kept_blocks *k, const struct chain_record *record)
+{
+    const struct block_id *head = chain_record_head(record);
+    if (block_id_equal(head, &k->top))
+        return;
+    bool is_extended = k->first <= k->top.number && chain_record_has(record, &k->top);
+    k->joined_first = k->first;
+    k->joined_end = is_extended ? k->top.number + 1 : 0;
+    k->top = *head;
+    k->first = head->number < UINT64_MAX ? head->number + 1 : UINT64_MAX;
+    k->is_walking = true;
+}
+
+static void walk_down(struct node *n)
+{
+    struct kept_blocks *k = &n->kept;
+    struct block_id block;
+    for (unsigned step = 0; k->is_walking && step < WALK_STEPS_MAX; step++) {
+        k->is_walking = k->first > 0 && kept_name_block(n, k->first - 1, &block) && kept_has(n, &block);
+        if (k->is_walking && --k->first == k->joined_end && k->joined_first < k->joined_end)
+            k->first = k->joined_first;
+    }
+}
+
+/* ---- the disk ---- */
+
+static void set_rule(struct node *n)
+{
+    uint64_t recorded = chain_record_first(window_record(n->window));
+    struct keep_rule rule = {
+        .head = n->kept.top.number, .floor = window_at(n->window, 0)->block.number, .max_bytes = n->config.keep_bytes};
+    rule.from = rule.max_bytes > 0 && n->safe_number < rule.floor ? n->safe_number + 1 : rule.floor;
+    if (rule.from < recorded)
+        rule.from = recorded;
+    if (memcmp(&rule, &n->kept.rule, sizeof rule) != 0)
+        storage_set_keep_rule(n->storage, &rule);
+    n->kept.rule = rule;
+}
+
+static void take_disk_state(struct node *n, uint64_t now_ms)
+{
+    struct kept_blocks *k = &n->kept;
+    const struct kept_state state = storage_take_kept_state(n->storage);
+    if (state.lost_number != 0)
+        kept_note_missing(k, state.lost_number);
+    k->is_walking |= state.changes != k->disk.changes;
+    if (state.damaged_total > k->disk.damaged_total &&
+        (k->damage_logged_ms == 0 || now_ms - k->damage_logged_ms >= DAMAGE_LOG_PERIOD_MS)) {
+        k->damage_logged_ms = now_ms;
+        LOG_WARN("A kept block cannot be read, so the other members are asked for it: check the disk",
+                 LOG_S("dir", n->config.storage_dir), LOG_U("number", state.lost_number));
+    }
+    k->disk = state;
+}
+
+/* A block that came in a snapshot is not in the log. The window holds it until it is stored. */
+static void release_window(struct node *n, uint64_t now_ms)
+{
+    struct kept_blocks *k = &n->kept;
+    const struct window_item *item;
+    while ((item = window_oldest_held(n->window)) != NULL &&
+           (item->record == NULL || storage_has_block(n->storage, &item->block)))
+        if (!window_release_oldest(n->window))
+            return;
+    if (item == NULL || item->index > node_view(n).durable_index || k->disk.is_loading || k->disk.is_writing ||
+        (item->index == k->stored_index && now_ms - k->stored_ms < STORE_AGAIN_MS))
+        return;
+    k->stored_index = item->index;
+    k->stored_ms = now_ms;
+    k->disk.is_writing = storage_keep_block(n->storage, item->entry) == 0;
+}
+
+void kept_tick(struct node *n, uint64_t now_ms)
+{
+    if (!kept_is_on_disk(n))
+        return;
+    follow_head(&n->kept, window_record(n->window));
+    set_rule(n);
+    take_disk_state(n, now_ms);
+    release_window(n, now_ms);
+    walk_down(n);
+}

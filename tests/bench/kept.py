@@ -1,0 +1,120 @@
+"""What it costs to keep blocks: memory under load, growth with the number of blocks, and commits while a follower gets
+old blocks. No block becomes safe in these clusters, so all are kept."""
+import time
+
+from commits import add_latency
+from restarts import follower, worker_death
+from tools import QuietCluster, cl, processes, pss_mb
+
+LOADS = (("2 MB every 200 ms", 2_000_000, 60, 200), ("1 MB back to back", 1_000_000, 400, 0))
+COUNTS = (1_000, 10_000)
+RESTARTS = 7
+BACKLOG, BACKLOG_BYTES = 1500, 100_000
+PROBE_BYTES, PROBES = 100_000, 25
+
+# What, figure, limit. A pair of figures is their ratio.
+BUDGETS = [
+    ("memory of a node, 2 MB every 200 ms, peak", "kept: PSS of a node, 2 MB every 200 ms", 80),
+    ("memory of a node, 1 MB back to back, peak", "kept: PSS of a node, 1 MB back to back", 120),
+    *((f"{what}, 10,000 / 1,000 kept blocks", (f"kept: {what}, 10,000 blocks", f"kept: {what}, 1,000 blocks"), 1.2)
+      for what in ("PSS of a node", "restart of consensus")),
+    *((f"commit p50 while {what} / otherwise", (f"kept: commit while {what} p50", "kept: commit otherwise p50"), 1.2)
+      for what in ("a follower is fed", "a member fetches")),
+]
+
+
+def node_mb(pids):
+    return sum(map(pss_mb, pids))
+
+
+def kept_blocks(node):
+    return (node.try_status() or {}).get("kept", {}).get("blocks", 0)
+
+
+def memory(figures, bench, directory):
+    """The highest sum of all processes of any node, sampled during the load."""
+    with QuietCluster(bench, directory, 3) as quiet:
+        nodes = [list(processes(n).values()) for n in quiet.cluster.nodes]
+        for name, size, count, gap_ms in LOADS:
+            load, peak = quiet.begin(size, "json", count, gap_ms), 0
+            while load.poll() is None:
+                peak = max(peak, *map(node_mb, nodes))
+                time.sleep(0.05)
+            add_latency(figures, f"kept: commit, {name}", quiet.finish(load))
+            figures.add(f"kept: PSS of a node, {name}", peak, "MB")
+
+
+def restart_paused(quiet, node):
+    """A new supervisor does not hold back a worker that dies again soon."""
+    node.stop()
+    node.start(extra=["--paused"])
+    cl.wait_for(lambda: quiet.caught_up(node), 30, f"{node.name} to catch up")
+
+
+def growth(figures, bench, directory):
+    with QuietCluster(bench, directory, 3) as quiet:
+        victim, done = follower(quiet), 0
+        for count in COUNTS:
+            quiet.commit(10_000, "ssz", count - done)
+            done = count
+            figures.add(f"kept: PSS of a node, {count:,} blocks", node_mb(processes(quiet.leader).values()), "MB")
+            for _ in range(RESTARTS):
+                restart_paused(quiet, victim)
+                cl.wait_for(lambda: kept_blocks(victim) >= done, 30, f"{victim.name} to find its blocks")
+                figures.add(f"kept: restart of consensus, {count:,} blocks", worker_death(victim, "consensus"), "ms")
+
+
+def commit_during(figures, quiet, what, progress, goal):
+    """Commits from the first step of some work until it has reached its goal."""
+    start = progress()
+    cl.wait_for(lambda: progress() > start, 30, what)
+    since, start, samples = time.monotonic(), progress(), []
+    while (now := progress()) < goal():
+        if time.monotonic() - since > 40:
+            raise TimeoutError(f"{what}: only {now} of {goal()} blocks")
+        samples += quiet.commit(PROBE_BYTES, "json", PROBES, gap_ms=2)
+    if not samples:
+        raise RuntimeError(f"{what}: it was over before the first commit")
+    add_latency(figures, f"kept: commit while {what}", samples)
+    figures.add(f"kept: blocks a second while {what}", (now - start) / (time.monotonic() - since), "/s")
+
+
+def old_blocks(figures, bench, directory):
+    """A follower was down during the backlog. It fetches the blocks while it is paused, and is then fed with them."""
+    with QuietCluster(bench, directory, 3) as quiet:
+        victim = follower(quiet)
+
+        def commit_otherwise():
+            time.sleep(0.5)
+            add_latency(figures, "kept: commit otherwise", quiet.commit(PROBE_BYTES, "json", 8 * PROBES, gap_ms=2))
+
+        commit_otherwise()
+        victim.stop()
+        quiet.commit(BACKLOG_BYTES, "ssz", BACKLOG)
+        victim.start(extra=["--paused"])
+        cl.wait_for(lambda: quiet.caught_up(victim), 30, f"{victim.name} to catch up")
+        commit_during(figures, quiet, "a member fetches", lambda: kept_blocks(victim),
+                      lambda: kept_blocks(quiet.leader) - PROBES)
+        commit_otherwise()
+        cl.wait_for(lambda: cl.try_resume(victim), 30, f"{victim.name} to resume")
+        commit_during(figures, quiet, "a follower is fed", lambda: victim.node_call("sim_status")["head"],
+                      lambda: BACKLOG)
+
+
+def measure(figures, steps, bench, data):
+    steps.run("memory with large blocks", lambda: memory(figures, bench, data / "kept-memory"))
+    steps.run("1,000 and 10,000 kept blocks", lambda: growth(figures, bench, data / "kept-growth"))
+    steps.run("commits while a follower gets old blocks", lambda: old_blocks(figures, bench, data / "kept-old"))
+
+
+def verdicts(figures):
+    """Rows for the table of budgets."""
+    rows = []
+    for what, figure, limit in BUDGETS:
+        values = [figures.get(name) for name in (figure if isinstance(figure, tuple) else (figure,))]
+        if None in values:
+            rows.append((what, "-", f"<= {limit}", "not measured", ""))
+            continue
+        value, unit = (values[0] / values[1], "") if len(values) == 2 else (values[0], " " + figures.units[figure])
+        rows.append((what, f"{value:.3g}{unit}", f"<= {limit}", "met" if value <= limit else "MISSED", ""))
+    return rows
