@@ -23,7 +23,7 @@ const struct ready_reason_words *ready_reason_words(uint32_t reason)
         [READY_RIVAL] = {"another_sequencer", "blocked by another sequencer",
                          "in a new cluster, while another sequencer builds the same chain"},
         [READY_COMPARING] = {"comparing_with_l1", "comparing with L1",
-                             "op-node went back, and compares its blocks with L1"},
+                             "op-node went back, and consensus waits for evidence"},
         [READY_OTHER_BRANCH] = {"other_branch", "on another branch",
                                 "op-node is on blocks that consensus does not have"},
         [READY_REFUSES] = {"refuses_block", "refuses a block",

@@ -13,6 +13,10 @@ oc_add_scenarios(unhealthy two_unhealthy_and_one_healthy leader_unhealthy_but_al
 oc_add_scenarios(unsafe_head same_height_rebuild_after_a_commit_timeout stale_sequencer_leads_again
                  re_election_with_the_sequencer_running refused_blocks_are_dropped)
 oc_add_scenarios(l1_reorgs l1_reorg_noticed_by_all l1_reorg_never_noticed_by_the_leader)
+oc_add_scenarios(l1_proof reorg_in_follow_mode a_witness_proves_a_reorg deep_reorg_and_a_dead_leader)
+oc_add_scenarios(no_proof leader_on_a_minority_fork two_clients_crash_beside_a_harmless_reorg op_node_of_another_chain
+                 two_conductors_share_an_op_node)
+oc_add_scenarios(kept_blocks all_clients_lose_300_blocks an_emptied_member_gives_old_blocks)
 oc_add_scenarios(forming snapshot_before_the_first_block conductor_started_beside_a_live_sequencer
                  conductors_restarted_beside_a_live_sequencer bootstrap_flag_left_on_an_empty_disk
                  joining_with_an_empty_disk)

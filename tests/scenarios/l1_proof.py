@@ -46,7 +46,8 @@ def reorg_in_follow_mode(s):
     lead = s.c.wait_sequencer()
     before = replaced(s)[0]
     kept = block(lead, before)["hash"]
-    s.cost("the leader dies, and both others are on dead blocks", lead.kill_tree, lambda: wait_acknowledged(s, 3, 40), 30)
+    s.cost("the leader dies, and both others are on dead blocks", lead.kill_tree,
+           lambda: wait_acknowledged(s, 3, 40), 30)
     assert block(s.c.wait_sequencer(), before)["hash"] == kept, "the new blocks were replaced again"
 
 

@@ -17,7 +17,8 @@ def nothing_went(s):
 def point_at(s, node, node_port, el_port):
     """Restarts a conductor with the addresses of another op-node."""
     assert node.stop() == 0
-    s.node_flags[node.index] = [f"--node.rpc=http://127.0.0.1:{node_port}", f"--execution.rpc=http://127.0.0.1:{el_port}"]
+    s.node_flags[node.index] = [f"--node.rpc=http://127.0.0.1:{node_port}",
+                                f"--execution.rpc=http://127.0.0.1:{el_port}"]
     s.start(node)
 
 
@@ -66,7 +67,7 @@ def all_clients_lose_300_blocks(s):
 
 @scenario(sim=UNBATCHED, block_time_ms=50, flags=["--raft.snapshot-threshold=32", "--raft.trailing-logs=8"])
 def an_emptied_member_gives_old_blocks(s):
-    """A member that has lost its disk gets the old blocks from the others, and its client gets them from that member."""
+    """A member that has lost its disk gets the old blocks from the others, and gives them to its client."""
     s.wait_moving(250, 90)
     node = s.others(s.c.wait_sequencer())[0]
     node.kill_tree()
@@ -98,7 +99,7 @@ def two_endpoints_hang_on_an_orphan(s):
 def all_endpoints_are_of_another_network(s):
     """Every member's --l1.rpc has the wrong chain id. `doctor` says so, and the op-nodes still prove a reorg."""
     s.wait_moving(20)
-    assert "--l1.rpc" in s.c.leader().ctl("doctor", code=4)
+    assert "serves another network" in s.c.leader().ctl("doctor", code=5)
     s.c.reorg_l1(3)
     cl.wait_for(lambda: replaced(s), 30, "the rewind")
 
