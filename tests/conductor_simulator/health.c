@@ -72,9 +72,9 @@ static void request_free(struct http_call *r)
     free(r);
 }
 
-static void unlink_request(struct http_call *r)
+static void unlink_request(struct http *p, struct http_call *r)
 {
-    struct http_call **at = &r->http->list;
+    struct http_call **at = &p->list;
     while (*at != r)
         at = &(*at)->next;
     *at = r->next;
@@ -82,7 +82,7 @@ static void unlink_request(struct http_call *r)
 
 void http_cancel(struct http_call *r)
 {
-    unlink_request(r);
+    unlink_request(r->http, r);
     request_free(r);
 }
 
@@ -117,13 +117,13 @@ void health_answer(struct world *w, uint64_t id, const char *json)
     r->reply_len = (size_t)(stpcpy(stpcpy(stpcpy(r->reply, BEGIN), json), "}") - r->reply);
 }
 
-static void finish_request(struct http_call *r, bool is_late)
+static void finish_request(struct http *p, struct http_call *r, bool is_late)
 {
     struct http_reply reply = {.rc = is_late ? -ETIMEDOUT : -ECONNRESET,
                                .text = is_late ? "timeout" : "connection refused"};
     if (!is_late && r->reply != NULL)
         reply = (struct http_reply){.http_status = 200, .body = r->reply, .body_len = r->reply_len, .text = ""};
-    unlink_request(r);
+    unlink_request(p, r);
     r->done(r->ctx, &reply);
     request_free(r);
 }
@@ -142,7 +142,7 @@ static bool step_request(struct http *p)
         }
         if (r->reply_ms > now && r->deadline_ms > now)
             continue;
-        finish_request(r, r->reply_ms > now);
+        finish_request(p, r, r->reply_ms > now);
         return true;
     }
     return false;
@@ -212,8 +212,8 @@ void health_kill(struct host *h)
         opnode_stop_by_hand(h->asks);
     h->health = (struct process){.up_at_ms = h->world->now_ms + 5 + dice_below(&h->world->dice, 50)};
     healthd_free(d->healthd);
-    while (d->http.list != NULL)
-        http_cancel(d->http.list);
+    for (struct http_call *r; (r = d->http.list) != NULL; request_free(r))
+        d->http.list = r->next;
     free(d);
     h->healthd = NULL;
     channel_clear(&h->channels[SUP_TO_HEALTH]);

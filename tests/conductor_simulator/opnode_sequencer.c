@@ -71,12 +71,12 @@ static void begin_block(struct opnode *o)
     const struct world *w = o->host->world;
     uint64_t slot_ms = opnode_head(o)->slot_ms + w->block_time_ms;
     recall_origins(o);
-    const struct l1_block *next = o->next_origin != L1_NONE ? &w->l1.blocks[o->next_origin] : NULL;
-    if (next != NULL && next->parent != o->origin) {
+    bool has_next = o->next_origin != L1_NONE;
+    if (has_next && w->l1.blocks[o->next_origin].parent != o->origin) {
         opnode_begin_reset(o, "its sequencer finds the origin lost");
         return;
     }
-    o->job_origin = next != NULL && next->time_ms <= slot_ms ? o->next_origin : o->origin;
+    o->job_origin = has_next && w->l1.blocks[o->next_origin].time_ms <= slot_ms ? o->next_origin : o->origin;
     o->state = OPNODE_BUILD;
     o->wake_ms = later(when_wall_is(o, slot_ms - SEALING_MS), now_ms(o) + BUILD_MS);
     opnode_note_forkchoice(o);

@@ -142,7 +142,7 @@ static void note_failure(struct group *groups, const struct job *job)
     struct group *g = groups;
     while (g->count > 0 && strcmp(g->message, message) != 0 && g < groups + GROUPS_MAX - 1)
         g++;
-    strcpy(g->message, g < groups + GROUPS_MAX - 1 ? message : "other messages");
+    snprintf(g->message, sizeof g->message, "%s", g < groups + GROUPS_MAX - 1 ? message : "other messages");
     if (g->count < LISTED_MAX)
         g->seeds[g->count] = job->seed;
     g->count++;

@@ -256,7 +256,7 @@ static void choose_endpoints(struct world *w)
         if (!dice_chance(&w->dice, set_percent))
             continue;
         e->source = dice_chance(&w->dice, 60) ? &h->node_l1 : &e->own;
-        strcpy(h->options.l1_rpc, "http://l1");
+        snprintf(h->options.l1_rpc, sizeof h->options.l1_rpc, "http://l1");
         e->own.delay_ms = dice_below(&w->dice, w->l1.block_time_ms / 2);
         if (dice_chance(&w->dice, wrong_percent))
             e->network = has_same_id ? NETWORK_OTHER_WITH_SAME_ID : NETWORK_OTHER;
