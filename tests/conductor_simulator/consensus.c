@@ -199,6 +199,7 @@ void consensus_kill(struct host *h, bool peers_see_it)
         return;
     world_log(w, h, "consensus ends");
     peer_probe_cancel(n->members.probe);
+    export_close(n);
     survey_close(&n->formation.survey);
     driver_close(n->driver);
     window_free(n->window);
@@ -224,6 +225,7 @@ void consensus_rpc_gone(struct host *h)
     commit_drop_callers(h->node);
     log_wait_cancel(&h->node->waits, &h->node->adoption);
     members_drop_callers(h->node);
+    export_drop_callers(h->node);
     wake(h);
 }
 
