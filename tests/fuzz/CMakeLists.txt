@@ -33,7 +33,8 @@ oc_add_fuzz_target(frame SOURCES no_checksums.c LIBS oc_consensus_peers)
 oc_add_fuzz_target(http LIBS oc_http llhttp)
 oc_add_fuzz_target(jsonrpc PRODUCT rpcd/rpc/jsonrpc.c rpcd/rpc/method_table.c LIBS oc_shared)
 oc_add_fuzz_target(op_node_answers SOURCES op_node_http.c
-                   PRODUCT healthd/check.c healthd/jsonrpc.c healthd/monitor_round.c healthd/node_status.c
+                   PRODUCT healthd/check.c healthd/jsonrpc.c healthd/l1_heads.c healthd/l1_watch.c
+                           healthd/monitor_round.c healthd/node_facts.c healthd/node_status.c
                    LIBS oc_shared PkgConfig::CJSON)
 oc_add_fuzz_target(op_node_commands SOURCES op_node_http.c ../unit/healthd/fake_blocks.c
                    PRODUCT healthd/catch_up.c healthd/jsonrpc.c healthd/node_status.c

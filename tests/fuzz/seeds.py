@@ -13,7 +13,7 @@ HTTP_MODES = ((0, 0), (1 | 4, 7), (8 | 1, 0), (2 | 16, 50))
 # What a full health check asks for, in the order of healthd/monitor_round.c.
 HEALTH_CHECK = ("optimism_syncStatus", "admin_sequencerActive", "admin_conductorEnabled", "opp2p_peerStats", "eth_syncing",
                 "eth_getBlockByNumber", "supervisor_syncStatus", "net_peerCount")
-ROUND_FULL = 3
+ROUND_FULL, ASKS_L1 = 3, 16
 # Steps of the target op_node_commands.
 ANSWER, WAIT_20_MS = b"\x40", b"\xc2"
 
@@ -57,6 +57,21 @@ def make_answers():
     node = fakenode.FakeNode()
     answers = [node.answer(json.dumps({"id": 1, "method": method}))[1] for method in HEALTH_CHECK]
     yield bytes([ROUND_FULL]) + b"".join(part(a) for a in answers)
+
+    def l1_hash(number, fork):
+        """See op_node_answers.c. L1 has other blocks from `fork` on."""
+        return "0x" + 32 * f"{number + 16 * (number >= fork):02x}"
+
+    def parts(*results):
+        return b"".join(part(json.dumps({"result": result})) for result in results)
+
+    def header(number, fork):
+        return {"number": hex(number), "hash": l1_hash(number, fork), "parentHash": l1_hash(number - 1, fork)}
+
+    yield bytes([ASKS_L1]) + parts("0x1", *(header(number, 6) for number in (9, 8, 4, 6)))
+    identity = ({"l1_chain_id": 1, "l2_chain_id": 10, "genesis": {"l2": fakenode.l2_block(0)}}, {"peerID": "16U"})
+    statuses = ({**fakenode.sync_status(), "head_l1": {**header(number, 6), "number": number}} for number in (5, 6, 9))
+    yield b"\0" + b"".join(parts(status, *identity, header(5, 9)) for status in statuses)
 
 
 def make_commands():

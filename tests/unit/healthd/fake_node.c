@@ -39,7 +39,9 @@ static const char *const method_names[FAKE_METHOD_COUNT] = {"optimism_syncStatus
                                                             "supervisor_syncStatus",
                                                             "optimism_outputAtBlock",
                                                             "admin_resetDerivationPipeline",
-                                                            "eth_getBlockByHash",
+                                                            "eth_chainId",
+                                                            "optimism_rollupConfig",
+                                                            "opp2p_self",
                                                             "eth_blockNumber"};
 
 struct conn {
@@ -66,8 +68,7 @@ struct fake_node {
     uint64_t timestamp; /* 0: now */
     unsigned peers;
     bool active, blank;
-    unsigned blank_answers;  /* so many more statuses are blank, because it resets */
-    struct block_id reorged; /* where the next reset leads to; number 0: the head stays */
+    uint64_t fork, missing; /* see fake_node_set_branch */
     enum fake_mood moods[FAKE_METHOD_COUNT];
     char texts[FAKE_METHOD_COUNT][512];
     unsigned delays_ms[FAKE_METHOD_COUNT];
@@ -105,34 +106,48 @@ static void adopt_one(struct fake_node *n)
     }
 }
 
+/* The head is also its own origin, and safe. */
 static void answer_sync(struct fake_node *n, char *ret, size_t size)
 {
     struct block_id head = n->head;
     unsigned long long timestamp = n->timestamp != 0 ? n->timestamp : clock_wall_ms() / 1000;
     char hash[67];
-    bool is_resetting = n->blank_answers > 0;
-    if (n->blank || is_resetting) {
+    if (n->blank) {
         memset(&head, 0, sizeof head);
         timestamp = 0;
     }
     hash_text(head.hash, hash);
     snprintf(ret, size,
-             "\"result\":{\"unsafe_l2\":{\"hash\":\"%s\",\"number\":%llu,\"timestamp\":%llu},"
+             "\"result\":{\"unsafe_l2\":{\"hash\":\"%s\",\"number\":%llu,\"timestamp\":%llu,"
+             "\"l1origin\":{\"hash\":\"%s\",\"number\":%llu}},"
              "\"safe_l2\":{\"hash\":\"%s\",\"number\":%llu,\"timestamp\":%llu}}",
-             hash, (unsigned long long)head.number, timestamp, hash, (unsigned long long)head.number, timestamp);
-    if (is_resetting)
-        n->blank_answers--;
-    else
-        adopt_one(n);
+             hash, (unsigned long long)head.number, timestamp, hash, (unsigned long long)head.number, hash,
+             (unsigned long long)head.number, timestamp);
+    adopt_one(n);
 }
 
-/* Compares its blocks with L1. */
-static void reset(struct fake_node *n)
+static void branch_hash(const struct fake_node *n, uint64_t number, char ret[67])
 {
-    n->blank_answers = 2;
-    n->posted_count = 0;
-    if (n->reorged.number != 0)
-        n->head = n->reorged;
+    struct block_id block = number == n->head.number ? n->head : fake_block(number);
+    if (n->fork != 0 && number >= n->fork)
+        block.hash[HASH_SIZE - 1] = 0xf0;
+    hash_text(block.hash, ret);
+}
+
+static void answer_block(const struct fake_node *n, const cJSON *params, char *ret, size_t size)
+{
+    char hash[67], parent[67];
+    uint64_t number;
+    bool is_latest = rpc_get_quantity(cJSON_GetArrayItem(params, 0), &number) != 0;
+    if (is_latest)
+        number = n->head.number;
+    branch_hash(n, number, hash);
+    branch_hash(n, number - 1, parent);
+    if (number > n->head.number || (!is_latest && n->missing != 0 && number >= n->missing))
+        snprintf(ret, size, "\"result\":null");
+    else
+        snprintf(ret, size, "\"result\":{\"number\":\"0x%llx\",\"hash\":\"%s\",\"parentHash\":\"%s\"}",
+                 (unsigned long long)number, hash, parent);
 }
 
 static void answer_post(struct fake_node *n, const cJSON *params, char *ret, size_t size)
@@ -181,7 +196,6 @@ static void answer_stop(struct fake_node *n, char *ret, size_t size)
 
 static void answer(struct fake_node *n, enum fake_method method, const cJSON *params, char *ret, size_t size)
 {
-    char hash[67];
     switch (n->moods[method]) {
     case FAKE_ERROR:
         answer_error(ret, size, -32000, n->texts[method]);
@@ -218,9 +232,7 @@ static void answer(struct fake_node *n, enum fake_method method, const cJSON *pa
         snprintf(ret, size, "\"result\":{\"connected\":%u,\"known\":%u}", n->peers, n->peers);
         break;
     case FAKE_BLOCK:
-        hash_text(n->head.hash, hash);
-        snprintf(ret, size, "\"result\":{\"number\":\"0x%llx\",\"hash\":\"%s\"}", (unsigned long long)n->head.number,
-                 hash);
+        answer_block(n, params, ret, size);
         break;
     case FAKE_EL_NUMBER:
         snprintf(ret, size, "\"result\":\"0x%llx\"", (unsigned long long)n->head.number);
@@ -231,15 +243,13 @@ static void answer(struct fake_node *n, enum fake_method method, const cJSON *pa
     case FAKE_ADMIN_PEERS:
         snprintf(ret, size, "\"result\":[{},{},{}]");
         break;
-    case FAKE_BLOCK_BY_HASH:
-        snprintf(ret, size, "\"result\":{}");
+    case FAKE_CHAIN_ID:
+        snprintf(ret, size, "\"result\":\"0x1\"");
         break;
     case FAKE_SUPERVISOR:
         snprintf(ret, size, "\"result\":{\"chains\":{}}");
         break;
     case FAKE_RESET:
-        if (n->moods[method] != FAKE_IGNORES)
-            reset(n);
         snprintf(ret, size, "\"result\":null");
         break;
     case FAKE_SYNCING:
@@ -460,9 +470,9 @@ void fake_node_set_blank(struct fake_node *n, bool blank)
     LOCKED(n, n->blank = blank);
 }
 
-void fake_node_set_reorg(struct fake_node *n, const struct block_id *stands)
+void fake_node_set_branch(struct fake_node *n, uint64_t fork, uint64_t missing)
 {
-    LOCKED(n, n->reorged = *stands);
+    LOCKED(n, n->fork = fork; n->missing = missing);
 }
 
 bool fake_node_is_active(struct fake_node *n)

@@ -20,7 +20,7 @@ enum fake_mood {
     FAKE_ERROR,      /* answers the error text given */
     FAKE_UNKNOWN,    /* answers that there is no such method */
     FAKE_RESULT,     /* answers the text given as result */
-    FAKE_IGNORES,    /* posts and resets only: says yes, but nothing follows */
+    FAKE_IGNORES,    /* posts only: says yes, but nothing follows */
     FAKE_DROPS_FIRST /* posts only: the first one of each block is lost */
 };
 
@@ -39,7 +39,9 @@ enum fake_method {
     FAKE_SUPERVISOR,
     FAKE_OUTPUT,
     FAKE_RESET,
-    FAKE_BLOCK_BY_HASH, /* it has every block */
+    FAKE_CHAIN_ID, /* 1 */
+    FAKE_ROLLUP_CONFIG,
+    FAKE_SELF,
     FAKE_EL_NUMBER,
     FAKE_METHOD_COUNT
 };
@@ -62,8 +64,9 @@ void fake_node_set_get(struct fake_node *n, int status, const char *body);
 /* The status is all zeros, like that of a real op-node until its engine is initialised. */
 void fake_node_set_blank(struct fake_node *n, bool blank);
 
-/* L1 has reorganised: when it next compares its blocks with L1, it goes back to this one. */
-void fake_node_set_reorg(struct fake_node *n, const struct block_id *stands);
+/* As an L1 endpoint: eth_getBlockByNumber has other blocks from `fork` on, and answers null from `missing` on when it
+ * is asked by number. 0: never. */
+void fake_node_set_branch(struct fake_node *n, uint64_t fork, uint64_t missing);
 
 bool fake_node_is_active(struct fake_node *n);
 struct block_id fake_node_head(struct fake_node *n);

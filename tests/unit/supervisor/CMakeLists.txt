@@ -9,10 +9,10 @@ oc_add_unit_test(conductor_decide SOURCES conductor/decide_test.c ${CMAKE_SOURCE
                                           ${CMAKE_SOURCE_DIR}/supervisor/conductor/sequencer/sequencer_states.c
                  LIBS oc_conductor TIMEOUT 240)
 target_compile_options(conductor_decide PRIVATE -O2 -fno-sanitize=all)
-foreach(name choose_target choose_target_table commit_permit rival_sequencer sequencer_states)
+foreach(name choose_target choose_target_table commit_permit course op_node_owner op_node_place rival_sequencer sequencer_states)
   oc_add_unit_test(conductor_${name} SOURCES conductor/${name}_test.c LIBS oc_conductor)
 endforeach()
-foreach(name other_cluster cluster conductor record_events head feed_follower operator readiness)
+foreach(name other_cluster cluster conductor record_events head feed_follower leave_blocks operator readiness)
   oc_add_unit_test(conductor_${name} SOURCES conductor/${name}_test.c conductor/fake_node.c conductor/fixture.c
                    LIBS oc_conductor)
 endforeach()

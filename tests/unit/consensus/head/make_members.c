@@ -68,3 +68,13 @@ void member_goes_back(struct member_head *m, uint64_t number)
     m->went_back_from = m->head;
     m->head = m->went_back = make_block(number, 1);
 }
+
+struct head_verdict members_judge(struct head_case c)
+{
+    struct head_verdict v;
+    c.record = record;
+    c.members = &members;
+    member_heads_weigh(&members, record);
+    judge_head(&c, &v);
+    return v;
+}

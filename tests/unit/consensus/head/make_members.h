@@ -23,6 +23,8 @@ struct l1_view make_view(uint64_t head, uint64_t lost, uint64_t fork);
 struct l1_view make_blind_view(uint64_t head, uint64_t fork);
 void member_asks_l1(struct member_head *m, struct l1_view view);
 void member_goes_back(struct member_head *m, uint64_t number);
+/* Weighs the members, and judges them with whatever else the case has. */
+struct head_verdict members_judge(struct head_case c);
 
 #define MEMBERS_TEST(f) cmocka_unit_test_setup_teardown(f, members_setup, members_teardown)
 

@@ -23,17 +23,19 @@ static void expect_commit(unsigned i, const struct block *b, int want)
                  want);
 }
 
-struct told {
-    uint64_t heads[3];
-};
-
-static bool heads_told(struct cluster *c, void *ctx)
+static bool have_all_told(struct cluster *c, void *ctx)
 {
-    const struct told *t = ctx;
-    struct page_consensus page = node_page(c, 0);
-    for (unsigned i = 0; i < 3; i++)
-        if (page.servers[i].record_age_ms == UINT64_MAX || page.servers[i].record.unsafe_head.number != t->heads[i])
-            return false;
+    (void)ctx;
+    for (unsigned hearer = 0; hearer < 3; hearer++) {
+        struct page_consensus page = node_page(c, hearer);
+        for (unsigned i = 0; i < 3; i++) {
+            const struct msg_self_record *heard = &page.servers[i].record, *said = &c->nodes[i].record;
+            if (page.servers[i].record_age_ms == UINT64_MAX ||
+                !block_id_equal(&heard->unsafe_head, &said->unsafe_head) ||
+                memcmp(&heard->facts, &said->facts, sizeof said->facts) != 0)
+                return false;
+        }
+    }
     return true;
 }
 
@@ -41,12 +43,9 @@ static bool heads_told(struct cluster *c, void *ctx)
 static void tell(const struct block *a, const struct block *b, const struct block *c)
 {
     const struct block *blocks[3] = {a, b, c};
-    struct told t;
-    for (unsigned i = 0; i < 3; i++) {
+    for (unsigned i = 0; i < 3; i++)
         cluster.nodes[i].record.unsafe_head = blocks[i]->id;
-        t.heads[i] = blocks[i]->id.number;
-    }
-    assert_true(cluster_run(&cluster, LEADER_MS, heads_told, &t));
+    assert_true(cluster_run(&cluster, LEADER_MS, have_all_told, NULL));
 }
 
 /* ---- in this order, on one cluster ---- */
@@ -200,7 +199,6 @@ static void test_adopt_head(void **state)
     assert_int_equal(node_adopt_head(&cluster, 1, &later.id, false), OC_ENOTLEADER);
     assert_int_equal(node_adopt_head(&cluster, 0, &later.id, false), OC_ECONFLICT); /* it may be another branch */
     cluster.nodes[2].record.facts.ancestor = tip.id;
-    tell(&tip, &tip, &next); /* so that the next line waits for this report */
     tell(&tip, &tip, &later);
     assert_int_equal(node_adopt_head(&cluster, 0, &later.id, false), 0);
     assert_int_equal(node_adopt_head(&cluster, 0, &later.id, false), 0); /* it is */

@@ -177,8 +177,27 @@ static void test_every_combination(void **state)
             fail_msg("combination %llu: %s (action %d)", (unsigned long long)code, broken, (int)out.action);
         actions[out.action]++;
     }
-    for (unsigned a = 0; a < DECIDE_ACTION_COUNT; a++)
-        assert_true(actions[a] > 0);
+    for (unsigned a = 0; a < DECIDE_ACTION_COUNT; a++) /* test_the_other_ways has the restarts */
+        assert_int_equal(actions[a] > 0, a != DECIDE_RESTART);
+}
+
+/* A way only takes the place of a start or an adoption. So it never delays a stop or a handover. */
+static void test_the_other_ways(void **state)
+{
+    uint64_t restarts = 0;
+    struct decide_input in;
+    (void)state;
+    for (uint64_t code = 0; make_input(code, &in) == 0; code += 101) {
+        enum decide_action usual = decide_next(&in).action;
+        bool joins = usual == DECIDE_START || usual == DECIDE_ADOPT;
+        in.not_before_ns[DECIDE_RESTART] = in.not_before_ns[DECIDE_START];
+        in.way = WAY_WAIT;
+        assert_int_equal(decide_next(&in).action, joins ? DECIDE_NOTHING : usual);
+        in.way = WAY_OWN_HEAD;
+        assert_int_equal(decide_next(&in).action, joins ? DECIDE_RESTART : usual);
+        restarts += joins;
+    }
+    assert_true(restarts > 0);
 }
 
 static struct decide_input base(bool leader, bool healthy, bool active)
@@ -505,6 +524,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_every_combination),
+        cmocka_unit_test(test_the_other_ways),
         cmocka_unit_test(test_the_eight_cases),
         cmocka_unit_test(test_no_other_can),
         cmocka_unit_test(test_at_most_one_transfer),

@@ -99,6 +99,7 @@ void fake_open(struct fake_node *f, const char *id, bool managed)
     snprintf(f->opts.server_id, sizeof f->opts.server_id, "%s", id);
     f->opts.health_interval_ms = 1000;
     f->opts.window_payloads = 64;
+    f->opts.window_bytes = 64 << 20;
     f->argv[0] = (char *)"op-node";
     f->opts.node_argv = managed ? f->argv : NULL;
     for (size_t i = 0; i < sizeof f->down / sizeof f->down[0]; i++)
@@ -216,7 +217,29 @@ static void deliver(struct fake_node *f, enum msg_type type, uint64_t request_id
 
 void fake_say(struct fake_node *f, enum msg_type type, const void *body)
 {
+    struct msg_health health;
+    if (type == MSG_HEALTH) {
+        health = *(const struct msg_health *)body;
+        if (health.checked_mono_ns == 0)
+            health.checked_mono_ns = f->now_ns;
+        health.status_ns = health.node_reachable != 0 ? health.checked_mono_ns : 0;
+        body = &health;
+    }
     deliver(f, type, 0, body);
+}
+
+struct block_id fake_block(uint64_t number)
+{
+    struct block_id block = {.number = number};
+    memset(block.hash, (int)(number & 0xff), HASH_SIZE);
+    return block;
+}
+
+void fake_place(struct fake_node *f, enum placement placement, uint64_t number)
+{
+    f->consensus.placement = placement;
+    f->consensus.placed_head = fake_block(number);
+    fake_publish(f);
 }
 
 struct page_server *fake_add_server(struct fake_node *f, const char *id, enum ready_reason reason)
@@ -232,8 +255,7 @@ struct page_server *fake_add_server(struct fake_node *f, const char *id, enum re
 void fake_set_head(struct fake_node *f, uint64_t number)
 {
     f->consensus.head_valid = 1;
-    f->consensus.head.number = number;
-    memset(f->consensus.head.hash, (int)(number & 0xff), HASH_SIZE);
+    f->consensus.head = fake_block(number);
     fake_publish(f);
 }
 
@@ -260,25 +282,21 @@ void fake_health(struct fake_node *f, bool healthy, enum node_tristate active)
                            .is_full_check = 1,
                            .checked_mono_ns = f->now_ns,
                            .unsafe_head = f->consensus.head};
-    deliver(f, MSG_HEALTH, 0, &m);
+    fake_say(f, MSG_HEALTH, &m);
 }
 
 void fake_heads(struct fake_node *f, uint64_t unsafe_number, uint64_t el_number, enum node_tristate active)
 {
-    struct msg_health m = {.healthy = 1,
-                           .node_reachable = 1,
-                           .conductor_enabled = NODE_YES,
-                           .sequencer_active = active,
-                           .el_syncing = NODE_NO,
-                           .node_incarnation = f->opts.node_argv != NULL,
-                           .is_full_check = 1,
-                           .checked_mono_ns = f->now_ns,
-                           .unsafe_head = {.number = unsafe_number},
-                           .derived_l1 = f->derived_l1,
-                           .el_head = {.number = el_number}};
-    memset(m.unsafe_head.hash, (int)(unsafe_number & 0xff), HASH_SIZE);
-    memset(m.el_head.hash, (int)(el_number & 0xff), HASH_SIZE);
-    deliver(f, MSG_HEALTH, 0, &m);
+    struct msg_health m = f->more;
+    m.healthy = m.node_reachable = m.is_full_check = 1;
+    m.conductor_enabled = NODE_YES;
+    m.sequencer_active = active;
+    m.el_syncing = NODE_NO;
+    m.node_incarnation = f->opts.node_argv != NULL;
+    m.unsafe_head = fake_block(unsafe_number);
+    m.el_head = fake_block(el_number);
+    m.derived_l1 = f->derived_l1;
+    fake_say(f, MSG_HEALTH, &m);
 }
 
 void fake_conflict(struct fake_node *f, uint64_t from_number, bool is_ahead)
@@ -301,7 +319,7 @@ void fake_lag(struct fake_node *f)
                            .is_full_check = 1,
                            .checked_mono_ns = f->now_ns,
                            .unsafe_head = f->consensus.head};
-    deliver(f, MSG_HEALTH, 0, &m);
+    fake_say(f, MSG_HEALTH, &m);
 }
 
 void fake_export_result(struct fake_node *f, uint64_t request_id, int rc)

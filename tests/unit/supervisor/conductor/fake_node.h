@@ -40,6 +40,7 @@ struct fake_node {
     size_t story_count;
     struct msg_self_record record; /* the newest record for the peers */
     uint64_t derived_l1;           /* how far op-node has read L1 */
+    struct msg_health more;        /* what fake_heads reports besides the heads */
     unsigned records, publishes, stop_finished, node_starts, node_stops, node_restarts, worker_restarts;
     struct page_supervisor page;
     /* consensus's page */
@@ -71,6 +72,7 @@ void fake_expect_none(struct fake_node *f, enum msg_type type);
 const struct event_record *fake_told(const struct fake_node *f, enum event_kind kind);
 
 /* ---- messages from workers ---- */
+/* A report of health counts as made now, unless it says when. */
 void fake_say(struct fake_node *f, enum msg_type type, const void *body);
 void fake_leadership(struct fake_node *f, uint64_t term, bool ready, const char *leader_id);
 void fake_health(struct fake_node *f, bool healthy, enum node_tristate active);
@@ -82,6 +84,10 @@ struct page_server *fake_add_server(struct fake_node *f, const char *id, enum re
 void fake_publish(struct fake_node *f);
 /* A healthy op-node whose heads differ from the consensus head. */
 void fake_heads(struct fake_node *f, uint64_t unsafe_number, uint64_t el_number, enum node_tristate active);
+/* The block of that number, as fake_set_head and fake_heads make it. */
+struct block_id fake_block(uint64_t number);
+/* Consensus says on its page where op-node's head of that number stands. */
+void fake_place(struct fake_node *f, enum placement placement, uint64_t number);
 /* Consensus refused a payload. */
 void fake_conflict(struct fake_node *f, uint64_t from_number, bool is_ahead);
 void fake_export_result(struct fake_node *f, uint64_t request_id, int rc);

@@ -54,9 +54,13 @@ static void answer_export(uint64_t above, uint64_t up_to)
 static void expect_feeding(uint64_t above, uint64_t up_to, uint32_t posted_count)
 {
     answer_export(above, up_to);
-    assert_int_equal(fake_take(f, MSG_NODE_CMD).body.node_cmd.verb, NODE_CMD_FOLLOW);
+    const struct fake_sent s = fake_take(f, MSG_NODE_CMD);
+    const struct msg_node_result done = {.verb = NODE_CMD_FOLLOW, .posted_count = posted_count};
+    struct chan_msg msg = {
+        .type = MSG_NODE_RESULT, .request_id = s.request_id, .body = &done, .body_len = sizeof done, .fd = -1};
+    assert_int_equal(s.body.node_cmd.verb, NODE_CMD_FOLLOW);
     check_after(10, up_to);
-    fake_say(f, MSG_NODE_RESULT, &(struct msg_node_result){.verb = NODE_CMD_FOLLOW, .posted_count = posted_count});
+    assert_int_equal(conductor_on_message(f->c, f->now_ns, &msg), 0);
     fake_expect_none(f, MSG_EXPORT);
 }
 
@@ -101,21 +105,92 @@ static void not_after_a_pause(void **state)
     fake_expect_none(f, MSG_EXPORT);
 }
 
-static void not_what_the_leader_left(void **state)
+static void not_while_the_leader_waits_for_evidence(void **state)
 {
     (void)state;
-    leader->record.went_back.number = 7;
+    leader->record.reason = READY_COMPARING;
+    check_after(1000, 7);
     check_after(1000, 7);
     fake_expect_none(f, MSG_EXPORT);
+    leader->record.reason = READY_OK;
+    check_after(0, 7);
+    check_after(1000, 7);
+    expect_feeding(7, 10, 3);
 }
 
-static void not_what_it_left_itself(void **state)
+static void go_back_from_10(void)
+{
+    f->more = (struct msg_health){.left_count = 1, .left_head = fake_block(10), .left_for = fake_block(7)};
+    check_after(0, 7);
+}
+
+static void not_what_it_left_itself_for_a_while(void **state)
 {
     (void)state;
-    fake_say(f, MSG_HEALTH, &(struct msg_health){.left_count = 1, .left_head.number = 10, .left_for.number = 7});
+    go_back_from_10();
+    check_after(1000, 7); /* also before consensus has heard of it */
+    fake_place(f, PLACED_IN_DOUBT, 7);
+    for (unsigned i = 0; i < 28; i++)
+        check_after(1000, 7);
+    assert_int_equal(f->sent_count, 0);
+    check_after(1000, 7);
+    check_after(1000, 7);
+    expect_feeding(7, 10, 3);
+}
+
+static void at_once_if_l1_still_has_what_it_left(void **state)
+{
+    (void)state;
+    go_back_from_10();
+    fake_place(f, PLACED_ON_CHAIN, 7);
+    check_after(0, 7);
+    check_after(1000, 7);
+    expect_feeding(7, 10, 3);
+}
+
+static void never_blocks_that_must_go(void **state)
+{
+    (void)state;
+    fake_place(f, PLACED_LEFT, 7);
+    for (unsigned i = 0; i < 40; i++)
+        check_after(1000, 7);
+    assert_int_equal(f->sent_count, 0);
+}
+
+static void not_from_an_export_that_a_rewind_has_overtaken(void **state)
+{
+    (void)state;
+    check_after(1000, 7);
+    fake_say(f, MSG_HEAD_EVENT, &(struct msg_head_event){.kind = HEAD_REWOUND, .block = fake_block(7)});
+    assert_int_equal(fake_take(f, MSG_NODE_CMD).body.node_cmd.verb, NODE_CMD_CANCEL);
+    answer_export(7, 10);
+    fake_expect_none(f, MSG_NODE_CMD);
+}
+
+static void as_far_back_as_blocks_are_kept(void **state)
+{
+    (void)state;
+    f->consensus.kept_count = 993;
+    acknowledge(1000);
+    check_after(1000, 7);
+    check_after(1000, 7);
+    fake_expect_none(f, MSG_EXPORT);
+    f->consensus.kept_count++;
+    check_after(0, 7);
+    check_after(1000, 7);
+    assert_int_equal(f->record.reason, READY_LAGGING);
+    expect_feeding(7, 1000, 993);
+}
+
+static void not_an_op_node_of_another_chain(void **state)
+{
+    (void)state;
+    f->consensus.chain.l2_id = 10;
+    f->more.facts.chain.l2_id = 11;
     for (unsigned i = 0; i < 3; i++)
         check_after(1000, 7);
-    fake_expect_none(f, MSG_EXPORT);
+    assert_int_equal(f->record.reason, READY_OTHER_CHAIN);
+    assert_int_equal(f->sent_count, 0);
 }
 
 static void it_refuses_them(void **state)
@@ -160,8 +235,17 @@ static void too_old_but_as_good_as_any(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TF(gossip_goes_first_while_it_works), TF(from_the_genesis_block_on), TF(not_after_a_pause),
-        TF(not_what_the_leader_left),         TF(not_what_it_left_itself),   TF(it_refuses_them),
+        TF(gossip_goes_first_while_it_works),
+        TF(from_the_genesis_block_on),
+        TF(not_after_a_pause),
+        TF(not_while_the_leader_waits_for_evidence),
+        TF(not_what_it_left_itself_for_a_while),
+        TF(at_once_if_l1_still_has_what_it_left),
+        TF(never_blocks_that_must_go),
+        TF(not_from_an_export_that_a_rewind_has_overtaken),
+        TF(as_far_back_as_blocks_are_kept),
+        TF(not_an_op_node_of_another_chain),
+        TF(it_refuses_them),
         TF(too_old_but_as_good_as_any),
     };
     return cmocka_run_group_tests_name("feed follower", tests, NULL, NULL);

@@ -9,9 +9,6 @@
 
 #include <cmocka.h>
 
-/* How long a leader waits to learn why op-node went back, and a little more. */
-#define UNCLEAR_MS 400
-
 static int setup_leader(void **state)
 {
     (void)setup(state);
@@ -62,8 +59,6 @@ static void test_a_head_that_goes_back_suspends_it(void **state)
     fake_heads(f, 10, 10, NODE_YES);
     fake_heads(f, 8, 10, NODE_YES);
     expect_permit(false);
-    fake_expect_none(f, MSG_EXPORT); /* op-node may have left those blocks on purpose */
-    fake_run_ms(f, UNCLEAR_MS);
     answer_adopt(8, NODE_OK);
     expect_permit(true);
 }
@@ -133,6 +128,9 @@ static void test_what_was_left_is_given_back(void **state)
     fake_run_ms(f, 10);
     fake_conflict(f, 8, false);
     expect_permit(false);
+    /* op-node may have left them on purpose. Only a new status shows that. */
+    assert_int_equal(fake_take(f, MSG_NODE_CMD).body.node_cmd.verb, NODE_CMD_CHECK);
+    fake_expect_none(f, MSG_EXPORT);
     /* A health check that finds op-node on the head is not enough: it may be older than the refusal. */
     fake_heads(f, 10, 10, NODE_YES);
     fake_expect_none(f, MSG_PERMIT);
@@ -142,7 +140,6 @@ static void test_what_was_left_is_given_back(void **state)
     /* op-node abandons the blocks again, and gets them back again. */
     fake_heads(f, 7, 10, NODE_YES);
     expect_permit(false);
-    fake_run_ms(f, UNCLEAR_MS);
     answer_adopt(7, NODE_OK);
     expect_permit(true);
 }
@@ -159,6 +156,7 @@ static void test_giving_back_does_not_wait_for_the_execution_client(void **state
     fake_expect_none(f, MSG_EXPORT);
     fake_conflict(f, 4, false);
     fake_run_ms(f, 10);
+    fake_heads(f, 10, 3, NODE_YES);
     answer_adopt(3, NODE_OK);
     expect_permit(true);
 }
@@ -170,7 +168,6 @@ static void test_an_earlier_look_does_not_count(void **state)
     fake_heads(f, 10, 10, NODE_YES);
     fake_heads(f, 9, 10, NODE_YES);
     expect_permit(false);
-    fake_run_ms(f, UNCLEAR_MS);
     struct fake_sent s = fake_take(f, MSG_EXPORT);
     fake_export_result(f, s.request_id, 0);
     s = fake_take(f, MSG_NODE_CMD);
@@ -178,6 +175,7 @@ static void test_an_earlier_look_does_not_count(void **state)
     fake_conflict(f, 10, false);
     fake_run_ms(f, 5);
     fake_node_result(f, &s, NODE_OK, NODE_YES);
+    fake_heads(f, 9, 10, NODE_YES);
     fake_expect_none(f, MSG_PERMIT);
     answer_adopt(9, NODE_OK);
     expect_permit(true);

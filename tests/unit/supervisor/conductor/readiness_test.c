@@ -88,7 +88,7 @@ static void test_the_execution_client_hangs(void **state)
 
 /* ---- reasons ---- */
 
-static struct options opts = {.health_interval_ms = 1000, .window_payloads = 64};
+static struct options opts = {.health_interval_ms = 1000, .window_payloads = 64, .window_bytes = 64 << 20};
 static struct conductor in;
 
 /* A healthy follower that is ten blocks behind. */
@@ -340,13 +340,12 @@ static void test_a_window_of_large_payloads(void **state)
     };
 
     (void)state;
-    f->opts.window_bytes = 64 << 20;
     fake_set_head(f, 1000);
     fake_workers_up(f);
     fake_leadership(f, 1, false, "b");
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        f->consensus.window_count = rows[i].count;
-        f->consensus.window_bytes = rows[i].bytes;
+        f->consensus.kept_count = rows[i].count;
+        f->consensus.kept_bytes = rows[i].bytes;
         fake_publish(f);
         fake_heads(f, 1000 - rows[i].lag, 1000 - rows[i].lag, NODE_NO);
         if (f->record.reason != rows[i].want)

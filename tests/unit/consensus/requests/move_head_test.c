@@ -1,0 +1,387 @@
+/* When a verdict is carried out, and with which entry. The rest of the worker is played here. */
+#include "consensus/dispatch_messages.h"
+#include "consensus/node.h"
+#include "consensus/requests/leader_view.h"
+#include "shared/base/clock.h"
+#include "shared/base/err.h"
+#include "shared/base/log.h"
+#include "tests/unit/consensus/head/make_members.h"
+
+#include <stdio.h>
+
+#define SELF (&members.of[0])
+
+static struct node node;
+static struct leader_view view;
+static struct {
+    struct driver_view raft;
+    unsigned level, proposals, questions, adoptions;
+    uint64_t start_ms;
+    struct proposal proposal;
+    struct entry *pending;
+    struct msg_question question;
+} played;
+
+/* ---- in place of the rest of the worker ---- */
+
+struct driver_view node_view(const struct node *n)
+{
+    (void)n;
+    return played.raft;
+}
+
+int node_check_leader(const struct node *n)
+{
+    (void)n;
+    return played.raft.transferring ? OC_ETRANSFER : played.raft.state == RAFT_ROLE_LEADER ? 0 : OC_ENOTLEADER;
+}
+
+unsigned node_level(const struct node *n)
+{
+    (void)n;
+    return played.level;
+}
+
+int node_propose(struct node *n, struct entry *e, struct proposal *p, uint64_t *ret_index, uint64_t *ret_term)
+{
+    (void)n;
+    assert_true(proposal_kind_level(p->kind) <= played.level);
+    proposal_entry_seal(e, p);
+    assert_int_equal(proposal_accept(e, chain_head(&view.chain), &played.proposal), PROPOSAL_ACCEPTED);
+    entry_unref(played.pending);
+    played.pending = e;
+    played.proposals++;
+    *ret_index = *ret_term = 1;
+    return 0;
+}
+
+uint64_t node_kept_count(const struct node *n)
+{
+    (void)n;
+    return HEAD_BLOCK - FIRST_BLOCK + 1;
+}
+
+const struct membership *node_membership(const struct node *n)
+{
+    static const struct membership NOBODY;
+    (void)n;
+    return &NOBODY;
+}
+
+void node_server_name(const struct node *n, uint64_t id, char ret_name[SERVER_ID_SIZE])
+{
+    (void)n;
+    snprintf(ret_name, SERVER_ID_SIZE, "%u", (unsigned)id);
+}
+
+void publish_page(struct node *n)
+{
+    (void)n;
+}
+
+void channels_send_supervisor(struct channels *l, enum msg_type type, uint64_t request_id, const void *body, int fd)
+{
+    (void)l, (void)request_id, (void)fd;
+    if (type == MSG_QUESTION)
+        played.question = *(const struct msg_question *)body;
+    played.questions += type == MSG_QUESTION;
+    played.adoptions += type == MSG_HEAD_EVENT && ((const struct msg_head_event *)body)->kind == HEAD_ADOPTED;
+}
+
+/* ---- the tests ---- */
+
+static int teardown(void **state)
+{
+    entry_unref(played.pending);
+    window_free(node.window);
+    memset(&played, 0, sizeof played);
+    memset(&node, 0, sizeof node);
+    return members_teardown(state);
+}
+
+static int setup(void **state)
+{
+    (void)teardown(state);
+    log_set_level(LOG_LEVEL_COUNT);
+    played.raft = (struct driver_view){.state = RAFT_ROLE_LEADER, .leader_ready = true};
+    played.level = 3;
+    played.start_ms = node.head_changed_ms = node.self_moved_ms = clock_mono_ms();
+    node.window = window_new(1, 1);
+    return members_setup(state);
+}
+
+static void take_view(void)
+{
+    chain_init(&view.chain, record);
+    if (played.pending != NULL)
+        (void)chain_apply(&view.chain, played.pending);
+    view.members = members;
+    member_heads_weigh(&view.members, record);
+    node.self_head = SELF->head;
+}
+
+/* Returns how many entries were proposed so far. */
+static unsigned look(uint64_t passed_ms)
+{
+    take_view();
+    move_head_look(&node, &view, played.start_ms + passed_ms);
+    return played.proposals;
+}
+
+static void apply_pending(void)
+{
+    chain_record_apply(record, &played.proposal);
+    entry_unref(played.pending);
+    played.pending = NULL;
+}
+
+static void prove_a_reorg(void)
+{
+    for (unsigned i = 1; i < 3; i++)
+        member_asks_l1(&members.of[i], make_view(L1_HEAD, 28, 2));
+}
+
+static void go_on_without_consensus(void)
+{
+    for (unsigned i = 0; i < 3; i++) {
+        members.of[i].head = make_block(125, 1);
+        members.of[i].facts.ancestor = make_block(HEAD_BLOCK, 1);
+    }
+}
+
+static void the_rewind_comes_when_the_leaders_op_node_has_left(void **state)
+{
+    (void)state;
+    prove_a_reorg();
+    member_goes_back(&members.of[1], 111);
+    member_goes_back(&members.of[2], 111);
+    assert_int_equal(look(900000), 0);
+    assert_int_equal(node.head_watch.placement, PLACED_DOOMED);
+    member_goes_back(SELF, 111);
+    assert_int_equal(look(900000), 1);
+    assert_int_equal(played.proposal.kind, PROPOSAL_MOVE);
+    assert_int_equal(played.proposal.evidence.kind, EVIDENCE_L1_HASH);
+    assert_int_equal(played.proposal.evidence.witnesses[1], 3);
+    assert_block(played.proposal.block, make_block(111, 1));
+    assert_int_equal(look(900000), 1); /* not again while it is pending */
+    apply_pending();
+    assert_int_equal(look(900000), 1);
+    assert_int_equal(node.head_watch.placement, PLACED_ON_CHAIN);
+}
+
+/* The placement must not change with each L1 block: the supervisor counts how long it has lasted. */
+static void it_waits_for_witnesses_that_lack_the_newest_l1_block(void **state)
+{
+    (void)state;
+    prove_a_reorg();
+    SELF->facts.node_l1 = make_blind_view(L1_HEAD + 1, 1);
+    assert_int_equal(look(0), 0);
+    assert_int_equal(node.head_watch.placement, PLACED_DOOMED);
+    member_goes_back(SELF, 111);
+    assert_int_equal(look(900000), 0);
+    member_asks_l1(&members.of[1], make_view(L1_HEAD + 1, 28, 2));
+    assert_int_equal(look(900000), 1);
+}
+
+static void every_member_judges_but_only_a_ready_leader_proposes(void **state)
+{
+    static const struct driver_view OTHERS[] = {
+        {.state = RAFT_ROLE_FOLLOWER},
+        {.state = RAFT_ROLE_LEADER},
+        {.state = RAFT_ROLE_LEADER, .leader_ready = true, .transferring = true},
+    };
+    (void)state;
+    prove_a_reorg();
+    member_goes_back(SELF, 111);
+    for (size_t i = 0; i < sizeof OTHERS / sizeof OTHERS[0]; i++) {
+        played.raft = OTHERS[i];
+        assert_int_equal(look(0), 0);
+        assert_int_equal(node.head_watch.placement, PLACED_LEFT);
+    }
+}
+
+static void time_proves_nothing_and_an_operator_is_told(void **state)
+{
+    (void)state;
+    members.of[1].is_heard = members.of[2].is_heard = false;
+    member_asks_l1(SELF, make_view(L1_HEAD, 28, 2));
+    member_goes_back(SELF, 111);
+    assert_int_equal(look(1000), 0);
+    assert_int_equal(node.head_watch.unproven.number, 0);
+    assert_int_equal(look(86400000), 0);
+    assert_block(node.head_watch.unproven, make_block(111, 1));
+}
+
+static void a_block_from_before_the_sequencer_began_anew_is_no_evidence(void **state)
+{
+    const struct rebuilt_block block = {.parent = make_block(111, 1), .origin = make_l1_block(28, 2)};
+    (void)state;
+    for (unsigned i = 0; i < 2; i++)
+        members.of[i].facts.node_l1 = make_blind_view(L1_HEAD, 2);
+    member_goes_back(SELF, 111);
+    take_view();
+    node.head_watch.is_l1_head_news = true;
+    move_head_on_refused(&node, &view, &block, 1000); /* nobody knows on which L1 head it was built */
+    node.head_watch.builds_anew_ns = 2000;
+    assert_int_equal(look(0), 0);
+    move_head_on_refused(&node, &view, &block, 3000);
+    assert_int_equal(played.proposals, 1);
+    assert_int_equal(played.proposal.evidence.kind, EVIDENCE_NEW_ORIGIN);
+}
+
+static void no_member_gets_an_entry_that_it_does_not_know(void **state)
+{
+    static const struct {
+        unsigned level;
+        bool is_back;
+        enum proposal_kind want;
+    } rows[] = {{3, true, PROPOSAL_MOVE},   {3, false, PROPOSAL_MOVE}, {2, true, PROPOSAL_REWIND},
+                {2, false, PROPOSAL_ADOPT}, {1, true, PROPOSAL_ADOPT}, {1, false, PROPOSAL_ADOPT}};
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        (void)setup(state);
+        played.level = rows[i].level;
+        if (rows[i].is_back) {
+            prove_a_reorg();
+            member_goes_back(SELF, 111);
+        } else {
+            go_on_without_consensus();
+        }
+        assert_int_equal(look(10000), 1);
+        assert_int_equal(played.proposal.kind, rows[i].want);
+        assert_block(played.proposal.block, SELF->head);
+        assert_true(rows[i].want != PROPOSAL_REWIND || played.proposal.reason == REWIND_L1_REORG);
+    }
+}
+
+static void a_higher_head_is_adopted_when_nobody_else_sequences(void **state)
+{
+    (void)state;
+    go_on_without_consensus();
+    assert_int_equal(look(9999), 0);
+    node.self_moved_ms += 9000;
+    assert_int_equal(look(13999), 0);
+    node.commits.is_paused = true;
+    assert_int_equal(look(14000), 0);
+    node.commits.is_paused = false;
+    assert_int_equal(look(14000), 1);
+    assert_int_equal(played.proposal.evidence.kind, EVIDENCE_DESCENDS);
+    assert_int_equal(played.adoptions, 1);
+}
+
+static void no_adoption_replaces_a_pending_block(void **state)
+{
+    const struct block_id head = make_block(HEAD_BLOCK, 1);
+    (void)state;
+    go_on_without_consensus();
+    played.pending = make_proposal(PROPOSAL_EXTEND, &head, make_block(HEAD_BLOCK + 1, 2), head.hash, 1);
+    assert_int_equal(look(900000), 0);
+}
+
+/* Until op-nodes have had the time to notice the reorg, their safe heads are old news. */
+static void blocks_that_l1_lost_come_back_only_after_a_minute(void **state)
+{
+    (void)state;
+    history_move(record, make_block(111, 1), REWIND_L1_REORG);
+    for (unsigned i = 0; i < 3; i++) {
+        members.of[i].safe_head = make_block(115, 1);
+        members.of[i].facts.ancestor = make_block(111, 1);
+    }
+    assert_int_equal(look(59999), 0);
+    assert_int_equal(look(60000), 1);
+}
+
+static void refused_blocks_go_only_with_the_flag(void **state)
+{
+    for (unsigned flag = 0; flag < 2; flag++) {
+        (void)setup(state);
+        node.config.drop_refused = flag;
+        for (unsigned i = 1; i < 3; i++) {
+            members.of[i].head = make_block(114, 1);
+            members.of[i].refuses = true;
+        }
+        assert_int_equal(look(0), 0);
+        assert_block(node.refused.block, make_block(115, 1));
+        assert_int_equal(look(4999), 0);
+        assert_int_equal(look(5000), flag);
+        assert_int_equal(look(900000), flag);
+    }
+    assert_int_equal(played.proposal.reason, REWIND_INVALID);
+}
+
+static void a_block_with_a_bad_hash_goes_at_once(void **state)
+{
+    (void)state;
+    members.of[1].facts.invalid = members.of[2].facts.invalid = make_block(HEAD_BLOCK, 1);
+    assert_int_equal(look(0), 1);
+    assert_int_equal(played.proposal.reason, REWIND_BAD_HASH);
+}
+
+static void the_chain_is_named_when_all_members_can_read_that(void **state)
+{
+    (void)state;
+    chain_record_free(record);
+    record = make_history(FIRST_BLOCK, HEAD_BLOCK - FIRST_BLOCK + 1);
+    for (unsigned i = 0; i < 3; i++)
+        members.of[i].facts.chain = (struct chain_id){0};
+    played.level = 2;
+    assert_int_equal(look(0), 0);
+    played.level = 3;
+    assert_int_equal(look(0), 1); /* without a name, it still marks the level */
+    assert_int_equal(look(0), 1);
+    apply_pending();
+    assert_int_equal(look(0), 1);
+    SELF->facts.chain = OUR_CHAIN;
+    assert_int_equal(look(0), 2);
+    apply_pending();
+    for (unsigned i = 0; i < 3; i++)
+        members.of[i].facts.chain = OTHER_CHAIN;
+    assert_int_equal(look(0), 2);
+    assert_memory_equal(chain_record_id(record), &OUR_CHAIN, sizeof OUR_CHAIN);
+    assert_block(*chain_record_head(record), make_block(HEAD_BLOCK, 1));
+}
+
+static void healthd_is_asked_when_there_is_news(void **state)
+{
+    (void)state;
+    (void)look(0);
+    (void)look(5000);
+    assert_int_equal(played.questions, 1);
+    assert_int_equal(played.question.l1_id, OUR_CHAIN.l1_id);
+    assert_int_equal(played.question.first_origin, 25);
+    assert_int_equal(played.question.origin_count, 5);
+    assert_memory_equal(played.question.origins[4], make_l1_block(29, 1).hash, HASH_SIZE);
+    uint64_t news = played.question.l1_news;
+    members.of[2].facts.node_l1 = make_blind_view(L1_HEAD, 1);
+    SELF->head = make_block(HEAD_BLOCK + 1, 1);
+    (void)look(0);
+    assert_true(played.question.l1_news != news);
+    assert_int_equal(played.question.ancestor_number, 0); /* gossip is often faster */
+    (void)look(1000);
+    assert_int_equal(played.question.ancestor_number, HEAD_BLOCK);
+    history_extend(record, HEAD_BLOCK + 1, 4000, 1);
+    (void)look(1000);
+    assert_int_equal(played.question.origin_count, ORIGINS_ASKED_MAX);
+    assert_int_equal(played.question.first_origin, 1001 - ORIGINS_ASKED_MAX);
+}
+
+#define T(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        T(the_rewind_comes_when_the_leaders_op_node_has_left),
+        T(it_waits_for_witnesses_that_lack_the_newest_l1_block),
+        T(every_member_judges_but_only_a_ready_leader_proposes),
+        T(time_proves_nothing_and_an_operator_is_told),
+        T(a_block_from_before_the_sequencer_began_anew_is_no_evidence),
+        T(no_member_gets_an_entry_that_it_does_not_know),
+        T(a_higher_head_is_adopted_when_nobody_else_sequences),
+        T(no_adoption_replaces_a_pending_block),
+        T(blocks_that_l1_lost_come_back_only_after_a_minute),
+        T(refused_blocks_go_only_with_the_flag),
+        T(a_block_with_a_bad_hash_goes_at_once),
+        T(the_chain_is_named_when_all_members_can_read_that),
+        T(healthd_is_asked_when_there_is_news),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

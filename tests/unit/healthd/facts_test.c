@@ -1,0 +1,208 @@
+/* The facts that the whole of healthd reports for consensus. One fake server is op-node, its client and L1. */
+#include "fake_node.h"
+
+#include "healthd/healthd.h"
+#include "shared/base/clock.h"
+#include "shared/base/fd.h"
+#include "shared/base/log.h"
+
+#include <curl/curl.h>
+#include <setjmp.h>
+#include <stdarg.h>
+
+#include <cmocka.h>
+
+#define MS UINT64_C(1000000)
+#define HASH "\"0x0707070707070707070707070707070707070707070707070707070707070707\""
+#define GENESIS "\"genesis\":{\"l2\":{\"number\":0,\"hash\":" HASH "}}"
+
+static struct {
+    struct fake_node *node;
+    struct http *http;
+    struct config_healthd config;
+    struct healthd *healthd;
+    struct msg_health health;
+    unsigned full_checks, results;
+} b;
+
+#define RUN_UNTIL(condition)                                                                                           \
+    for (uint64_t limit_ns = clock_mono_ns() + 20000 * MS; !(condition);)                                              \
+    turn(limit_ns)
+
+static void turn(uint64_t limit_ns)
+{
+    assert_true(clock_mono_ns() < limit_ns);
+    (void)healthd_tick(b.healthd, clock_mono_ns());
+    http_step(b.http, -1, 0, 5);
+}
+
+static void on_send(void *ctx, enum msg_type type, uint64_t request_id, const void *body)
+{
+    (void)ctx, (void)request_id;
+    b.results += type == MSG_NODE_RESULT;
+    if (type != MSG_HEALTH)
+        return;
+    b.health = *(const struct msg_health *)body;
+    b.full_checks += b.health.is_full_check;
+}
+
+static void on_publish(void *ctx, const struct page_health *page)
+{
+    (void)ctx, (void)page;
+}
+
+static void start(void)
+{
+    healthd_free(b.healthd);
+    b.healthd = healthd_new(b.http, &b.config, &(struct healthd_output){.send = on_send, .publish = on_publish});
+    assert_non_null(b.healthd);
+}
+
+static int setup(void **state)
+{
+    (void)state;
+    memset(&b, 0, sizeof b);
+    log_set_level(LOG_LEVEL_COUNT);
+    b.node = fake_node_new(100);
+    b.http = http_new();
+    b.config.interval_ms = b.config.unsafe_interval_ms = 60000;
+    fake_node_url(b.node, b.config.node_rpc, sizeof b.config.node_rpc);
+    fake_node_url(b.node, b.config.execution_rpc, sizeof b.config.execution_rpc);
+    start();
+    return 0;
+}
+
+static int teardown(void **state)
+{
+    (void)state;
+    healthd_free(b.healthd);
+    http_free(b.http);
+    fake_node_free(b.node);
+    return 0;
+}
+
+static void check(void)
+{
+    const unsigned before = b.full_checks;
+    healthd_take(b.healthd, MSG_NODE_CMD, 0, &(struct msg_node_cmd){.verb = NODE_CMD_CHECK}, -1);
+    RUN_UNTIL(b.full_checks > before);
+}
+
+static void test_who_op_node_is(void **state)
+{
+    const struct chain_facts *facts = &b.health.facts;
+    (void)state;
+    fake_node_set_mood(b.node, FAKE_ROLLUP_CONFIG, FAKE_RESULT, "{\"l1_chain_id\":1,\"l2_chain_id\":10," GENESIS "}");
+    fake_node_set_mood(b.node, FAKE_SELF, FAKE_RESULT, "{\"peerID\":\"16Uiu2a\"}");
+    check();
+    check();
+    assert_true(facts->chain.l1_id == 1 && facts->chain.l2_id == 10 && facts->chain.genesis[HASH_SIZE - 1] == 7);
+    assert_int_equal(fake_node_calls(b.node, FAKE_SELF), 1);
+    const uint64_t id = facts->node_id;
+    /* After a silence, another process may answer. */
+    fake_node_set_mood(b.node, FAKE_SELF, FAKE_RESULT, "{\"peerID\":\"16Uiu2b\"}");
+    fake_node_set_mood(b.node, FAKE_SYNC, FAKE_HTTP_500, NULL);
+    check();
+    fake_node_set_mood(b.node, FAKE_SYNC, FAKE_NORMAL, NULL);
+    check();
+    assert_true(id != 0 && facts->node_id != 0 && facts->node_id != id);
+}
+
+static void test_one_that_does_not_say_is_unknown_and_healthy(void **state)
+{
+    static const char *const ANSWERS[] = {NULL, "null", "{\"peerID\":\"\",\"l1_chain_id\":1,\"l2_chain_id\":10}",
+                                          "{\"peerID\":5,\"l1_chain_id\":1,\"l2_chain_id\":-1," GENESIS "}"};
+    (void)state;
+    for (size_t i = 0; i < sizeof ANSWERS / sizeof ANSWERS[0]; i++) {
+        start();
+        fake_node_set_mood(b.node, FAKE_ROLLUP_CONFIG, i == 0 ? FAKE_UNKNOWN : FAKE_RESULT, ANSWERS[i]);
+        fake_node_set_mood(b.node, FAKE_SELF, i == 0 ? FAKE_UNKNOWN : FAKE_RESULT, ANSWERS[i]);
+        check();
+        assert_true(b.health.healthy);
+        assert_memory_equal(&b.health.facts, &(struct chain_facts){0}, sizeof b.health.facts);
+    }
+}
+
+static void test_the_ancestor_is_asked_for_at_once(void **state)
+{
+    (void)state;
+    check();
+    healthd_take(b.healthd, MSG_HEALTH_QUESTION, 0, &(struct msg_question){.ancestor_number = 90}, -1);
+    RUN_UNTIL(b.health.facts.ancestor.number == 90);
+    assert_memory_equal(b.health.facts.ancestor.hash, fake_block(90).hash, HASH_SIZE);
+    fake_node_set_branch(b.node, 0, 90);
+    check();
+    assert_int_equal(b.health.facts.ancestor.number, 0);
+}
+
+static void test_going_back_after_a_crash_of_the_client_says_nothing(void **state)
+{
+    struct block_id head = fake_block(95);
+    (void)state;
+    check();
+    fake_node_set_head(b.node, &head);
+    check();
+    assert_int_equal(b.health.left_count, 1);
+    fake_node_set_mood(b.node, FAKE_BLOCK, FAKE_RESULT, "{\"number\":\"0x5a\",\"hash\":" HASH "}");
+    check();
+    head = fake_block(90);
+    fake_node_set_head(b.node, &head);
+    check();
+    assert_int_equal(b.health.unsafe_head.number, 90);
+    assert_int_equal(b.health.left_count, 1);
+}
+
+static void test_a_bad_hash_is_a_fact_until_blocks_are_given_up(void **state)
+{
+    const struct msg_node_cmd feed = {.verb = NODE_CMD_FOLLOW,
+                                      .head_valid = 1,
+                                      .head = fake_block(102),
+                                      .deadline_mono_ns = clock_mono_ns() + 20000 * MS,
+                                      .record_count = 2};
+    int fd = fake_export(101, 102);
+    (void)state;
+    fake_node_set_mood(b.node, FAKE_POST, FAKE_ERROR, "payload has bad block hash: X, actual block hash is: Y");
+    healthd_take(b.healthd, MSG_NODE_CMD, 1, &feed, fd);
+    fd_close(&fd);
+    RUN_UNTIL(b.results == 1);
+    assert_int_equal(b.health.facts.invalid.number, 101);
+    healthd_take(b.healthd, MSG_NODE_CMD, 0, &(struct msg_node_cmd){.verb = NODE_CMD_CANCEL}, -1);
+    check();
+    assert_int_equal(b.health.facts.invalid.number, 0);
+    assert_int_equal(b.results, 1);
+}
+
+static void test_a_witness_asks_only_l1(void **state)
+{
+    struct msg_question question = {.l1_id = 1, .first_origin = 96, .origin_count = 2};
+    (void)state;
+    fake_hash(96, question.origins[0]);
+    fake_hash(97, question.origins[1]);
+    fake_node_set_branch(b.node, 97, 0);
+    fake_node_url(b.node, b.config.l1_rpc, sizeof b.config.l1_rpc);
+    b.config.is_witness = 1;
+    start();
+    healthd_take(b.healthd, MSG_HEALTH_QUESTION, 0, &question, -1);
+    RUN_UNTIL(b.health.facts.endpoint_state == L1_ENDPOINT_ANSWERS);
+    assert_int_equal(b.health.facts.endpoint_id, 1);
+    assert_int_equal(b.health.facts.endpoint.lost.number, 97);
+    assert_int_equal(fake_node_calls(b.node, FAKE_SYNC), 0);
+}
+
+#define T(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        T(test_who_op_node_is),
+        T(test_one_that_does_not_say_is_unknown_and_healthy),
+        T(test_the_ancestor_is_asked_for_at_once),
+        T(test_going_back_after_a_crash_of_the_client_says_nothing),
+        T(test_a_bad_hash_is_a_fact_until_blocks_are_given_up),
+        T(test_a_witness_asks_only_l1),
+    };
+    curl_global_init(CURL_GLOBAL_DEFAULT);
+    int failed = cmocka_run_group_tests_name("facts", tests, NULL, NULL);
+    curl_global_cleanup();
+    return failed;
+}

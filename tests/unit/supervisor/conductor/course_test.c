@@ -1,0 +1,82 @@
+/* What is done with an op-node, by where it stands. */
+#include "supervisor/conductor/decide/course.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+
+#include <cmocka.h>
+
+#define MS UINT64_C(1000000)
+#define THEN (500000 * MS)
+
+enum who { FOLLOWER, LEADER, REBUILDING_LEADER };
+
+static struct course choose(enum placement placement, enum who who, uint64_t passed_ms)
+{
+    return course_choose(&(struct course_input){.now_ns = THEN + passed_ms * MS,
+                                                .placement = placement,
+                                                .placed_ns = THEN,
+                                                .went_back_ns = THEN,
+                                                .leads = who != FOLLOWER,
+                                                .builds_anew = who == REBUILDING_LEADER});
+}
+
+static void test_the_table(void **state)
+{
+    static const struct {
+        enum placement placement;
+        enum who who;
+        uint64_t passed_ms;
+        enum course_way way;
+        enum ready_reason reason;
+    } rows[] = {
+        {PLACED_ON_CHAIN, FOLLOWER, 0, WAY_JOIN, READY_OK},
+        {PLACED_ON_CHAIN, LEADER, 0, WAY_JOIN, READY_OK},
+        /* Doubt holds up a handover for 3 s, and feeding for 30 s. */
+        {PLACED_IN_DOUBT, LEADER, 2999, WAY_OWN_HEAD, READY_COMPARING},
+        {PLACED_IN_DOUBT, REBUILDING_LEADER, 2999, WAY_WAIT, READY_COMPARING},
+        {PLACED_IN_DOUBT, LEADER, 3000, WAY_OWN_HEAD, READY_OTHER_BRANCH},
+        {PLACED_IN_DOUBT, LEADER, 30000, WAY_JOIN, READY_OK},
+        {PLACED_IN_DOUBT, FOLLOWER, 0, WAY_WAIT, READY_OTHER_BRANCH},
+        {PLACED_IN_DOUBT, FOLLOWER, 29999, WAY_WAIT, READY_OTHER_BRANCH},
+        {PLACED_IN_DOUBT, FOLLOWER, 30000, WAY_JOIN, READY_OK},
+        /* Blocks that must go are never posted again. */
+        {PLACED_LEFT, FOLLOWER, 900000, WAY_WAIT, READY_OK},
+        {PLACED_LEFT, LEADER, 900000, WAY_WAIT, READY_OK},
+        {PLACED_DOOMED, FOLLOWER, 0, WAY_WAIT, READY_OK},
+        {PLACED_DOOMED, LEADER, 29999, WAY_JOIN, READY_OK},
+        {PLACED_DOOMED, LEADER, 30000, WAY_JOIN, READY_OTHER_BRANCH},
+        {PLACED_DEAD, FOLLOWER, 0, WAY_WAIT, READY_OTHER_BRANCH},
+        {PLACED_DEAD, LEADER, 0, WAY_OWN_HEAD, READY_OTHER_BRANCH},
+        {PLACED_DEAD, REBUILDING_LEADER, 900000, WAY_WAIT, READY_OTHER_BRANCH},
+        {PLACED_ELSEWHERE, FOLLOWER, 0, WAY_WAIT, READY_OTHER_BRANCH},
+        {PLACED_ELSEWHERE, LEADER, 0, WAY_JOIN, READY_OTHER_BRANCH},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        struct course c = choose(rows[i].placement, rows[i].who, rows[i].passed_ms);
+        if (c.way != rows[i].way || c.reason != rows[i].reason)
+            fail_msg("row %zu: way %d, reason %d", i, (int)c.way, (int)c.reason);
+    }
+}
+
+static void test_only_proof_resets_and_only_a_leader_sequences(void **state)
+{
+    (void)state;
+    for (enum placement p = PLACED_ON_CHAIN; p <= PLACED_ELSEWHERE; p++)
+        for (enum who who = FOLLOWER; who <= REBUILDING_LEADER; who++)
+            for (uint64_t ms = 0; ms < 100000; ms += 1000) {
+                assert_int_equal(choose(p, who, ms).must_reset, p == PLACED_DOOMED || p == PLACED_DEAD);
+                assert_true(who == LEADER || choose(p, who, ms).way != WAY_OWN_HEAD);
+            }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_the_table),
+        cmocka_unit_test(test_only_proof_resets_and_only_a_leader_sequences),
+    };
+    return cmocka_run_group_tests_name("course", tests, NULL, NULL);
+}

@@ -1,0 +1,363 @@
+/* What op-node is told when it is not simply on the chain: resets, restarts and handovers, and blocks in parts. The
+ * consensus head is 10. */
+#include "fixture.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <unistd.h>
+
+#include <cmocka.h>
+
+static void set_l1_head(uint64_t number)
+{
+    f->more.l1_head = f->more.facts.node_l1.head = fake_block(number);
+}
+
+static int setup_leader(void **state)
+{
+    (void)setup(state);
+    fake_workers_up(f);
+    fake_become_sequencing_leader(f);
+    set_l1_head(50);
+    f->more.unsafe_origin = fake_block(45);
+    fake_heads(f, 10, 10, NODE_YES);
+    return 0;
+}
+
+static int setup_follower(void **state)
+{
+    (void)setup(state);
+    fake_workers_up(f);
+    fake_add_server(f, "b", READY_OK);
+    fake_set_head(f, 10);
+    fake_leadership(f, 1, false, "b");
+    set_l1_head(50);
+    f->more.unsafe_origin = fake_block(45);
+    fake_heads(f, 10, 10, NODE_NO);
+    f->sent_count = 0;
+    return 0;
+}
+
+/* op-node stays at that head, and is checked all the time. */
+static void stay(uint64_t ms, uint64_t head, enum node_tristate active)
+{
+    for (uint64_t passed = 0; passed < ms; passed += 250) {
+        fake_publish(f);
+        fake_run_ms(f, 250);
+        fake_heads(f, head, head, active);
+    }
+}
+
+static struct fake_sent expect_command(enum node_verb verb)
+{
+    struct fake_sent s = fake_take(f, MSG_NODE_CMD);
+    assert_int_equal(s.body.node_cmd.verb, verb);
+    return s;
+}
+
+static unsigned count_commands(enum node_verb verb)
+{
+    unsigned count = 0;
+    for (size_t i = 0; i < f->sent_count; i++)
+        count += f->sent[i].type == MSG_NODE_CMD && f->sent[i].body.node_cmd.verb == verb;
+    return count;
+}
+
+static void go_back_to_7(enum node_tristate active)
+{
+    f->more.left_count++;
+    f->more.left_head = fake_block(10);
+    f->more.left_for = fake_block(7);
+    fake_heads(f, 7, 7, active);
+}
+
+static void rewind_to_7(void)
+{
+    fake_set_head(f, 7);
+    fake_say(f, MSG_HEAD_EVENT, &(struct msg_head_event){.kind = HEAD_REWOUND, .term = 1, .block = fake_block(7)});
+}
+
+/* ---- resets ---- */
+
+static void test_no_reset_serves_to_find_out(void **state)
+{
+    (void)state;
+    f->more.l1_has_broken = 1;
+    f->consensus.servers[1].record.reason = READY_COMPARING;
+    stay(5000, 10, NODE_NO);
+    go_back_to_7(NODE_NO);
+    fake_place(f, PLACED_IN_DOUBT, 7);
+    for (uint64_t l1 = 51; l1 < 55; l1++) {
+        set_l1_head(l1);
+        stay(12000, 7, NODE_NO);
+    }
+    fake_expect_none(f, MSG_NODE_CMD);
+}
+
+static void test_dead_blocks_get_a_reset_until_they_are_left(void **state)
+{
+    (void)state;
+    fake_place(f, PLACED_DEAD, 10);
+    stay(5000, 10, NODE_NO);
+    assert_int_equal(f->record.reason, READY_OTHER_BRANCH);
+    assert_int_equal(expect_command(NODE_CMD_RESET).body.node_cmd.head.number, 45);
+    assert_int_equal(f->sent_count, 0); /* one is enough until L1 has moved, and nothing is posted to wake it */
+    set_l1_head(52);
+    stay(5000, 10, NODE_NO);
+    (void)expect_command(NODE_CMD_RESET);
+    set_l1_head(54);
+    go_back_to_7(NODE_NO); /* consensus has not heard of that yet */
+    stay(5000, 7, NODE_NO);
+    assert_int_equal(f->sent_count, 0);
+}
+
+static void test_a_stopped_conductor_resets_nothing(void **state)
+{
+    (void)state;
+    fake_admin(f, 1, ADMIN_STOP, "");
+    fake_place(f, PLACED_DEAD, 10);
+    stay(2000, 10, NODE_NO);
+    assert_int_equal(count_commands(NODE_CMD_RESET), 0);
+}
+
+/* ---- a leader on blocks that must go ---- */
+
+static void test_a_leader_has_30_s_to_leave_them(void **state)
+{
+    (void)state;
+    fake_add_server(f, "b", READY_OK);
+    fake_place(f, PLACED_DOOMED, 10);
+    stay(29000, 10, NODE_YES);
+    (void)expect_command(NODE_CMD_RESET);
+    assert_int_equal(f->sent_count, 0); /* its commits go on */
+    stay(1500, 10, NODE_YES);
+    assert_int_equal(count_commands(NODE_CMD_STOP), 1);
+}
+
+static void test_a_leader_on_dead_blocks_is_restarted_once_for_each_l1_head(void **state)
+{
+    (void)state;
+    fake_place(f, PLACED_DEAD, 10);
+    rewind_to_7();
+    for (uint64_t l1 = 51; l1 < 53; l1++) {
+        struct fake_sent s = expect_command(NODE_CMD_RESTART);
+        assert_int_equal(s.body.node_cmd.head.number, 10);
+        fake_node_result(f, &s, NODE_OK, NODE_YES);
+        stay(3000, 10, NODE_YES);
+        assert_int_equal(count_commands(NODE_CMD_RESTART), 0);
+        set_l1_head(l1);
+        stay(250, 10, NODE_YES);
+    }
+    fake_expect_none(f, MSG_EXPORT);
+    assert_int_equal(fake_take(f, MSG_PERMIT).body.permit.is_granted, 0); /* so its commits are refused */
+    fake_expect_none(f, MSG_PERMIT);
+}
+
+/* ---- a leader that went back ---- */
+
+static void test_doubt_holds_up_a_handover_for_3_s(void **state)
+{
+    (void)state;
+    fake_add_server(f, "b", READY_OK);
+    go_back_to_7(NODE_YES);
+    fake_place(f, PLACED_IN_DOUBT, 7);
+    stay(2750, 7, NODE_YES);
+    assert_int_equal(f->record.reason, READY_COMPARING);
+    assert_int_equal(f->record.went_back.number, 7);
+    fake_expect_none(f, MSG_NODE_CMD);
+    stay(500, 7, NODE_YES);
+    (void)expect_command(NODE_CMD_STOP);
+    fake_expect_none(f, MSG_EXPORT);
+}
+
+static void test_doubt_does_not_delay_a_failover(void **state)
+{
+    (void)state;
+    fake_add_server(f, "b", READY_OK);
+    go_back_to_7(NODE_YES);
+    fake_place(f, PLACED_IN_DOUBT, 7);
+    fake_say(f, MSG_HEALTH,
+             &(struct msg_health){.reason = HEALTH_NODE_UNREACHABLE,
+                                  .node_gone = 1,
+                                  .conductor_enabled = NODE_DONT_KNOW,
+                                  .sequencer_active = NODE_DONT_KNOW,
+                                  .is_full_check = 1});
+    assert_string_equal(fake_take(f, MSG_TRANSFER).body.transfer.target_id, "b");
+}
+
+static void test_without_proof_it_gets_the_blocks_back_in_the_end(void **state)
+{
+    (void)state;
+    go_back_to_7(NODE_YES);
+    fake_place(f, PLACED_IN_DOUBT, 7);
+    stay(29750, 7, NODE_YES);
+    fake_expect_none(f, MSG_EXPORT);
+    stay(500, 7, NODE_YES);
+    assert_int_equal(fake_take(f, MSG_EXPORT).body.export.above_number, 7);
+    fake_expect_none(f, MSG_NODE_CMD);
+}
+
+static void test_with_proof_it_goes_on_from_there(void **state)
+{
+    (void)state;
+    fake_add_server(f, "b", READY_OK);
+    go_back_to_7(NODE_YES);
+    fake_place(f, PLACED_LEFT, 7);
+    stay(5000, 7, NODE_YES);
+    fake_expect_none(f, MSG_EXPORT);
+    fake_place(f, PLACED_ON_CHAIN, 7);
+    rewind_to_7();
+    (void)expect_command(NODE_CMD_CANCEL);
+    stay(250, 7, NODE_YES);
+    assert_int_equal(fake_take(f, MSG_PERMIT).body.permit.is_granted, 1);
+    fake_expect_none(f, MSG_NODE_CMD);
+}
+
+/* ---- a take-over ---- */
+
+static void win(uint64_t own_head)
+{
+    fake_heads(f, own_head, own_head, NODE_NO);
+    f->consensus.term = 2;
+    fake_publish(f);
+    fake_leadership(f, 2, true, "a");
+}
+
+static void answer_export(uint64_t above, uint64_t last)
+{
+    struct fake_sent s = fake_take(f, MSG_EXPORT);
+    const struct msg_export_result found = {.head_valid = 1,
+                                            .term = 2,
+                                            .head = fake_block(last),
+                                            .record_count = last - above,
+                                            .is_partial = last < f->consensus.head.number};
+    struct chan_msg msg = {.type = MSG_EXPORT_RESULT,
+                           .request_id = s.request_id,
+                           .body = &found,
+                           .body_len = sizeof found,
+                           .fd = STDIN_FILENO};
+    assert_int_equal(s.body.export.above_number, above);
+    assert_int_equal(conductor_on_message(f->c, f->now_ns, &msg), 0);
+}
+
+static void test_many_blocks_come_in_parts_and_the_start_comes_last(void **state)
+{
+    struct fake_sent s;
+    (void)state;
+    f->consensus.kept_count = 1000;
+    f->consensus.servers[1].record.reason = READY_LAGGING;
+    fake_set_head(f, 1010);
+    win(10);
+    for (uint64_t has = 10; has < 810; has += 200) {
+        answer_export(has, has + 200);
+        s = expect_command(NODE_CMD_FOLLOW);
+        assert_int_equal(s.fd_given, STDIN_FILENO);
+        stay(5000, has + 100, NODE_NO); /* all together take longer than any patience */
+        fake_node_result(f, &s, NODE_OK, NODE_DONT_KNOW);
+    }
+    fake_expect_none(f, MSG_PERMIT);
+    answer_export(810, 1010);
+    s = expect_command(NODE_CMD_TAKEOVER);
+    fake_node_result(f, &s, NODE_OK, NODE_YES);
+    assert_int_equal(fake_take(f, MSG_PERMIT).body.permit.is_granted, 1);
+    fake_expect_none(f, MSG_TRANSFER);
+}
+
+static void test_a_rewind_ends_a_start_on_the_old_head(void **state)
+{
+    (void)state;
+    win(8);
+    answer_export(8, 10);
+    struct fake_sent start = expect_command(NODE_CMD_TAKEOVER);
+    rewind_to_7();
+    (void)expect_command(NODE_CMD_STOP);
+    (void)expect_command(NODE_CMD_CANCEL);
+    fake_node_result(f, &start, NODE_OK, NODE_YES);
+    fake_expect_none(f, MSG_PERMIT);
+}
+
+static void test_an_export_is_not_posted_if_op_node_went_back_meanwhile(void **state)
+{
+    (void)state;
+    win(10);
+    go_back_to_7(NODE_NO);
+    answer_export(10, 10);
+    fake_expect_none(f, MSG_NODE_CMD);
+}
+
+/* ---- an op-node that is not ours ---- */
+
+static void test_a_foreign_op_node_gets_no_commands(void **state)
+{
+    (void)state;
+    f->consensus.chain.l2_id = 10;
+    f->more.facts.chain.l2_id = 11;
+    stay(2000, 900, NODE_YES);
+    f->consensus.term = 2;
+    fake_leadership(f, 2, true, "a");
+    assert_string_equal(fake_take(f, MSG_TRANSFER).body.transfer.target_id, "b");
+    fake_expect_none(f, MSG_NODE_CMD);
+    fake_expect_none(f, MSG_EXPORT);
+}
+
+static void test_the_leaders_op_node_is_not_stopped_by_a_follower(void **state)
+{
+    (void)state;
+    f->more.facts.node_id = f->consensus.servers[1].record.facts.node_id = 5;
+    stay(2000, 10, NODE_YES);
+    assert_int_equal(f->record.reason, READY_SHARED_NODE);
+    conductor_begin_shutdown(f->c, f->now_ns);
+    fake_expect_none(f, MSG_NODE_CMD);
+}
+
+static void test_one_that_two_followers_share_is_neither_fed_nor_reset(void **state)
+{
+    (void)state;
+    f->more.facts.node_id = fake_add_server(f, "c", READY_OK)->record.facts.node_id = 5;
+    f->consensus.servers[1].record.acknowledged = fake_block(10);
+    stay(3000, 7, NODE_NO);
+    fake_place(f, PLACED_DEAD, 7);
+    stay(1000, 7, NODE_NO);
+    assert_int_equal(f->record.reason, READY_SHARED_NODE);
+    assert_int_equal(f->sent_count, 0);
+}
+
+static void test_a_new_healthd_gets_the_last_question(void **state)
+{
+    (void)state;
+    fake_say(f, MSG_QUESTION, &(struct msg_question){.l1_news = 1, .first_origin = 45});
+    assert_int_equal(fake_take(f, MSG_HEALTH_QUESTION).body.question.first_origin, 45);
+    f->more.facts.endpoint_state = L1_ENDPOINT_ANSWERS;
+    stay(500, 10, NODE_NO);
+    assert_int_equal(f->record.facts.endpoint_state, L1_ENDPOINT_ANSWERS);
+    fake_worker(f, ROLE_HEALTHD, false);
+    assert_int_equal(f->record.facts.endpoint_state, L1_ENDPOINT_SILENT); /* nobody would let its word expire */
+    fake_worker(f, ROLE_HEALTHD, true);
+    assert_int_equal(fake_take(f, MSG_HEALTH_QUESTION).body.question.first_origin, 45);
+}
+
+#define TL(name) cmocka_unit_test_setup_teardown(name, setup_leader, teardown)
+#define TF(name) cmocka_unit_test_setup_teardown(name, setup_follower, teardown)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TF(test_no_reset_serves_to_find_out),
+        TF(test_dead_blocks_get_a_reset_until_they_are_left),
+        TF(test_a_stopped_conductor_resets_nothing),
+        TL(test_a_leader_has_30_s_to_leave_them),
+        TL(test_a_leader_on_dead_blocks_is_restarted_once_for_each_l1_head),
+        TL(test_doubt_holds_up_a_handover_for_3_s),
+        TL(test_doubt_does_not_delay_a_failover),
+        TL(test_without_proof_it_gets_the_blocks_back_in_the_end),
+        TL(test_with_proof_it_goes_on_from_there),
+        TF(test_many_blocks_come_in_parts_and_the_start_comes_last),
+        TF(test_a_rewind_ends_a_start_on_the_old_head),
+        TF(test_an_export_is_not_posted_if_op_node_went_back_meanwhile),
+        TF(test_a_foreign_op_node_gets_no_commands),
+        TF(test_the_leaders_op_node_is_not_stopped_by_a_follower),
+        TF(test_one_that_two_followers_share_is_neither_fed_nor_reset),
+        TF(test_a_new_healthd_gets_the_last_question),
+    };
+    return cmocka_run_group_tests_name("leave blocks", tests, NULL, NULL);
+}
