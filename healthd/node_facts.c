@@ -2,9 +2,8 @@
 
 void node_facts_take_status(struct node_facts *f, const struct node_status *s, struct msg_health *h)
 {
-    if (s->unsafe_origin.number > f->origin.number)
-        h->l1_has_broken = 0;
-    h->l1_has_broken |= l1_heads_note(&f->l1_heads, &s->l1_head, s->l1_parent_hash);
+    if (l1_heads_note(&f->l1_heads, &s->l1_head, s->l1_parent_hash))
+        h->facts.l1_broke_at = s->l1_head.number;
     h->facts.node_l1 = l1_heads_view(&f->l1_heads, &f->question);
     if (node_status_is_blank(s))
         return;
@@ -18,7 +17,6 @@ void node_facts_take_status(struct node_facts *f, const struct node_status *s, s
     if (!block_id_equal(&s->unsafe_head, &f->head))
         h->facts.ancestor = (struct block_id){0}; /* it may be on another branch now */
     f->head = s->unsafe_head;
-    f->origin = s->unsafe_origin;
     h->facts.finalized = s->finalized_head;
 }
 

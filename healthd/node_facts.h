@@ -8,8 +8,8 @@
 struct node_facts {
     struct msg_question question;
     struct l1_heads l1_heads;
-    struct block_id head, origin; /* of the last status that had a head */
-    bool may_have_lost;           /* since that head rose, the client has lost blocks, or one of the two was silent */
+    struct block_id head; /* of the last status that had a head */
+    bool may_have_lost;   /* since that head rose, the client has lost blocks, or one of the two was silent */
 };
 
 /* Updates the facts in *health. */

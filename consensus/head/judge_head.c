@@ -142,6 +142,7 @@ static void judge_order(const struct head_case *c, struct head_verdict *v)
             v->evidence.lost = *head;
     } else if (wanted->number > head->number) {
         v->rc = OC_ECONFLICT;
+        v->must_wait = other == NULL;
         snprintf(v->text, sizeof v->text,
                  "block %" PRIu64 " %s the unsafe head, %" PRIu64 ": acknowledged blocks %s be given up. To give them "
                  "up, use --force",

@@ -12,7 +12,7 @@
 /* A block that this node's sequencer has built on op-node's present L1 head, in place of an acknowledged one. */
 struct rebuilt_block {
     struct block_id parent, origin; /* all zero: there is none */
-    bool is_head_news;              /* else op-node may have met another branch of L1 since it saw that head */
+    bool is_head_news;              /* op-node has got that head since it went back */
 };
 
 struct head_case {
@@ -28,7 +28,8 @@ struct head_verdict {
     enum rewind_reason reason;
     struct block_id head; /* the new one */
     member_set witnesses;
-    /* Somebody has a newer L1 block than the witnesses. They are about to get it too, or they hang on an orphan. */
+    /* Somebody has a newer L1 block than the witnesses: they are about to get it too, or they hang on an orphan. For an
+     * order that is refused: the ancestry of its block is not known yet. */
     bool must_wait;
     int rc; /* why an operator's order is refused */
     char text[TEXT_SIZE];

@@ -89,7 +89,9 @@ void l1_evidence_by_sequencer(const struct head_case *c, const struct member_hea
         !went_back_to(c->record, claimant, &block->parent) || view_confirms(c->record, view_of(c, claimant, e), e) ||
         is_stuck(c, own))
         return;
-    bool is_named = block->origin.number == e->origin.number && block->is_head_news;
+    bool has_other = block->origin.number == e->origin.number;
+    /* An L1 head that op-node had before it went back may be of a branch that its endpoint has left since. */
+    bool is_named = has_other && (block->is_head_news || claimant->facts.l1_broke_at >= e->origin.number);
     *v = (struct head_verdict){.evidence = {.kind = is_named ? EVIDENCE_NEW_ORIGIN : EVIDENCE_WENT_BACK,
                                             .lost = e->origin,
                                             .found = is_named ? block->origin : own->head},
@@ -103,7 +105,9 @@ void l1_evidence_by_sequencer(const struct head_case *c, const struct member_hea
         const struct l1_view *view = view_of(c, m, e);
         bool confirms = view_confirms(c->record, view, e);
         v->must_wait |= m->counts && confirms && view->head.number > own->head.number;
-        if (shares && !confirms && (is_named || went_back_to(c->record, m, &block->parent)))
+        bool has_left =
+            went_back_to(c->record, m, &block->parent) && (has_other || m->facts.l1_broke_at >= e->origin.number);
+        if (shares && !confirms && (is_named || has_left))
             v->witnesses |= 1u << i;
     }
 }

@@ -7,7 +7,8 @@
  * By the sequencer, for members that cannot ask: an L1 head stands for all blocks below it. The leader's op-node has
  * gone back, and has built a block on its L1 head that does not use the origin. The witnesses have that L1 head too,
  * and have not seen the origin on the way to it: their heads broke or skipped. The depth comes from the block, if it
- * names another hash for the origin. Else all witnesses must have gone back to its parent.
+ * names another hash for the origin. Else all witnesses must have gone back to its parent. A block on the
+ * earlier origin may only show a slow endpoint, so then each witness must have seen a break, not just a skip.
  *
  * The second rule takes the leader's word for what lies below the shared head. It proves nothing if that op-node gets
  * its head from one branch and older blocks from another. Neither rule can see below the beginning of the record. */

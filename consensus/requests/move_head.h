@@ -17,6 +17,8 @@ struct head_watch {
     uint64_t rebuilt_ns;          /* … and when it arrived */
     uint64_t builds_anew_ns;      /* see msg_self_record */
     bool is_l1_head_news;
+    struct msg_adopt_head order; /* of an operator, while adopt_head.c works on it … */
+    uint64_t order_ns;           /* … and when it came */
     /* What follows from it: */
     struct head_verdict verdict;
     enum placement placement;

@@ -162,7 +162,7 @@ bool status_answers_leader(const struct status *s)
     struct page_consensus consensus;
     struct page_supervisor supervisor;
     bool is_known = read_page(s->pages[ROLE_SUPERVISOR], &supervisor, offsetof(struct page_supervisor, leader));
-    if (is_known && supervisor.shutting_down != 0)
+    if (is_known && (supervisor.shutting_down != 0 || supervisor.lets_go != 0))
         return false;
     return (is_known && supervisor.overridden != 0) ||
            (status_read_leadership(s, &consensus) && consensus.leader_ready != 0);

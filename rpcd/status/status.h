@@ -93,7 +93,8 @@ bool status_read_usage(const struct status *s, enum proc_role owner, uint32_t in
 uint64_t status_leading_term(const struct status *s, uint64_t previous);
 /* What conductor_leader answers. It is false from the moment that op-conductor begins to shut down. An op-node that
  * stops before it has built its first block asks this once. If it leads, it waits for that block without a deadline,
- * even after SIGTERM, and nobody may be left to commit it. */
+ * even after SIGTERM, and nobody may be left to commit it. It is also false while the conductor stops a sequencer that
+ * is not on the consensus head: that op-node would wait for a commit that is refused. */
 bool status_answers_leader(const struct status *s);
 
 /* The JSON of conductor_status. */

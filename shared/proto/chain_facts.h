@@ -67,6 +67,7 @@ struct chain_facts {
     struct block_id ancestor;  /* of op-node's head, at the height that consensus has asked for */
     struct block_id invalid;   /* op-node says that the hash of this block does not match its contents */
     struct l1_view node_l1;    /* from the L1 heads that op-node has seen without a break or a skip */
+    uint64_t l1_broke_at;      /* where one of op-node's L1 heads has last contradicted an earlier one */
     uint64_t endpoint_state;   /* enum l1_endpoint */
     uint64_t endpoint_id;      /* the chain id that --l1.rpc answers */
     struct l1_view endpoint;   /* only with L1_ENDPOINT_ANSWERS */

@@ -207,7 +207,7 @@ struct msg_self_record {
     struct chain_facts facts;
     /* Not for peers. The blocks that the sequencer sends from then on were built on facts.node_l1.head. 0: not sure. */
     uint64_t builds_anew_ns;
-    uint64_t is_l1_head_news; /* that head is known to be as new as op-node's reason for going back */
+    uint64_t is_l1_head_news; /* op-node has got that head since it went back */
 };
 
 /* ---- op-node ---- */
@@ -253,10 +253,9 @@ struct msg_health {
     struct block_id safe_head;
     uint64_t safe_timestamp;
     struct block_id l1_head;
-    uint64_t status_ns;     /* when op-node was last asked for a status that it answered */
-    uint64_t l1_timestamp;  /* of l1_head, in seconds */
-    uint64_t derived_l1;    /* the number of the L1 block that op-node has read the batches up to */
-    uint64_t l1_has_broken; /* since op-node's origin last moved on, an L1 head has contradicted an earlier one */
+    uint64_t status_ns;    /* when op-node was last asked for a status that it answered */
+    uint64_t l1_timestamp; /* of l1_head, in seconds */
+    uint64_t derived_l1;   /* the number of the L1 block that op-node has read the batches up to */
     struct block_id el_head;
     uint64_t peer_count;
     /* The last time that op-node left blocks that its client had not lost: the newest, and where it went back to. */

@@ -133,7 +133,8 @@ struct page_supervisor {
     uint32_t overridden;
     uint32_t node_managed;
     uint64_t shutting_down;
-    uint32_t leader; /* as the control loop sees it */
+    uint64_t lets_go; /* it stops a sequencer that may have left its last block: see status_answers_leader() */
+    uint32_t leader;  /* as the control loop sees it */
     uint32_t healthy;
     uint32_t active;               /* enum node_tristate */
     uint32_t ready_reason;         /* enum ready_reason of this node */

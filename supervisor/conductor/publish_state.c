@@ -40,6 +40,8 @@ void report_page(struct conductor *c)
     s->overridden = c->operators.overridden;
     s->node_managed = conductor_manages_node(c);
     s->shutting_down = c->is_shutting_down;
+    s->lets_go = (c->sequencer.work == WORK_STOP || c->sequencer.work == WORK_STOP_FIRST) && leadership_is_ours(c) &&
+                 c->permit.state != PERMIT_HELD;
     s->leader = leadership_is_ours(c);
     /* Like in the Go op-conductor, op-node counts as healthy before its first check, but not after it has exited. */
     s->healthy =

@@ -31,17 +31,6 @@ def remove_leader(bin_dir):
         c.wait_sequencer()
 
 
-def adopts(node, head):
-    """Without --force. Just after a start, the execution client has not yet been asked what the block builds on."""
-    try:
-        node.ctl("adopt-head", str(head["number"]), head["hash"], "--yes")
-    except AssertionError as e:
-        if "is not known to build on" not in str(e):
-            raise
-        return False
-    return True
-
-
 def lost_majority(bin_dir):
     with running_cluster(bin_dir) as c:
         lead = c.wait_sequencer()
@@ -72,7 +61,7 @@ def lost_majority(bin_dir):
         assert head["number"] > c.head()
         assert "no member reports" in lead.ctl("adopt-head", str(head["number"]), "0x" + "ab" * 32, "--yes", code=1)
         assert "add --yes" in lead.ctl("adopt-head", str(head["number"]), head["hash"], code=2)
-        cl.wait_for(lambda: adopts(lead, head), 5, "the conductor to know that this block builds on its head")
+        lead.ctl("adopt-head", str(head["number"]), head["hash"], "--yes")
         cl.wait_for(lambda: c.head() == head["number"], 10, "the adopted head")
         lead.ctl("resume")
         c.wait_sequencer()

@@ -16,8 +16,8 @@
  *  4. While an endpoint hangs, a member with another one is heard. Else nobody can tell that L1 has gone on.
  *  5. A member's op-node and its --l1.rpc see one branch, and get their head and the older blocks from the same one.
  *  6. The leader's refused block counts only while its op-node has the L1 head on which it built it.
- *  7. A sequencer whose L1 still has the next origin builds on that origin again. The rule WENT_BACK rests on this:
- *     -DLATE_ORIGIN shows that crashes alone satisfy it otherwise.
+ *  7. An op-node sees its L1 heads break only if L1 has lost the origin, or if its own L1 is a wrong fork. A reorg above
+ *     the origins, crashes of most clients and a slow endpoint of the leader do not all come together.
  * It says nothing about progress, about the moment of the rewind, or about the other rules of judge_head.c. */
 
 #define VOTERS 3
@@ -79,7 +79,12 @@ mtype built; /* by the leader's sequencer, there, with commits refused */
 #define leader_left (went_back[LEADER] && !confirms(LEADER, k) && keeps_up(LEADER, 1))
 #define near_leader(i) (told[i].age <= told[LEADER].age + 1 && told[LEADER].age <= told[i].age + 1)
 #define shares(i) (told[i].branch == told[LEADER].branch && near_leader(i) && !confirms(i, k))
-#define shares_and_left(i) (shares(i) && went_back[i])
+#ifdef SKIP_SUFFICES
+#define saw_break(i) true
+#else
+#define saw_break(i) (told[i].branch <= k)
+#endif
+#define shares_and_left(i) (shares(i) && went_back[i] && saw_break(i))
 #define NEW_ORIGIN (leader_left && built == OTHER_HASH && majority(shares))
 #define WENT_BACK (leader_left && built == EARLIER_ORIGIN && majority(shares_and_left))
 
@@ -141,9 +146,7 @@ inline build()
     :: went_back[LEADER] && told[LEADER].branch > k -> built = SAME_ORIGIN
     :: went_back[LEADER] && told[LEADER].branch == k -> built = OTHER_HASH
     :: went_back[LEADER] && told[LEADER].branch == k -> built = EARLIER_ORIGIN /* L1's block lacks confirmations */
-#ifdef LATE_ORIGIN
-    :: went_back[LEADER] && told[LEADER].branch > k -> built = EARLIER_ORIGIN
-#endif
+    :: went_back[LEADER] && told[LEADER].branch > k -> built = EARLIER_ORIGIN /* its endpoint was slow */
     :: else /* it has not gone back, or not far enough, and then resets */
     fi
 }

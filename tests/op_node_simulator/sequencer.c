@@ -45,6 +45,8 @@ struct sequencer {
     uint64_t commit_deadline_ms; /* monotonic */
     unsigned tries;
     uint64_t failed_count;
+    uint64_t sealed_number; /* of the last block that was acknowledged */
+    bool is_refused;        /* the last commit has failed */
     struct rpc_call *stop_calls[STOP_CALLS_MAX];
     size_t n_stop_calls;
 };
@@ -196,6 +198,8 @@ static void on_acknowledged(struct sequencer *q, const char *by)
     q->built.record = NULL; /* adopting calls back */
     drop_built(q);
     q->state = SEQ_IDLE;
+    q->sealed_number = b.ref.number;
+    q->is_refused = false;
     journal_write_text(&s->journal, "acknowledged", &b.ref, "by", by);
     gossip_send(s->gossip, &b.ref, b.record, b.len);
     const struct block_ref *head = chain_head(s->chain);
@@ -220,6 +224,7 @@ static void on_acknowledged(struct sequencer *q, const char *by)
 static void on_commit_failed(struct sequencer *q, const char *text)
 {
     q->failed_count++;
+    q->is_refused = true;
     journal_write_text(&q->s->journal, "commit_failed", &q->built.ref, "text", text);
     LOG_WARN("Failed to commit a block to the conductor", LOG_U("number", q->built.ref.number), LOG_S("err", text));
     if (q->stopping) {
@@ -340,6 +345,8 @@ void sequencer_start(struct sequencer *q)
     schedule(q);
 }
 
+static const char QUESTION[] = "{\"jsonrpc\":\"2.0\",\"id\":1,\"method\":\"conductor_leader\",\"params\":[]}";
+
 struct start_request {
     struct sequencer *q;
     struct rpc_call *call;
@@ -386,7 +393,6 @@ static void on_leader_answer(void *ctx, struct http_client_result *result)
 
 void sequencer_start_call(struct sequencer *q, struct rpc_call *call, const uint8_t hash[32])
 {
-    static const char QUESTION[] = "{\"jsonrpc\":\"2.0\",\"id\":1,\"method\":\"conductor_leader\",\"params\":[]}";
     struct sim *s = q->s;
     struct start_request *r = malloc(sizeof *r);
     if (r == NULL)
@@ -405,7 +411,7 @@ void sequencer_start_call(struct sequencer *q, struct rpc_call *call, const uint
     }
 }
 
-void sequencer_stop_call(struct sequencer *q, struct rpc_call *call)
+static void stop_now(struct sequencer *q, struct rpc_call *call)
 {
     if (!q->active) {
         rpc_error(call, RPC_ERR_SERVER, "sequencer not running");
@@ -420,4 +426,33 @@ void sequencer_stop_call(struct sequencer *q, struct rpc_call *call)
     q->stopping = true;
     if (!sequencer_is_committing(q))
         finish_stop(q);
+}
+
+static void on_leader_answer_for_stop(void *ctx, struct http_client_result *result)
+{
+    struct start_request *r = ctx;
+    struct json_span answer = {result->body, result->body_len}, value = {NULL, 0};
+    bool leads = result->rc == 0 && result->status == 200 && json_member(answer, "result", &value) == 0 &&
+                 json_span_is(value, "true");
+    if (leads && r->q->active && r->q->n_stop_calls < STOP_CALLS_MAX)
+        r->q->stop_calls[r->q->n_stop_calls++] = r->call; /* answered when a later stop succeeds */
+    else
+        stop_now(r->q, r->call);
+    free(r);
+}
+
+/* While its conductor leads, op-node does not stop until its head is the last block that it has committed. Below that
+ * block, and with its commits refused, that is never. */
+void sequencer_stop_call(struct sequencer *q, struct rpc_call *call)
+{
+    struct sim *s = q->s;
+    bool waits = q->active && q->is_refused && chain_head(s->chain)->number < q->sealed_number;
+    struct start_request *r = waits && s->cfg.conductor_enabled ? malloc(sizeof *r) : NULL;
+    if (r != NULL)
+        *r = (struct start_request){.q = q, .call = call};
+    if (r == NULL || http_client_post(s->conductor_client, s->cfg.conductor_rpc, "application/json", QUESTION,
+                                      sizeof QUESTION - 1, LEADER_TIMEOUT_MS, on_leader_answer_for_stop, r) != 0) {
+        free(r);
+        stop_now(q, call);
+    }
 }

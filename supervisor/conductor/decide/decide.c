@@ -67,7 +67,8 @@ static struct decide_output join(const struct decide_input *in, enum decide_acti
     if (in->way == WAY_WAIT)
         return wait_until(DECIDE_NEVER);
     if (in->way == WAY_OWN_HEAD)
-        return act_in_time(in, DECIDE_RESTART, "op-node must look at L1");
+        return act_in_time(in, in->sequencer >= SEQUENCER_MAY_RUN ? DECIDE_STOP : DECIDE_RESTART,
+                           "op-node must look at L1");
     return act_in_time(in, action, why);
 }
 

@@ -81,7 +81,7 @@ enum decide_action {
     DECIDE_STOP,     /* also cancels a start */
     DECIDE_TRANSFER, /* stop the sequencer if it runs, then transfer leadership to the target */
     DECIDE_PERMIT,   /* grant the permit that op-node has earned */
-    DECIDE_RESTART,  /* start the sequencer anew on op-node's own head: see WAY_OWN_HEAD */
+    DECIDE_RESTART,  /* start the sequencer on op-node's own head: see WAY_OWN_HEAD */
     DECIDE_ACTION_COUNT
 };
 

@@ -53,5 +53,5 @@ void place_report(const struct place *p, const struct msg_health *h, struct msg_
     if (!hash_is_known(p->went_back.hash))
         return;
     r->builds_anew_ns = place_builds_anew(p, h) ? p->began_ns : 0;
-    r->is_l1_head_news = h->l1_has_broken != 0 || !block_id_equal(&p->l1_at_back, &h->facts.node_l1.head);
+    r->is_l1_head_news = !block_id_equal(&p->l1_at_back, &h->facts.node_l1.head);
 }

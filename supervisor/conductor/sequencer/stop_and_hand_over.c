@@ -31,6 +31,7 @@ void handover_request_stop(struct conductor *c)
 {
     struct msg_node_cmd cmd = {.verb = NODE_CMD_STOP, .deadline_mono_ns = c->now_ns + stop_timeout_ns(c)};
     work_log_begin(c, "stopping sequencer");
+    report_page(c); /* op-node asks whether it leads */
     work_request(c, ROLE_HEALTHD, MSG_NODE_CMD, &cmd, -1, cmd.deadline_mono_ns);
 }
 
