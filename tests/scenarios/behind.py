@@ -75,7 +75,7 @@ def new_leader_60_blocks_behind(s):
     take_over_behind(s, 60, 10)
 
 
-@scenario(block_time_ms=100, flags=["--healthcheck.unsafe-interval=60"])
+@scenario(block_time_ms=100, flags=["--healthcheck.unsafe-interval=60", "--raft.keep-bytes=0"])
 def behind_by_more_than_the_window(s):
     """The new leader's op-node lacks blocks that the conductors no longer keep. Its node cannot sequence, says so, and
     gives leadership back at once."""
