@@ -1,6 +1,7 @@
 /* Runs seeds; scenarios.c has what a seed runs. For many seeds, build it optimised:
  *
- *   cmake -B build/sim -G Ninja -DCMAKE_BUILD_TYPE=RelWithDebInfo && ninja -C build/sim conductor_sim
+ *   cmake -B build/sim -G Ninja -DCMAKE_BUILD_TYPE=Release -DCMAKE_INTERPROCEDURAL_OPTIMIZATION=ON
+ *   ninja -C build/sim conductor_sim
  *   build/sim/tests/conductor_sim --seeds 100000 --from 1 --jobs 2 --keep-going
  */
 #include "shared/base/log.h"
