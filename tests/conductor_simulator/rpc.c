@@ -101,7 +101,7 @@ int rpc_leader(const struct host *h)
 {
     if (!h->rpc.up)
         return -1;
-    if (h->sup_page.shutting_down != 0) /* as status_answers_leader does */
+    if (h->sup_page.shutting_down != 0 || h->sup_page.lets_go != 0) /* as status_answers_leader does */
         return 0;
     return h->sup_page.overridden != 0 || (page_is_fresh(h) && h->cons_page.body.leader_ready != 0);
 }
