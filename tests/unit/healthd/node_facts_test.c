@@ -46,7 +46,7 @@ static int setup(void **state)
     (void)state;
     memset(&facts, 0, sizeof facts);
     health = (struct msg_health){0};
-    status = (struct node_status){.unsafe_head = block(119, 1), .unsafe_origin = block(26, 1)};
+    status = (struct node_status){.unsafe_head = block(119, 1)};
     ask(25, 5);
     for (uint64_t number = 26; number <= 28; number++)
         see_l1(number, 1, 1);
@@ -79,7 +79,7 @@ static void test_the_next_l1_head(void **state)
         const struct l1_view *v = &health.facts.node_l1;
         (void)setup(state);
         see_l1(rows[i].number, rows[i].fork, rows[i].parent_fork);
-        if (health.l1_has_broken != rows[i].breaks || v->head.number != rows[i].head ||
+        if (health.facts.l1_broke_at != (rows[i].breaks ? rows[i].number : 0) || v->head.number != rows[i].head ||
             v->confirmed.number != rows[i].confirmed || v->lost.number != rows[i].lost)
             fail_msg("%s: confirmed %u, lost %u", rows[i].what, (unsigned)v->confirmed.number,
                      (unsigned)v->lost.number);
@@ -117,17 +117,14 @@ static void test_old_heads_are_forgotten_and_not_mixed_up(void **state)
     assert_int_equal(health.facts.node_l1.confirmed.number, 0);
 }
 
-static void test_a_break_is_news_until_the_origin_moves_on(void **state)
+static void test_a_break_outlasts_the_reset(void **state)
 {
     (void)state;
     see_l1(28, 2, 1);
     see_l1(29, 2, 2);
     see_head(0);
     see_head(111);
-    assert_true(health.l1_has_broken);
-    status.unsafe_origin = block(27, 1);
-    see_head(112);
-    assert_false(health.l1_has_broken);
+    assert_int_equal(health.facts.l1_broke_at, 28);
 }
 
 static void test_it_went_back(void **state)
@@ -176,7 +173,7 @@ int main(void)
         T(test_the_next_l1_head),
         T(test_l1_returns_to_its_old_branch),
         T(test_old_heads_are_forgotten_and_not_mixed_up),
-        T(test_a_break_is_news_until_the_origin_moves_on),
+        T(test_a_break_outlasts_the_reset),
         T(test_it_went_back),
         T(test_a_client_that_may_have_lost_blocks_did_not_leave_them),
         T(test_the_ancestor_is_that_of_one_head),

@@ -230,6 +230,7 @@ static void an_operator_needs_force_unless_the_block_builds_on_the_head(void **s
         struct head_verdict v = members_judge((struct head_case){.ordered = &wanted});
         assert_int_equal(v.rc, rows[r].refusal != NULL ? OC_ECONFLICT : 0);
         assert_int_equal(v.evidence.kind, rows[r].refusal != NULL ? EVIDENCE_NONE : EVIDENCE_DESCENDS);
+        assert_int_equal(v.must_wait, rows[r].number > HEAD_BLOCK && rows[r].ancestor != HEAD_BLOCK);
         if (rows[r].refusal != NULL && (strstr(v.text, rows[r].refusal) == NULL || strstr(v.text, "--force") == NULL))
             fail_msg("row %zu: %s", r, v.text);
         v = members_judge((struct head_case){.ordered = &wanted, .is_forced = true});

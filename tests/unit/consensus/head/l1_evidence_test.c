@@ -192,6 +192,7 @@ static void report_op_node(struct member_head *m, char letter)
         member_goes_back(m, LAST_GOOD);
     int ahead = what == 'p' ? -1 : what == 'g' ? -2 : what == 'a' ? 2 : 0;
     m->facts.node_l1 = make_blind_view((uint64_t)(L1_HEAD + ahead), what == 'o' || what == 'a' ? 1 : 2);
+    m->facts.l1_broke_at = L1_HEAD;
     if (what == 'c')
         m->facts.node_l1.confirmed = make_l1_block(29, 1);
     if (what == 'q')
@@ -235,6 +236,8 @@ static void the_leader_builds_another_block(void **state)
         const struct head_verdict named = judge_rebuilt(LAST_GOOD, make_l1_block(LOST, 2), true);
         const struct head_verdict stays = judge_rebuilt(LAST_GOOD, make_l1_block(LOST - 1, 1), true);
         /* op-node may have met the origin on another branch than that of the L1 head which it reports. */
+        for (unsigned k = 0; k < members.count; k++)
+            members.of[k].facts.l1_broke_at = LOST - 1;
         const struct head_verdict unsure = judge_rebuilt(LAST_GOOD, make_l1_block(LOST, 2), false);
         if (named.evidence.kind != (rows[i].with_new_origin ? EVIDENCE_NEW_ORIGIN : EVIDENCE_NONE) ||
             stays.evidence.kind != (rows[i].without ? EVIDENCE_WENT_BACK : EVIDENCE_NONE) ||
@@ -247,6 +250,24 @@ static void the_leader_builds_another_block(void **state)
         assert_block(named.evidence.lost, make_l1_block(LOST, 1));
         assert_block(named.evidence.found, make_l1_block(LOST, 2));
     }
+}
+
+/* A block on the earlier origin may only show a slow endpoint. */
+static void without_another_origin_a_majority_must_have_seen_a_break(void **state)
+{
+    (void)state;
+    report_op_nodes("BBB");
+    members.of[1].facts.l1_broke_at = 0;
+    assert_int_equal(judge_rebuilt(LAST_GOOD, make_l1_block(LOST - 1, 1), true).evidence.kind, EVIDENCE_WENT_BACK);
+    members.of[2].facts.l1_broke_at = LOST - 1; /* an earlier reorg */
+    assert_int_equal(judge_rebuilt(LAST_GOOD, make_l1_block(LOST - 1, 1), true).evidence.kind, EVIDENCE_NONE);
+}
+
+static void after_a_break_the_leaders_l1_head_is_new_enough(void **state)
+{
+    (void)state;
+    report_op_nodes("Bbb");
+    assert_int_equal(judge_rebuilt(LAST_GOOD, make_l1_block(LOST, 2), false).evidence.kind, EVIDENCE_NEW_ORIGIN);
 }
 
 static void a_longer_branch_with_the_origin_makes_them_wait(void **state)
@@ -293,8 +314,11 @@ static void an_l1_head_below_the_origin_says_nothing_about_it(void **state)
 {
     (void)state;
     report_op_nodes("BBB");
-    for (unsigned i = 0; i < 3; i++)
+    history_move(record, make_block(115, 1), REWIND_OPERATOR); /* so that they are not stuck */
+    for (unsigned i = 0; i < 3; i++) {
+        members.of[i].went_back_from = make_block(115, 1);
         members.of[i].facts.node_l1 = make_blind_view(LOST - 1, 1);
+    }
     assert_int_equal(judge_rebuilt(LAST_GOOD, make_l1_block(LOST - 1, 1), true).evidence.kind, EVIDENCE_NONE);
 }
 
@@ -312,6 +336,8 @@ int main(void)
         MEMBERS_TEST(a_reorg_that_touches_no_origin_costs_nothing),
         MEMBERS_TEST(the_oldest_origin_cannot_be_proven_lost),
         MEMBERS_TEST(the_leader_builds_another_block),
+        MEMBERS_TEST(without_another_origin_a_majority_must_have_seen_a_break),
+        MEMBERS_TEST(after_a_break_the_leaders_l1_head_is_new_enough),
         MEMBERS_TEST(a_longer_branch_with_the_origin_makes_them_wait),
         MEMBERS_TEST(lower_heads_alone_prove_nothing),
         MEMBERS_TEST(l1_takes_no_half_epoch),

@@ -181,21 +181,22 @@ static void test_every_combination(void **state)
         assert_int_equal(actions[a] > 0, a != DECIDE_RESTART);
 }
 
-/* A way only takes the place of a start or an adoption. So it never delays a stop or a handover. */
+/* A way only takes the place of a start or an adoption. So it never delays a handover. */
 static void test_the_other_ways(void **state)
 {
     uint64_t restarts = 0;
     struct decide_input in;
     (void)state;
     for (uint64_t code = 0; make_input(code, &in) == 0; code += 101) {
+        in.not_before_ns[DECIDE_RESTART] = in.not_before_ns[DECIDE_STOP] = in.not_before_ns[DECIDE_START];
         enum decide_action usual = decide_next(&in).action;
         bool joins = usual == DECIDE_START || usual == DECIDE_ADOPT;
-        in.not_before_ns[DECIDE_RESTART] = in.not_before_ns[DECIDE_START];
         in.way = WAY_WAIT;
         assert_int_equal(decide_next(&in).action, joins ? DECIDE_NOTHING : usual);
         in.way = WAY_OWN_HEAD;
-        assert_int_equal(decide_next(&in).action, joins ? DECIDE_RESTART : usual);
-        restarts += joins;
+        enum decide_action own = decide_next(&in).action;
+        assert_int_equal(own, !joins ? usual : in.sequencer >= SEQUENCER_MAY_RUN ? DECIDE_STOP : DECIDE_RESTART);
+        restarts += own == DECIDE_RESTART;
     }
     assert_true(restarts > 0);
 }

@@ -82,7 +82,7 @@ static void rewind_to_7(void)
 static void test_no_reset_serves_to_find_out(void **state)
 {
     (void)state;
-    f->more.l1_has_broken = 1;
+    f->more.facts.l1_broke_at = 50;
     f->consensus.servers[1].record.reason = READY_COMPARING;
     stay(5000, 10, NODE_NO);
     go_back_to_7(NODE_NO);
@@ -140,11 +140,15 @@ static void test_a_leader_on_dead_blocks_is_restarted_once_for_each_l1_head(void
     fake_place(f, PLACED_DEAD, 10);
     rewind_to_7();
     for (uint64_t l1 = 51; l1 < 53; l1++) {
-        struct fake_sent s = expect_command(NODE_CMD_RESTART);
+        struct fake_sent s = expect_command(NODE_CMD_STOP);
+        assert_true(f->page.lets_go); /* or op-node would seal the refused block for ever, and not stop */
+        fake_node_result(f, &s, NODE_OK, NODE_NO);
+        assert_false(f->page.lets_go);
+        s = expect_command(NODE_CMD_RESTART);
         assert_int_equal(s.body.node_cmd.head.number, 10);
         fake_node_result(f, &s, NODE_OK, NODE_YES);
         stay(3000, 10, NODE_YES);
-        assert_int_equal(count_commands(NODE_CMD_RESTART), 0);
+        assert_int_equal(count_commands(NODE_CMD_STOP) + count_commands(NODE_CMD_RESTART), 0);
         set_l1_head(l1);
         stay(250, 10, NODE_YES);
     }

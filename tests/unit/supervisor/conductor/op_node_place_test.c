@@ -108,9 +108,6 @@ static void test_the_l1_head_may_be_older_than_the_reason_to_go_back(void **stat
 {
     (void)state;
     assert_false(report().is_l1_head_news);
-    health.l1_has_broken = 1;
-    assert_true(report().is_l1_head_news);
-    health.l1_has_broken = 0;
     health.facts.node_l1.head = block(51);
     assert_true(report().is_l1_head_news);
 }
