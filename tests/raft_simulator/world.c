@@ -264,19 +264,19 @@ uint64_t sim_propose(struct sim *s, struct sim_node *n)
     struct driver_view v = driver_view(n->driver);
     if (n->asked_count == sizeof n->asked / sizeof n->asked[0])
         n->asked_count = 0; /* lost with an earlier leadership, most of them */
-    chain_init(&chain, n->window);
+    chain_init(&chain, window_record(n->window));
     for (uint64_t i = v.applied_index + 1; i <= v.last_index; i++) {
         struct entry *e = driver_entry_at(n->driver, i);
         if (e != NULL && entry_type(e) == ENTRY_COMMAND)
             chain_apply(&chain, e);
     }
-    bool has_head = chain.count > 0;
+    bool has_head = chain_head(&chain) != NULL;
     struct block_id head = has_head ? *chain_head(&chain) : (struct block_id){0};
-    const struct chain_block *before = chain.count > 1 ? &chain.blocks[chain.count - 2] : NULL;
+    const uint8_t *before = chain_hash(&chain, head.number - 1);
     struct entry *e;
     if (has_head && before != NULL && sim_chance(s, 5)) {
         struct block_id rival = make_block(head.number, ++s->fork);
-        e = make_proposal(PROPOSAL_REPLACE, &head, rival, before->block.hash, sim_random(s, 300));
+        e = make_proposal(PROPOSAL_REPLACE, &head, rival, before, sim_random(s, 300));
     } else {
         struct block_id next = make_block(has_head ? head.number + 1 : 100, ++s->fork);
         struct block_id wrong = make_block(head.number, 0);

@@ -153,7 +153,8 @@ def opens_whole(bin_dir):
                     knows = knowledge(node)
                     assert knows == c.told["knowledge"], f"{release.commit}: {node.name} knows {knows}"
                     before = c.told["events"][node.name]
-                    assert events(node)[:len(before)] == before, f"{release.commit}: {node.name} has lost events"
+                    now = [{key: event[key] for key in old} for old, event in zip(before, events(node))]
+                    assert now == before, f"{release.commit}: {node.name} has lost events"
                     assert "lost its end" not in node.log_text(), f"{release.commit}: {node.name} misses something"
                 assert c.stop()[:3] == [0, 0, 0]
             (storage(voters[0]) / "end").unlink()

@@ -233,8 +233,10 @@ static void test_head_of_the_majority_is_adopted(void **state)
     cluster.nodes[leader].record.unsafe_head = later.id;
     cluster_run(&cluster, 500, NULL, NULL);
     assert_int_equal(node_commit(&cluster, leader, &next, COMMIT_MS), OC_EGAP);
-    for (unsigned i = 0; i < 3; i++)
+    for (unsigned i = 0; i < 3; i++) {
         cluster.nodes[i].record.unsafe_head = later.id;
+        cluster.nodes[i].record.facts.ancestor = tip.id;
+    }
     cluster_run(&cluster, 500, NULL, NULL);
     for (unsigned i = 0; i < 2; i++)
         assert_int_equal(node_commit(&cluster, leader, &next, COMMIT_MS), OC_EGAP);

@@ -172,7 +172,7 @@ static void no_state_goes_past_a_later_entry(void **state)
 {
     struct driver_recovered recovered;
     (void)state;
-    write_log(&cluster.nodes[0], KIND_AT, PROPOSAL_REWIND + 1, 100); /* a snapshot would be due */
+    write_log(&cluster.nodes[0], KIND_AT, PROPOSAL_NAME_CHAIN + 1, 100); /* a snapshot would be due */
     node_spawn(&cluster, 0, false);
     assert_int_equal(node_wait_exit(&cluster, 0, WAIT_MS), WORKER_EXIT_CONFIG);
     struct storage *s = open_log(&cluster.nodes[0], false, &recovered);
