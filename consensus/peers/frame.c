@@ -171,6 +171,7 @@ static void facts_fields(struct layout *l, struct chain_facts *f)
     block_fields(l, &f->ancestor);
     block_fields(l, &f->invalid);
     l1_view_fields(l, &f->node_l1);
+    u64(l, &f->l1_broke_at);
     u64(l, &f->endpoint_state);
     u64(l, &f->endpoint_id);
     l1_view_fields(l, &f->endpoint);

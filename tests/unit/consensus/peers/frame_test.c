@@ -307,6 +307,20 @@ static void a_record_of_the_previous_version_has_no_priority(void **state)
     assert_int_equal(r.record.priority, 0);
 }
 
+/* Fails if struct chain_facts gets a field that frame.c does not know. */
+static void a_record_carries_every_fact(void **state)
+{
+    struct frame_out out = {.payload_len = 0};
+    struct frame_record sent = {.valid = true}, got;
+    (void)state;
+    for (size_t i = 0; i < sizeof sent.record.facts; i++)
+        ((uint8_t *)&sent.record.facts)[i] = (uint8_t)(1 + i % 251);
+    sent.record.facts.endpoint_state = L1_ENDPOINT_ANSWERS;
+    frame_put_record(&out, &sent);
+    assert_int_equal(frame_get_record(out.small, out.payload_len, &got), 0);
+    assert_memory_equal(&got.record.facts, &sent.record.facts, sizeof sent.record.facts);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -320,6 +334,7 @@ int main(void)
         cmocka_unit_test(test_a_hello_may_end_before_its_token),
         cmocka_unit_test(test_chunks_must_fit_their_snapshot),
         cmocka_unit_test(test_random_damage),
+        cmocka_unit_test(a_record_carries_every_fact),
         cmocka_unit_test(a_record_of_the_previous_version_has_no_priority),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
