@@ -1,5 +1,6 @@
 /* The window and the proposals that move it. */
 #include "consensus/head/chain.h"
+#include "consensus/head/payload_window.h"
 #include "make_record.h"
 #include "shared/base/err.h"
 
@@ -129,7 +130,7 @@ static struct entry *make_random(const struct window *w, uint64_t random, uint64
                            REWIND_L1_REORG);
     struct entry *e = make_adopt(expected, make_block(random >> 24 & 255, fork));
     if (random >> 32 & 1)
-        entry_payload(e)[6] = PROPOSAL_REWIND + 1; /* a kind that is not known yet */
+        entry_payload(e)[6] = PROPOSAL_NAME_CHAIN + 1; /* a kind that is not known yet */
     return e;
 }
 
@@ -141,7 +142,8 @@ static void windows_and_tail_accept_the_same(void **state)
     struct window *small = window_new(1, 1), *large = window_new(64, 1 << 20);
     unsigned results[PROPOSAL_LATER + 1] = {0};
     uint64_t random = 5;
-    chain_init(&chain, large);
+    struct chain_record *empty = chain_record_new();
+    chain_init(&chain, empty);
     for (uint64_t i = 1; i < 10000; i++) {
         random = random * 6364136223846793005u + 1442695040888963407u;
         struct entry *e = make_random(large, random >> 24, i);
@@ -153,11 +155,14 @@ static void windows_and_tail_accept_the_same(void **state)
         if (window_head(large) == NULL)
             continue;
         assert_memory_equal(window_head(small), window_head(large), sizeof(struct block_id));
-        for (unsigned k = 1; k <= window_count(large) && k <= chain.count; k++)
-            assert_memory_equal(&chain.blocks[chain.count - k].block, &window_at(large, window_count(large) - k)->block,
-                                sizeof(struct block_id));
+        assert_memory_equal(chain_head(&chain), window_head(large), sizeof(struct block_id));
+        for (unsigned k = 0; k < chain.count; k++) {
+            uint64_t number = chain.head.number - k;
+            assert_memory_equal(chain_hash(&chain, number), chain_record_hash(window_record(large), number), HASH_SIZE);
+        }
     }
     assert_true(results[PROPOSAL_ACCEPTED] > 1000 && results[PROPOSAL_REFUSED] > 500 && results[PROPOSAL_LATER] > 50);
+    chain_record_free(empty);
     window_free(small);
     window_free(large);
 }
@@ -346,7 +351,7 @@ static void what_a_later_version_may_know_is_no_nonsense(void **state)
         {4, PROPOSAL_VERSION + 1, OC_EVERSION, PROPOSAL_LATER},
         {6, 0, OC_ECORRUPT, PROPOSAL_INVALID},               /* the kind */
         {6, PROPOSAL_REWIND, OC_ECORRUPT, PROPOSAL_INVALID}, /* which has no record */
-        {6, PROPOSAL_REWIND + 1, OC_EVERSION, PROPOSAL_LATER},
+        {6, PROPOSAL_NAME_CHAIN + 1, OC_EVERSION, PROPOSAL_LATER},
         {PROPOSAL_HEADER_BYTES, 0, OC_ECORRUPT, PROPOSAL_INVALID},
         {PROPOSAL_HEADER_BYTES + 4, 2, OC_EVERSION, PROPOSAL_LATER}, /* the record's version */
     };
@@ -354,7 +359,7 @@ static void what_a_later_version_may_know_is_no_nonsense(void **state)
         struct entry *e = make_proposal(PROPOSAL_EXTEND, NULL, make_block(10, 1), no_parent, 30);
         entry_payload(e)[rows[i].at] = rows[i].value;
         assert_int_equal(proposal_check(entry_payload(e), entry_len(e)), rows[i].rc);
-        chain_init(&t, w);
+        chain_init(&t, window_record(w));
         assert_int_equal(chain_apply(&t, e), rows[i].result);
         assert_int_equal(apply(w, i + 1, e), rows[i].result);
     }
@@ -375,7 +380,7 @@ static void tail_sees_what_is_not_applied(void **state)
     static struct chain t;
     struct window *w = window_new(8, 1 << 20);
     struct block_id a = extend(w, 1, 1, 10), b = extend(w, 2, 1, 10), c = make_block(102, 1), d = make_block(101, 7);
-    chain_init(&t, w);
+    chain_init(&t, window_record(w));
     struct entry *e1 = make_proposal(PROPOSAL_EXTEND, &b, c, b.hash, 10);
     struct entry *e2 = make_proposal(PROPOSAL_REPLACE, &c, d, a.hash, 10);
     assert_int_equal(chain_apply(&t, e1), PROPOSAL_ACCEPTED);
@@ -383,8 +388,8 @@ static void tail_sees_what_is_not_applied(void **state)
     assert_memory_equal(chain_head(&t), &c, sizeof c);
     assert_int_equal(chain_apply(&t, e2), PROPOSAL_ACCEPTED);
     assert_memory_equal(chain_head(&t), &d, sizeof d);
-    assert_null(chain_find_number(&t, 102));
-    assert_memory_equal(&chain_find_number(&t, 100)->block, &a, sizeof a);
+    assert_null(chain_hash(&t, 102));
+    assert_true(chain_has(&t, a.number, a.hash));
     assert_memory_equal(window_head(w), &b, sizeof b);
     entry_unref(e1);
     entry_unref(e2);
