@@ -1,5 +1,6 @@
 #include "consensus/kept/fetch_blocks.h"
 
+#include "consensus/entries/level.h"
 #include "consensus/node.h"
 
 #define ROUND_BYTES ((size_t)1 << 20)
@@ -18,17 +19,22 @@ static bool is_due(const struct node *n)
     return !n->kept.is_walking && !n->kept.disk.is_loading && is_worth_asking(n, kept_first(n) - 1);
 }
 
+static bool can_answer(const struct node *n, uint64_t id)
+{
+    return id != n->raft_id && peers_is_connected(n->peers, id) &&
+           peers_announced_level(n->peers, id) >= LEVEL_KEPT_BLOCKS;
+}
+
 /* The leader comes last, because its connections carry the commits. 0: there are not so many. */
 static uint64_t choose_member(const struct node *n, unsigned turn)
 {
     const struct driver_view view = node_view(n);
     for (unsigned i = 0; i < view.membership->count; i++) {
         uint64_t id = view.membership->members[i].id;
-        if (id != n->raft_id && id != view.leader_id && peers_is_connected(n->peers, id) && turn-- == 0)
+        if (id != view.leader_id && can_answer(n, id) && turn-- == 0)
             return id;
     }
-    return turn == 0 && view.leader_id != n->raft_id && peers_is_connected(n->peers, view.leader_id) ? view.leader_id
-                                                                                                     : 0;
+    return turn == 0 && can_answer(n, view.leader_id) ? view.leader_id : 0;
 }
 
 static void back_off(struct block_fetch *f, uint64_t now_ms)

@@ -208,7 +208,7 @@ void peers_want_block(struct peers *p, uint64_t id, const struct block_id *block
 void peers_send_block(struct peers *p, uint64_t id, uint64_t number, struct entry *e)
 {
     const struct peer *peer = peers_find(p, id);
-    if (peer != NULL && peer->log.state == DIAL_UP && peer->proposal_level >= LEVEL_KEPT_BLOCKS)
+    if (peer != NULL && peer->log.state == DIAL_UP)
         conn_send_block(peer->log.conn, number, e);
 }
 

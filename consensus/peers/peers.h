@@ -63,7 +63,7 @@ void peers_set_cluster_id(struct peers *p, const uint8_t cluster_id[CLUSTER_ID_B
 void peers_sync(struct peers *p, const struct membership *m, bool is_uncommitted);
 void peers_send(struct peers *p, uint64_t id, const struct wire_msg *msg);
 /* Ask a member for a kept block, and answer it; e is NULL if this server lacks the block. Both are dropped if the
- * member is not connected or is below level 3. An answer is also dropped if it would hold up much else. */
+ * member is not connected. So is a question to a member below level 3, and an answer that would hold up much else. */
 void peers_want_block(struct peers *p, uint64_t id, const struct block_id *block);
 void peers_send_block(struct peers *p, uint64_t id, uint64_t number, struct entry *e);
 /* Does what is due now or very soon. Call it before the loop sleeps, which may last until peers_deadline_ms. */

@@ -86,6 +86,12 @@ bool peers_is_connected(const struct peers *p, uint64_t id)
     return true;
 }
 
+unsigned peers_announced_level(const struct peers *p, uint64_t id)
+{
+    (void)p, (void)id;
+    return 3;
+}
+
 void peers_want_block(struct peers *p, uint64_t id, const struct block_id *block)
 {
     (void)p;

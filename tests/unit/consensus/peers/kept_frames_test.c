@@ -41,18 +41,14 @@ static void a_block_is_asked_for_and_comes(void **state)
     entry_unref(e);
 }
 
-static void a_member_of_level_2_gets_neither(void **state)
+static void a_member_of_level_2_is_not_asked(void **state)
 {
-    struct entry *e = entry_new(ENTRY_BARRIER, 1, 0);
     (void)state;
     connect_at(2);
     peers_want_block(a.peers, b.self.raft_id, &BLOCK);
-    peers_send_block(a.peers, b.self.raft_id, BLOCK.number, NULL);
-    peers_send(a.peers, b.self.raft_id, &(struct wire_msg){.kind = WIRE_APPEND, .term = 1});
-    peers_send(a.peers, b.self.raft_id, &(struct wire_msg){.kind = WIRE_APPEND, .term = 1, .append.entry = e});
-    assert_true(run_until(&b.received[WIRE_APPEND], 2, WAIT_MS));
-    assert_int_equal(b.wanted + b.blocks, 0);
-    entry_unref(e);
+    peers_send(a.peers, b.self.raft_id, &(struct wire_msg){.kind = WIRE_APPEND, .term = 1}); /* comes behind it */
+    assert_true(run_until(&b.received[WIRE_APPEND], 1, WAIT_MS));
+    assert_int_equal(b.wanted, 0);
 }
 
 static void a_bad_header_is_refused_before_it_takes_memory(void **state)
@@ -92,7 +88,7 @@ int main(void)
     (void)signal(SIGPIPE, SIG_IGN); /* as every worker does */
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_block_is_asked_for_and_comes, rig_setup, rig_teardown),
-        cmocka_unit_test_setup_teardown(a_member_of_level_2_gets_neither, rig_setup, rig_teardown),
+        cmocka_unit_test_setup_teardown(a_member_of_level_2_is_not_asked, rig_setup, rig_teardown),
         cmocka_unit_test(a_bad_header_is_refused_before_it_takes_memory),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
