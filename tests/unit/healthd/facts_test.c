@@ -152,6 +152,19 @@ static void test_going_back_after_a_crash_of_the_client_says_nothing(void **stat
     assert_int_equal(b.health.left_count, 1);
 }
 
+static void test_another_process_has_left_nothing(void **state)
+{
+    const struct block_id head = fake_block(95);
+    (void)state;
+    check();
+    fake_node_set_mood(b.node, FAKE_SYNC, FAKE_HTTP_500, NULL);
+    check();
+    fake_node_set_head(b.node, &head);
+    fake_node_set_mood(b.node, FAKE_SYNC, FAKE_NORMAL, NULL);
+    RUN_UNTIL(b.health.unsafe_head.number == 95);
+    assert_int_equal(b.health.left_count, 0);
+}
+
 static void test_a_bad_hash_is_a_fact_until_blocks_are_given_up(void **state)
 {
     const struct msg_node_cmd feed = {.verb = NODE_CMD_FOLLOW,
@@ -198,6 +211,7 @@ int main(void)
         T(test_one_that_does_not_say_is_unknown_and_healthy),
         T(test_the_ancestor_is_asked_for_at_once),
         T(test_going_back_after_a_crash_of_the_client_says_nothing),
+        T(test_another_process_has_left_nothing),
         T(test_a_bad_hash_is_a_fact_until_blocks_are_given_up),
         T(test_a_witness_asks_only_l1),
     };

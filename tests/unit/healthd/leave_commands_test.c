@@ -152,6 +152,29 @@ static void test_no_block_at_or_below_its_head_is_posted(void **state)
     assert_int_equal(fake_node_calls(b->node, FAKE_POST), 0);
 }
 
+static void test_feeding_starts_nothing(void **state)
+{
+    struct bench *b = *state;
+    submit_blocks(b, 1, NODE_CMD_FOLLOW, 90, 103);
+    run_until(b, 1);
+    assert_int_equal(last(b)->rc, NODE_OK);
+    assert_int_equal(fake_node_head(b->node).number, 103);
+    assert_false(fake_node_is_active(b->node) || commands_may_be_active(b->commands));
+}
+
+static void test_a_take_over_does_not_wait_for_feeding(void **state)
+{
+    struct bench *b = *state;
+    const struct block_id head = fake_block(100);
+    fake_node_set_mood(b->node, FAKE_POST, FAKE_IGNORES, NULL);
+    submit_blocks(b, 1, NODE_CMD_FOLLOW, 101, 103);
+    run_until_called(b, FAKE_POST);
+    submit(b, 2, NODE_CMD_TAKEOVER, &head, -1, 0, 20000);
+    assert_int_equal(b->count, 1);
+    run_until(b, 2);
+    assert_int_equal(last(b)->rc, NODE_OK);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -164,6 +187,8 @@ int main(void)
         COMMANDS_TEST(test_it_does_not_cut_off_a_start),
         COMMANDS_TEST(test_blocks_that_it_leaves_meanwhile_are_not_posted_again),
         COMMANDS_TEST(test_no_block_at_or_below_its_head_is_posted),
+        COMMANDS_TEST(test_feeding_starts_nothing),
+        COMMANDS_TEST(test_a_take_over_does_not_wait_for_feeding),
     };
     curl_global_init(CURL_GLOBAL_DEFAULT);
     int failed = cmocka_run_group_tests_name("leave commands", tests, NULL, NULL);

@@ -190,8 +190,8 @@ static void report_op_node(struct member_head *m, char letter)
     char what = (char)(letter | 0x20);
     if (letter != what)
         member_goes_back(m, LAST_GOOD);
-    int ahead = what == 'p' ? -1 : what == 'g' ? -2 : what == 'a' ? 2 : 0;
-    m->facts.node_l1 = make_blind_view((uint64_t)(L1_HEAD + ahead), what == 'o' || what == 'a' ? 1 : 2);
+    uint64_t head = what == 'p' ? L1_HEAD - 1 : what == 'g' ? L1_HEAD - 2 : what == 'a' ? L1_HEAD + 2 : L1_HEAD;
+    m->facts.node_l1 = make_blind_view(head, what == 'o' || what == 'a' ? 1 : 2);
     m->facts.l1_broke_at = L1_HEAD;
     if (what == 'c')
         m->facts.node_l1.confirmed = make_l1_block(29, 1);
