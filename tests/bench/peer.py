@@ -9,6 +9,7 @@ import failover
 import outside
 import traffic
 from commits import add_latency, counts
+from report import TIMES_GO
 from tools import SIZES, begin_load, cl, cpu_seconds, finish_load, pss_mb
 
 SIDES = ("ours", "peer")
@@ -128,18 +129,19 @@ class Paused:
         return sum(map(cpu_seconds, pids)), sum(map(pss_mb, pids))
 
 
-def commit_rounds(figures, bench, directory, executables, quick):
+def commit_rounds(figures, bench, directory, executables, quick, only_commits):
     sides = []
     try:
         for name in SIDES:
             sides.append(Paused(name, executables[name], bench, directory / f"{name}-paused"))
         for _ in range(2 if quick else 5):
             for label, count in counts(quick).items():
-                for side in sides if SIZES[label] <= SIZE_MAX else ():
+                is_wanted = label in TIMES_GO if only_commits else SIZES[label] <= SIZE_MAX
+                for side in sides if is_wanted else ():
                     before, _ = side.cost()
                     add_latency(figures, f"{side.name}: commit json {label}", side.commit(SIZES[label], count))
                     figures.add(f"{side.name}: CPU of three per commit json {label}", 1000 * (side.cost()[0] - before) / count, "ms")
-            for side in sides:
+            for side in () if only_commits else sides:
                 port = side.cluster.wait_leader().rpc_port
                 for what in ("conductor_leader", "proxied optimism_syncStatus"):
                     rate, p99 = traffic.wrk(port, traffic.METHODS[what], 1 if quick else 3)
@@ -202,7 +204,7 @@ def costs(figures, name, executable, bin_dir, directory, seconds):
 def compare(figures, steps, bench, directory, executable, quick, only_commits=False):
     bin_dir = bench.parent / "bin"
     executables = {"ours": bin_dir / "op-conductor", "peer": executable}
-    steps.run("commits and questions, both", lambda: commit_rounds(figures, bench, directory, executables, quick))
+    steps.run("commits and questions, both", lambda: commit_rounds(figures, bench, directory, executables, quick, only_commits))
     for name, path in () if only_commits else executables.items():
         steps.run(f"cost, {name}", functools.partial(
             costs, figures, name, path, bin_dir, directory / f"{name}-cost", 5 if quick else 30))
