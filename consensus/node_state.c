@@ -128,8 +128,7 @@ void node_take_self_record(struct node *n, const struct msg_self_record *record)
     n->commits.is_paused = record->paused != 0;
     n->is_stopped = record->reason == READY_STOPPED;
     n->self_head = record->unsafe_head;
-    n->head_watch.builds_anew_ns = record->builds_anew_ns;
-    n->head_watch.is_l1_head_news = record->is_l1_head_news != 0;
+    n->head_watch.went_back_ns = record->went_back_ns;
     if (record->unsafe_head.number > n->self_high) {
         n->self_high = record->unsafe_head.number;
         n->self_moved_ms = clock_mono_ms();

@@ -46,6 +46,7 @@ static void on_result(void *ctx, uint64_t request_id, const struct msg_node_resu
     LOG_AT(level, "op-node command done", LOG_S("command", verb_text(r->verb)), LOG_S("result", rc_text(r->rc)),
            LOG_U("took_us", r->duration_us), LOG_U("posted", r->posted_count), LOG_U("head", r->head.number),
            LOG_HASH("hash", r->head.hash), LOG_S("text", r->text));
+    monitor_note_taken(d->monitor, &r->taken);
     if (r->rc == NODE_BAD_HASH)
         monitor_note_invalid(d->monitor, &r->head);
     /* Update the page before sending the result, because the supervisor may read the page when it gets the result. */

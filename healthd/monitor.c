@@ -414,6 +414,11 @@ void monitor_note_endpoint(struct monitor *m, enum l1_endpoint state, uint64_t c
     emit_facts(m);
 }
 
+void monitor_note_taken(struct monitor *m, const struct block_id *block)
+{
+    node_facts_note_taken(&m->facts, block);
+}
+
 void monitor_note_invalid(struct monitor *m, const struct block_id *block)
 {
     m->page.last.facts.invalid = *block;

@@ -60,7 +60,9 @@ void monitor_note_status(struct monitor *m, const struct node_status *status, ui
 /* These publish facts for consensus (chain_facts.h), if they have changed. */
 void monitor_take_question(struct monitor *m, const struct msg_question *question);
 void monitor_note_endpoint(struct monitor *m, enum l1_endpoint state, uint64_t chain_id, const struct l1_view *view);
-/* The same, with the next report. All zero: no block is known to be invalid. */
+/* See node_facts_note_taken. */
+void monitor_note_taken(struct monitor *m, const struct block_id *block);
+/* Publishes it with the next report. All zero: no block is known to be invalid. */
 void monitor_note_invalid(struct monitor *m, const struct block_id *block);
 
 const struct page_health *monitor_page(const struct monitor *m);

@@ -2,7 +2,10 @@
 
 void node_facts_take_status(struct node_facts *f, const struct node_status *s, struct msg_health *h)
 {
-    if (l1_heads_note(&f->l1_heads, &s->l1_head, s->l1_parent_hash))
+    bool skips = s->l1_head.number > f->l1_heads.end;
+    bool breaks = l1_heads_note(&f->l1_heads, &s->l1_head, s->l1_parent_hash);
+    h->l1_jumps += skips || breaks;
+    if (breaks)
         h->facts.l1_broke_at = s->l1_head.number;
     h->facts.node_l1 = l1_heads_view(&f->l1_heads, &f->question);
     if (node_status_is_blank(s))
@@ -24,4 +27,10 @@ void node_facts_take_question(struct node_facts *f, const struct msg_question *q
 {
     f->question = *question;
     h->facts.node_l1 = l1_heads_view(&f->l1_heads, question);
+}
+
+void node_facts_note_taken(struct node_facts *f, const struct block_id *block)
+{
+    if (block->number > f->head.number)
+        f->head = *block;
 }

@@ -14,6 +14,8 @@ struct node_facts {
 
 /* Updates the facts in *health. */
 void node_facts_take_status(struct node_facts *f, const struct node_status *status, struct msg_health *health);
+/* op-node was given this block, and has reset before any status could show it as its head. */
+void node_facts_note_taken(struct node_facts *f, const struct block_id *block);
 void node_facts_take_question(struct node_facts *f, const struct msg_question *question, struct msg_health *health);
 
 #endif

@@ -67,6 +67,8 @@ void command_finish(struct commands *c, enum node_rc rc, enum node_tristate acti
 {
     struct msg_node_result r = {.rc = rc, .sequencer_active = active, .posted_count = c->posted_count, .head = c->head};
     struct job job = c->job;
+    if (rc == NODE_LEFT_BLOCKS && c->posted_count > 0 && !hash_is_known(c->head.hash))
+        r.taken = c->first_posted;
     snprintf(r.text, sizeof r.text, "%s", text);
     rpc_cancel(c->call);
     c->call = NULL;

@@ -31,8 +31,9 @@ struct commands {
     struct rpc_call *call;   /* NULL: the next call is made at next_call_ns */
     struct rpc_call *waking; /* see wake_sequencer. Independent of `job` */
     uint64_t next_call_ns;
-    uint64_t cancel_ns;         /* when to cancel the job, because a STOP waits; 0: never */
-    struct block_id head;       /* op-node's last known unsafe head */
+    uint64_t cancel_ns;   /* when to cancel the job, because a STOP waits; 0: never */
+    struct block_id head; /* op-node's last known unsafe head */
+    struct block_id first_posted;
     size_t next_post, post_end; /* the records to post */
     bool has_read;              /* `head` is from this job */
     bool has_stopped;           /* RESTART: op-node has answered a stop with success */

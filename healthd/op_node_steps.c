@@ -152,10 +152,11 @@ static void on_post(void *ctx, const struct rpc_answer *a)
     uint64_t now_ns = clock_mono_ns();
     bool is_known = a->rc == NODE_REFUSED && strstr(a->text, "duplicate") != NULL;
     c->call = NULL;
+    const struct payload_view *view = payloads_get(c->job.records, c->next_post);
+    struct block_id posted = {.number = view->header.block_number};
+    memcpy(posted.hash, view->header.block_hash, HASH_SIZE);
     if (a->rc == NODE_REFUSED && strstr(a->text, "bad block hash") != NULL) {
-        const struct payload_view *posted = payloads_get(c->job.records, c->next_post);
-        c->head.number = posted->header.block_number;
-        memcpy(c->head.hash, posted->header.block_hash, HASH_SIZE);
+        c->head = posted;
         command_finish(c, NODE_BAD_HASH, NODE_DONT_KNOW, a->text, now_ns);
         return;
     }
@@ -168,7 +169,8 @@ static void on_post(void *ctx, const struct rpc_answer *a)
         return;
     }
     c->failures = 0;
-    c->posted_count++;
+    if (c->posted_count++ == 0)
+        c->first_posted = posted;
     c->progress_ns = now_ns;
     c->next_post++;
     post_next(c, now_ns);

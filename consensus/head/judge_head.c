@@ -35,14 +35,24 @@ static struct block_id recorded(const struct chain_record *r, uint64_t number)
 
 /* ---- blocks go ---- */
 
-/* A safe head that was given up is old news: its op-node has not noticed the reorg of L1 yet. */
+/* An op-node that has not noticed a reorg yet still reports blocks that were given up. If they stay, although no
+ * op-node can go on without them, then L1 has returned to its old branch, or an operator has chosen a head that nobody
+ * has. */
+static bool is_old_news(const struct head_case *c, const struct block_id *block)
+{
+    enum rewind_reason gone = chain_record_gave_up(c->record, block);
+    for (const struct member_head *a = c->members->of; a < c->members->of + c->members->count; a++)
+        if (gone != REWIND_NONE && a->counts && a->answers && chain_record_has(c->record, &a->head))
+            return true;
+    return gone != REWIND_NONE && gone != REWIND_OPERATOR && !c->has_stood_still;
+}
+
 static void rule_derived(const struct head_case *c, const struct member_head *a, struct head_verdict *v)
 {
     const struct block_id *head = chain_record_head(c->record), *safe = &a->safe_head;
     const struct block_id *theirs = safe->number <= head->number ? safe : &a->facts.ancestor;
     const struct block_id ours = recorded(c->record, safe->number <= head->number ? safe->number : head->number);
-    if (ours.number == 0 || theirs->number != ours.number || block_id_equal(theirs, &ours) ||
-        chain_record_gave_up(c->record, safe) == REWIND_L1_REORG)
+    if (ours.number == 0 || theirs->number != ours.number || block_id_equal(theirs, &ours) || is_old_news(c, safe))
         return;
     *v = (struct head_verdict){.evidence = {.kind = EVIDENCE_DERIVED, .lost = ours, .found = *safe},
                                .reason = REWIND_MAJORITY,
@@ -82,34 +92,21 @@ static void find_descendant(const struct head_case *c, const struct block_id *bl
                             struct head_verdict *v)
 {
     const struct block_id *head = chain_record_head(c->record);
-    if (block->number > head->number)
+    if (block->number > head->number && !is_old_news(c, block))
         *v = (struct head_verdict){.evidence = {.kind = EVIDENCE_DESCENDS, .found = *block},
                                    .reason = REWIND_MAJORITY,
                                    .head = *block,
                                    .witnesses = have & SAME(c->members, facts.ancestor, head)};
 }
 
-static bool can_anybody_go_on(const struct head_case *c)
-{
-    for (const struct member_head *a = c->members->of; a < c->members->of + c->members->count; a++)
-        if (a->counts && chain_record_has(c->record, &a->head))
-            return true;
-    return false;
-}
-
-/* Blocks that were given up come back in two cases only, and only if no op-node can go on without them: an operator has
- * chosen a head that nobody has any more, or L1 has returned to its old branch and made them safe. */
 static void rule_higher_head(const struct head_case *c, const struct member_head *a, struct head_verdict *v)
 {
-    enum rewind_reason gone = chain_record_gave_up(c->record, &a->head);
-    if (gone == REWIND_NONE || (gone == REWIND_OPERATOR && !can_anybody_go_on(c)))
-        find_descendant(c, &a->head, SAME(c->members, head, &a->head), v);
+    find_descendant(c, &a->head, SAME(c->members, head, &a->head), v);
 }
 
 static void rule_higher_safe_head(const struct head_case *c, const struct member_head *a, struct head_verdict *v)
 {
-    if (chain_record_gave_up(c->record, &a->safe_head) == REWIND_NONE || !can_anybody_go_on(c))
-        find_descendant(c, &a->safe_head, SAME(c->members, safe_head, &a->safe_head), v);
+    find_descendant(c, &a->safe_head, SAME(c->members, safe_head, &a->safe_head), v);
 }
 
 /* ---- an operator ---- */
@@ -162,8 +159,9 @@ static void judge_order(const struct head_case *c, struct head_verdict *v)
 static void judge_reports(const struct head_case *c, struct head_verdict *v)
 {
     /* The first rule that a majority supports decides. */
-    static const rule_fn RULES[] = {l1_evidence_by_hash, l1_evidence_by_sequencer, rule_derived,         rule_bad_hash,
-                                    rule_refused,        rule_higher_head,         rule_higher_safe_head};
+    static const rule_fn RULES[] = {
+        l1_evidence_by_hash, l1_evidence_by_sequencer, l1_evidence_below_record, rule_derived, rule_bad_hash,
+        rule_refused,        rule_higher_head,         rule_higher_safe_head};
     for (size_t i = 0; i < sizeof RULES / sizeof RULES[0] && chain_record_head(c->record) != NULL; i++) {
         for (const struct member_head *a = c->members->of; a < c->members->of + c->members->count; a++) {
             v->witnesses = 0;

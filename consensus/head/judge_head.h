@@ -9,16 +9,18 @@
 
 #include "consensus/head/member_heads.h"
 
-/* A block that this node's sequencer has built on op-node's present L1 head, in place of an acknowledged one. */
+/* A block that this node's sequencer has built since op-node went back, in place of an acknowledged one. */
 struct rebuilt_block {
     struct block_id parent, origin; /* all zero: there is none */
-    bool is_head_news;              /* op-node has got that head since it went back */
 };
 
 struct head_case {
     const struct chain_record *record;
     const struct member_heads *members;
     struct rebuilt_block rebuilt;
+    /* The head has not changed for longer than op-node needs to notice a reorg. This is no evidence. It only says that
+     * an op-node on blocks that were given up is not merely late. */
+    bool has_stood_still;
     const struct block_id *ordered; /* the head that an operator asks for; NULL: nobody asks */
     bool is_forced;                 /* the operator knows that blocks may go */
 };

@@ -77,7 +77,8 @@ static bool share_head(const struct l1_view *a, const struct l1_view *b, uint64_
 /* Only from blocks that the chain still has: else it has merely followed an earlier verdict. */
 static bool went_back_to(const struct chain_record *r, const struct member_head *m, const struct block_id *block)
 {
-    return block_id_equal(&m->went_back, block) && chain_record_has(r, &m->went_back_from);
+    return hash_is_known(block->hash) && block_id_equal(&m->went_back, block) &&
+           (chain_record_has(r, &m->went_back_from) || m->went_back_from.number < chain_record_first(r));
 }
 
 void l1_evidence_by_sequencer(const struct head_case *c, const struct member_head *claimant, struct head_verdict *v)
@@ -90,8 +91,8 @@ void l1_evidence_by_sequencer(const struct head_case *c, const struct member_hea
         is_stuck(c, own))
         return;
     bool has_other = block->origin.number == e->origin.number;
-    /* An L1 head that op-node had before it went back may be of a branch that its endpoint has left since. */
-    bool is_named = has_other && (block->is_head_news || claimant->facts.l1_broke_at >= e->origin.number);
+    /* Without a break, op-node may have its head from one branch, and have met another one since. */
+    bool is_named = has_other && claimant->facts.l1_broke_at >= e->origin.number;
     *v = (struct head_verdict){.evidence = {.kind = is_named ? EVIDENCE_NEW_ORIGIN : EVIDENCE_WENT_BACK,
                                             .lost = e->origin,
                                             .found = is_named ? block->origin : own->head},
@@ -112,13 +113,43 @@ void l1_evidence_by_sequencer(const struct head_case *c, const struct member_hea
     }
 }
 
+/* ---- below the record ---- */
+
+/* Whether the record cannot say which origin the block above this one has. */
+static bool is_below_record(const struct chain_record *r, const struct block_id *block)
+{
+    const struct epoch *e = chain_record_epoch_of(r, block->number + 1);
+    return block->number < chain_record_head(r)->number && (e == NULL || !hash_is_known(e->origin.hash));
+}
+
+void l1_evidence_below_record(const struct head_case *c, const struct member_head *claimant, struct head_verdict *v)
+{
+    const struct l1_view *own = &claimant->facts.node_l1;
+    uint64_t next_origin = claimant->origin.number + 1;
+    if (!is_below_record(c->record, &claimant->head) || is_stuck(c, own))
+        return;
+    *v = (struct head_verdict){.evidence = {.kind = EVIDENCE_WENT_BACK, .lost.number = next_origin, .found = own->head},
+                               .reason = REWIND_L1_REORG,
+                               .head = claimant->head};
+    for (unsigned i = 0; i < c->members->count; i++) {
+        const struct member_head *m = &c->members->of[i];
+        const struct chain_facts *f = &m->facts;
+        bool has_no_origin = f->endpoint_state == L1_ENDPOINT_OTHER_CHAIN && f->endpoint_id == c->members->chain.l1_id;
+        bool confirms = chain_record_epoch_on(c->record, &f->endpoint.confirmed) != NULL ||
+                        chain_record_epoch_on(c->record, &f->node_l1.confirmed) != NULL;
+        if (went_back_to(c->record, m, &claimant->head) && share_head(own, &f->node_l1, next_origin) && !confirms &&
+            (f->l1_broke_at >= next_origin || has_no_origin))
+            v->witnesses |= 1u << i;
+    }
+}
+
 bool l1_evidence_may_explain(const struct head_case *c, const struct member_head *m)
 {
     const struct epoch *e = chain_record_epoch_of(c->record, m->head.number + 1);
-    if (!went_back_to(c->record, m, &m->head))
+    if (chain_record_head(c->record) == NULL || !went_back_to(c->record, m, &m->head))
         return false;
-    if (e == NULL || !hash_is_known(e->origin.hash)) /* the record cannot tell */
-        return true;
+    if (e == NULL || !hash_is_known(e->origin.hash))
+        return is_below_record(c->record, &m->head);
     bool builds_on_it = m->is_self && block_id_equal(&c->rebuilt.origin, &e->origin);
     return epoch_above(c->record, &m->head) != NULL && !builds_on_it && !view_confirms(c->record, view_of(c, m, e), e);
 }

@@ -5,13 +5,16 @@
  * it, and none is stuck behind the others. op-node's own L1 heads count too, if they happen to cover both origins.
  *
  * By the sequencer, for members that cannot ask: an L1 head stands for all blocks below it. The leader's op-node has
- * gone back, and has built a block on its L1 head that does not use the origin. The witnesses have that L1 head too,
- * and have not seen the origin on the way to it: their heads broke or skipped. The depth comes from the block, if it
- * names another hash for the origin. Else all witnesses must have gone back to its parent. A block on the
+ * gone back, and has built a block that does not use the origin. The witnesses share its L1 head, and have not seen the
+ * origin on the way to it: their heads broke or skipped. The depth comes from the block, if it names another hash for
+ * the origin and that op-node saw L1 break. Else all witnesses must have gone back to its parent. A block on the
  * earlier origin may only show a slow endpoint, so then each witness must have seen a break, not just a skip.
  *
- * The second rule takes the leader's word for what lies below the shared head. It proves nothing if that op-node gets
- * its head from one branch and older blocks from another. Neither rule can see below the beginning of the record. */
+ * Below the record, which begins anew with each adopted head, no origin is known to compare with. The witnesses must
+ * all have gone back to one block, and have seen a break above its origin, or an endpoint without any known origin.
+ *
+ * The last two rules take op-node's word for what lies below a shared head. They prove nothing if it gets its head from
+ * one branch and older blocks from another, or if crashes that nobody notices come together with a harmless reorg. */
 #ifndef OC_CONSENSUS_HEAD_L1_EVIDENCE_H
 #define OC_CONSENSUS_HEAD_L1_EVIDENCE_H
 
@@ -19,6 +22,7 @@
 
 void l1_evidence_by_hash(const struct head_case *c, const struct member_head *claimant, struct head_verdict *v);
 void l1_evidence_by_sequencer(const struct head_case *c, const struct member_head *claimant, struct head_verdict *v);
+void l1_evidence_below_record(const struct head_case *c, const struct member_head *claimant, struct head_verdict *v);
 
 /* Whether a reorg of L1 can be why this member's op-node stands where it went back to, as far as the member knows. */
 bool l1_evidence_may_explain(const struct head_case *c, const struct member_head *member);

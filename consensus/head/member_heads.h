@@ -14,6 +14,7 @@ struct member_head {
     bool answers;        /* its op-node does */
     bool refuses;        /* its op-node does not take the next block */
     struct block_id head, safe_head;
+    struct block_id origin;                    /* of its head */
     struct block_id went_back, went_back_from; /* see msg_self_record */
     struct chain_facts facts;
     /* Set by member_heads_weigh: */

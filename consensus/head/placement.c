@@ -10,8 +10,10 @@ enum placement placement_find(const struct head_case *c, const struct head_verdi
         return PLACED_ON_CHAIN;
     /* The derived block is all that the verdict knows. An op-node that has come as far has left the others. */
     bool has_derived = m->safe_head.number >= v->head.number && !chain_record_has(c->record, &m->safe_head);
+    if (v->evidence.kind == EVIDENCE_DERIVED && (has_derived || is_other))
+        return PLACED_LEFT;
     if (v->evidence.kind == EVIDENCE_DERIVED)
-        return has_derived || is_other ? PLACED_LEFT : PLACED_DOOMED;
+        return m->head.number >= v->evidence.lost.number ? PLACED_DOOMED : PLACED_ON_CHAIN;
     if (gone == REWIND_L1_REORG || gone == REWIND_MAJORITY)
         return PLACED_DEAD;
     if (gone != REWIND_NONE || is_other)

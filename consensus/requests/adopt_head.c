@@ -69,6 +69,9 @@ static void try_order(struct node *n, uint64_t request_id)
                &verdict);
     if (is_useless && n->refused.block.number != 0)
         verdict.reason = REWIND_INVALID;
+    else if (block_id_equal(&n->head_watch.unproven,
+                            &req->head)) /* then the other op-nodes must leave the blocks, too */
+        verdict.reason = REWIND_L1_REORG;
     rc = verdict.rc;
     if (verdict.must_wait && wait_for_ancestry(n, request_id))
         return;

@@ -13,6 +13,7 @@ static void take_report(struct member_head *head, const struct msg_self_record *
     head->answers = record->health_unknown == 0 && record->reason != READY_NODE_DOWN;
     head->refuses = record->reason == READY_REFUSES;
     head->head = record->unsafe_head;
+    head->origin = record->unsafe_origin;
     head->safe_head = record->safe_head;
     head->went_back = record->went_back;
     head->went_back_from = record->went_back_from;

@@ -15,7 +15,7 @@
 /* A higher head is adopted only if this node's op-node has got no new block for this time. Otherwise another sequencer
  * still builds blocks. The adopted head would be out of date at once, and a second sequencer would start there. */
 #define ADOPT_STILL_MS 5000
-/* op-node needs up to this long to notice a reorg of L1 and to reset. Until then, its safe head may be out of date. */
+/* op-node needs up to this long to notice a reorg of L1 and to reset. Until then, its heads may be out of date. */
 #define NOTICE_MS 60000
 
 static int propose(struct node *n, const struct leader_view *v, struct proposal *p, uint64_t *ret_index,
@@ -47,10 +47,20 @@ int move_head_propose(struct node *n, const struct leader_view *v, const struct 
 
 /* ---- every member ---- */
 
+static bool has_derived_another(const struct head_case *c, const struct member_head *m)
+{
+    const struct block_id *head = chain_record_head(c->record);
+    const struct block_id *theirs =
+        head != NULL && m->safe_head.number > head->number ? &m->facts.ancestor : &m->safe_head;
+    return m->answers && theirs->number != 0 && chain_record_hash(c->record, theirs->number) != NULL &&
+           !chain_record_has(c->record, theirs);
+}
+
 static struct block_id find_unproven(const struct head_case *c, const struct head_verdict *verdict)
 {
     for (const struct member_head *m = c->members->of; m < c->members->of + c->members->count; m++)
-        if (m->counts && placement_find(c, verdict, m) == PLACED_IN_DOUBT)
+        if (m->counts && !head_verdict_is_by_l1(verdict) &&
+            (placement_find(c, verdict, m) == PLACED_IN_DOUBT || has_derived_another(c, m)))
             return m->head;
     return (struct block_id){0};
 }
@@ -58,11 +68,11 @@ static struct block_id find_unproven(const struct head_case *c, const struct hea
 void move_head_judge(struct node *n, const struct leader_view *v, uint64_t now_ms)
 {
     struct head_watch *w = &n->head_watch;
-    struct head_case c = {.record = v->chain.record, .members = &v->members};
+    struct head_case c = {
+        .record = v->chain.record, .members = &v->members, .has_stood_still = now_ms >= n->head_changed_ms + NOTICE_MS};
     const struct member_head *self = member_heads_self(&v->members);
-    if (w->builds_anew_ns != 0 && w->rebuilt_ns >= w->builds_anew_ns)
+    if (w->went_back_ns != 0 && w->rebuilt_ns >= w->went_back_ns)
         c.rebuilt = w->rebuilt;
-    c.rebuilt.is_head_news = w->is_l1_head_news;
     judge_head(&c, &w->verdict);
     /* A block on the origin in question speaks against a reorg, whenever op-node has built it. */
     c.rebuilt =
@@ -82,9 +92,10 @@ void move_head_judge(struct node *n, const struct leader_view *v, uint64_t now_m
 static bool is_due(const struct node *n, const struct leader_view *v, bool is_sequencing, uint64_t now_ms)
 {
     const struct head_verdict *verdict = &n->head_watch.verdict;
-    bool comes_back = chain_record_gave_up(v->chain.record, &verdict->head) == REWIND_L1_REORG;
+    enum placement placement = n->head_watch.placement;
     if (head_verdict_is_by_l1(verdict))
-        return n->head_watch.placement == PLACED_LEFT && !verdict->must_wait;
+        return (placement == PLACED_LEFT || placement == PLACED_DEAD || placement == PLACED_ELSEWHERE) &&
+               !verdict->must_wait;
     switch (verdict->evidence.kind) {
     case EVIDENCE_BAD_HASH:
         return true;
@@ -92,8 +103,7 @@ static bool is_due(const struct node *n, const struct leader_view *v, bool is_se
         return n->config.drop_refused != 0 && refused_block_has_lasted(n, &verdict->head, now_ms);
     case EVIDENCE_DESCENDS:
         return (is_sequencing || !n->commits.is_paused) && v->chain.count == 0 &&
-               now_ms >= n->self_moved_ms + ADOPT_STILL_MS &&
-               now_ms >= n->head_changed_ms + (comes_back ? NOTICE_MS : STANDSTILL_MS);
+               now_ms >= n->self_moved_ms + ADOPT_STILL_MS && now_ms >= n->head_changed_ms + STANDSTILL_MS;
     default:
         return false;
     }

@@ -15,10 +15,9 @@ struct head_watch {
     /* What this node has seen: */
     struct rebuilt_block rebuilt; /* the last refused block … */
     uint64_t rebuilt_ns;          /* … and when it arrived */
-    uint64_t builds_anew_ns;      /* see msg_self_record */
-    bool is_l1_head_news;
-    struct msg_adopt_head order; /* of an operator, while adopt_head.c works on it … */
-    uint64_t order_ns;           /* … and when it came */
+    uint64_t went_back_ns;        /* see msg_self_record */
+    struct msg_adopt_head order;  /* of an operator, while adopt_head.c works on it … */
+    uint64_t order_ns;            /* … and when it came */
     /* What follows from it: */
     struct head_verdict verdict;
     enum placement placement;

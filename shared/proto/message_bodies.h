@@ -200,14 +200,12 @@ struct msg_self_record {
     /* All zero: not known, or the member has an older version. */
     struct block_id unsafe_origin; /* the L1 block that the unsafe head builds on */
     struct block_id safe_head;
-    struct block_id went_back; /* where op-node went back to lately, although its client had lost nothing */
+    struct block_id went_back; /* where op-node went back to on its present branch of L1; its client had lost nothing */
     struct block_id went_back_from;
     uint64_t priority;            /* --raft.priority while it can take over at once, else 0 */
     struct block_id acknowledged; /* consensus fills it in on a leader: see leader_view_find_acknowledged() */
     struct chain_facts facts;
-    /* Not for peers. The blocks that the sequencer sends from then on were built on facts.node_l1.head. 0: not sure. */
-    uint64_t builds_anew_ns;
-    uint64_t is_l1_head_news; /* op-node has got that head since it went back */
+    uint64_t went_back_ns; /* not for peers */
 };
 
 /* ---- op-node ---- */
@@ -255,6 +253,7 @@ struct msg_health {
     struct block_id l1_head;
     uint64_t status_ns;    /* when op-node was last asked for a status that it answered */
     uint64_t l1_timestamp; /* of l1_head, in seconds */
+    uint64_t l1_jumps;     /* how often op-node's L1 heads broke or skipped */
     uint64_t derived_l1;   /* the number of the L1 block that op-node has read the batches up to */
     struct block_id el_head;
     uint64_t peer_count;
@@ -316,7 +315,8 @@ struct msg_node_result {
     uint32_t rc;               /* enum node_rc */
     uint32_t sequencer_active; /* enum node_tristate after the call */
     uint32_t posted_count;
-    struct block_id head; /* op-node's unsafe head after the call; STOP: op-node's answer; BAD_HASH: the bad block */
+    struct block_id head;  /* op-node's unsafe head after the call; STOP: op-node's answer; BAD_HASH: the bad block */
+    struct block_id taken; /* LEFT_BLOCKS: the first block that was posted, if op-node has reset right after that */
     uint64_t duration_us;
     char text[TEXT_SIZE];
 };

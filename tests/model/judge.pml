@@ -15,7 +15,7 @@
  *  3. A report, with the delay of its source, is at most one L1 block old. Then it expires.
  *  4. While an endpoint hangs, a member with another one is heard. Else nobody can tell that L1 has gone on.
  *  5. A member's op-node and its --l1.rpc see one branch, and get their head and the older blocks from the same one.
- *  6. The leader's refused block counts only while its op-node has the L1 head on which it built it.
+ *  6. The leader's refused block counts only until its op-node's L1 heads break or skip again.
  *  7. An op-node sees its L1 heads break only if L1 has lost the origin, or if its own L1 is a wrong fork. A reorg above
  *     the origins, crashes of most clients and a slow endpoint of the leader do not all come together.
  * It says nothing about progress, about the moment of the rewind, or about the other rules of judge_head.c. */
@@ -85,7 +85,7 @@ mtype built; /* by the leader's sequencer, there, with commits refused */
 #define saw_break(i) (told[i].branch <= k)
 #endif
 #define shares_and_left(i) (shares(i) && went_back[i] && saw_break(i))
-#define NEW_ORIGIN (leader_left && built == OTHER_HASH && majority(shares))
+#define NEW_ORIGIN (leader_left && built == OTHER_HASH && saw_break(LEADER) && majority(shares))
 #define WENT_BACK (leader_left && built == EARLIER_ORIGIN && majority(shares_and_left))
 
 /* ---- the world ---- */

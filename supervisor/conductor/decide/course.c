@@ -2,8 +2,7 @@
 
 struct course course_choose(const struct course_input *in)
 {
-    /* After a refused commit, a sequencer seals the same block again. Only a new start makes it look at L1. */
-    enum course_way astray = in->leads && !in->builds_anew ? WAY_OWN_HEAD : WAY_WAIT;
+    enum course_way astray = in->leads && !in->sequences ? WAY_OWN_HEAD : WAY_WAIT;
     bool holds = in->leads && in->now_ns < in->went_back_ns + COURSE_HOLD_NS;
     switch (in->placement) {
     case PLACED_IN_DOUBT:
@@ -17,8 +16,10 @@ struct course course_choose(const struct course_input *in)
             .way = in->leads ? WAY_JOIN : WAY_WAIT,
             .reason = in->leads && in->now_ns >= in->placed_ns + COURSE_NOTICE_NS ? READY_OTHER_BRANCH : READY_OK,
             .must_reset = true};
-    case PLACED_DEAD:
-        return (struct course){.way = astray, .reason = READY_OTHER_BRANCH, .must_reset = true};
+    case PLACED_DEAD: /* after a refused commit, a sequencer does not look at L1 again until it is started anew */
+        return (struct course){.way = in->leads && in->has_new_l1_head ? WAY_OWN_HEAD : astray,
+                               .reason = READY_OTHER_BRANCH,
+                               .must_reset = true};
     case PLACED_ELSEWHERE:
         return (struct course){.way = in->leads ? WAY_JOIN : WAY_WAIT, .reason = READY_OTHER_BRANCH};
     case PLACED_ON_CHAIN:

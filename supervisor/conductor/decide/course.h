@@ -26,7 +26,8 @@ struct course_input {
     uint64_t placed_ns; /* since when, or since when this node leads if that is later */
     uint64_t went_back_ns;
     bool leads;
-    bool builds_anew; /* its sequencer runs, and has begun anew on its present L1 head */
+    bool sequences;
+    bool has_new_l1_head; /* since its sequencer was last started on its own head */
 };
 
 struct course {

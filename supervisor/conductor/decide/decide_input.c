@@ -24,7 +24,8 @@ struct course decide_course(const struct conductor *c)
         .placed_ns = max_ns(c->place.since_ns, c->lead.since_ns),
         .went_back_ns = c->place.went_back_ns,
         .leads = leadership_is_ours(c),
-        .builds_anew = c->sequencer.state == SEQUENCER_RUNS && place_builds_anew(&c->place, &c->node.health),
+        .sequences = c->sequencer.state == SEQUENCER_RUNS,
+        .has_new_l1_head = !block_id_equal(&c->place.began_on, &c->node.health.facts.node_l1.head),
     };
     return course_choose(&in);
 }

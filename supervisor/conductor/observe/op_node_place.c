@@ -8,20 +8,14 @@ void place_note_back(struct place *p, const struct msg_health *h, uint64_t now_n
     p->went_back = h->left_for;
     p->went_back_from = h->left_head;
     p->went_back_ns = now_ns;
-    p->l1_at_back = h->facts.node_l1.head;
-    place_note_start(p, &p->l1_at_back, now_ns);
-}
-
-void place_note_start(struct place *p, const struct block_id *l1_head, uint64_t now_ns)
-{
-    p->began_on = *l1_head;
-    p->began_ns = now_ns;
+    p->l1_jumps = h->l1_jumps;
 }
 
 void place_update(struct place *p, const struct msg_health *h, const struct page_consensus *page, uint64_t now_ns)
 {
     enum placement placement = page->placement <= PLACED_ELSEWHERE ? (enum placement)page->placement : PLACED_ON_CHAIN;
-    if (now_ns >= p->went_back_ns + WENT_BACK_VALID_NS)
+    /* On another branch of L1, the blocks may be good again. If they are not, op-node leaves them again. */
+    if (now_ns >= p->went_back_ns + WENT_BACK_VALID_NS || h->l1_jumps != p->l1_jumps)
         p->went_back = p->went_back_from = (struct block_id){0};
     /* Consensus hears of a lower head a moment later. Until then, op-node must not get the blocks back. */
     if (hash_is_known(h->unsafe_head.hash) && !block_id_equal(&page->placed_head, &h->unsafe_head)) {
@@ -35,11 +29,6 @@ void place_update(struct place *p, const struct msg_health *h, const struct page
     p->placement = placement;
 }
 
-bool place_builds_anew(const struct place *p, const struct msg_health *h)
-{
-    return p->began_ns != 0 && block_id_equal(&p->began_on, &h->facts.node_l1.head);
-}
-
 void place_report(const struct place *p, const struct msg_health *h, struct msg_self_record *r)
 {
     r->facts = h->facts;
@@ -50,8 +39,5 @@ void place_report(const struct place *p, const struct msg_health *h, struct msg_
     }
     r->went_back = p->went_back;
     r->went_back_from = p->went_back_from;
-    if (!hash_is_known(p->went_back.hash))
-        return;
-    r->builds_anew_ns = place_builds_anew(p, h) ? p->began_ns : 0;
-    r->is_l1_head_news = !block_id_equal(&p->l1_at_back, &h->facts.node_l1.head);
+    r->went_back_ns = hash_is_known(p->went_back.hash) ? p->went_back_ns : 0;
 }

@@ -131,7 +131,7 @@ void start_on_result(struct conductor *c, const struct msg_node_result *res, con
                     block_id_equal(&c->lead.last.head, &res->head);
 
     if (c->work.is_on_own_head && res->rc == NODE_OK) {
-        place_note_start(&c->place, &c->work.l1_head, c->now_ns);
+        c->place.began_on = c->work.l1_head;
         work_handle(c, EVENT_DONE, r);
         return;
     }
