@@ -129,6 +129,7 @@ void node_take_self_record(struct node *n, const struct msg_self_record *record)
     n->is_stopped = record->reason == READY_STOPPED;
     n->self_head = record->unsafe_head;
     n->head_watch.went_back_ns = record->went_back_ns;
+    n->head_watch.rebuilt.is_repeated = record->went_back_again != 0;
     if (record->unsafe_head.number > n->self_high) {
         n->self_high = record->unsafe_head.number;
         n->self_moved_ms = clock_mono_ms();

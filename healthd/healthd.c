@@ -59,6 +59,7 @@ static void on_status(void *ctx, const struct node_status *status)
 {
     struct healthd *d = ctx;
     monitor_note_status(d->monitor, status, clock_mono_ns());
+    commands_note_left(d->commands, monitor_page(d->monitor)->last.left_count);
 }
 
 static void on_l1(void *ctx, enum l1_endpoint state, uint64_t chain_id, const struct l1_view *view)

@@ -198,6 +198,7 @@ static void take_identity(struct monitor *m, const struct round_facts *f, uint64
 {
     if (f->identity_answers < 2)
         return;
+    m->page.last.is_identified = 1;
     m->page.last.facts.chain = f->chain;
     m->page.last.facts.node_id = f->node_id;
     m->next_identity_ns = now_ns + MONITOR_IDENTITY_MS * MS_NS;

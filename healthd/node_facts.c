@@ -4,6 +4,7 @@ void node_facts_take_status(struct node_facts *f, const struct node_status *s, s
 {
     bool skips = s->l1_head.number > f->l1_heads.end;
     bool breaks = l1_heads_note(&f->l1_heads, &s->l1_head, s->l1_parent_hash);
+    h->l1_breaks += breaks;
     h->l1_jumps += skips || breaks;
     if (breaks)
         h->facts.l1_broke_at = s->l1_head.number;

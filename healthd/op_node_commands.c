@@ -46,6 +46,12 @@ void commands_note_inactive(struct commands *c)
     if (!c->busy)
         c->may_be_active = false;
 }
+
+void commands_note_left(struct commands *c, uint64_t left_count)
+{
+    c->left_count = left_count;
+}
+
 /* ---- results ---- */
 
 static void give_result(struct commands *c, const struct job *job, struct msg_node_result *r, uint64_t now_ns)

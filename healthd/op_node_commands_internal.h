@@ -22,6 +22,7 @@ struct commands {
     const char *url;
     struct commands_events events;
     bool may_be_active;
+    uint64_t left_count;
     struct job queue[COMMANDS_QUEUE_MAX];
     size_t queued;
 

@@ -119,7 +119,9 @@ static void on_read(void *ctx, const struct rpc_answer *a)
         act_if_still_there(c, &status, now_ns);
         return;
     }
-    if (went_back) { /* L1 may have lost the blocks: do not post them again */
+    if (went_back ||
+        (c->job.records != NULL &&
+         c->left_count > c->job.cmd.left_count)) { /* L1 may have lost the blocks: do not post them again */
         command_finish(c, NODE_LEFT_BLOCKS, NODE_DONT_KNOW, "op-node went back", now_ns);
         return;
     }

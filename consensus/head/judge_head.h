@@ -12,6 +12,7 @@
 /* A block that this node's sequencer has built since op-node went back, in place of an acknowledged one. */
 struct rebuilt_block {
     struct block_id parent, origin; /* all zero: there is none */
+    bool is_repeated;               /* op-node had gone back to that parent on an earlier L1 head, too */
 };
 
 struct head_case {

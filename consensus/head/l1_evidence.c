@@ -91,8 +91,8 @@ void l1_evidence_by_sequencer(const struct head_case *c, const struct member_hea
         is_stuck(c, own))
         return;
     bool has_other = block->origin.number == e->origin.number;
-    /* Without a break, op-node may have its head from one branch, and have met another one since. */
-    bool is_named = has_other && claimant->facts.l1_broke_at >= e->origin.number;
+    /* Else op-node may have its head from one branch, and have met another one since. */
+    bool is_named = has_other && (claimant->facts.l1_broke_at >= e->origin.number || block->is_repeated);
     *v = (struct head_verdict){.evidence = {.kind = is_named ? EVIDENCE_NEW_ORIGIN : EVIDENCE_WENT_BACK,
                                             .lost = e->origin,
                                             .found = is_named ? block->origin : own->head},
@@ -119,7 +119,8 @@ void l1_evidence_by_sequencer(const struct head_case *c, const struct member_hea
 static bool is_below_record(const struct chain_record *r, const struct block_id *block)
 {
     const struct epoch *e = chain_record_epoch_of(r, block->number + 1);
-    return block->number < chain_record_head(r)->number && (e == NULL || !hash_is_known(e->origin.hash));
+    return chain_record_head(r) != NULL && block->number < chain_record_head(r)->number &&
+           (e == NULL || !hash_is_known(e->origin.hash));
 }
 
 void l1_evidence_below_record(const struct head_case *c, const struct member_head *claimant, struct head_verdict *v)
@@ -146,7 +147,7 @@ void l1_evidence_below_record(const struct head_case *c, const struct member_hea
 bool l1_evidence_may_explain(const struct head_case *c, const struct member_head *m)
 {
     const struct epoch *e = chain_record_epoch_of(c->record, m->head.number + 1);
-    if (chain_record_head(c->record) == NULL || !went_back_to(c->record, m, &m->head))
+    if (!went_back_to(c->record, m, &m->head))
         return false;
     if (e == NULL || !hash_is_known(e->origin.hash))
         return is_below_record(c->record, &m->head);

@@ -7,8 +7,9 @@
  * By the sequencer, for members that cannot ask: an L1 head stands for all blocks below it. The leader's op-node has
  * gone back, and has built a block that does not use the origin. The witnesses share its L1 head, and have not seen the
  * origin on the way to it: their heads broke or skipped. The depth comes from the block, if it names another hash for
- * the origin and that op-node saw L1 break. Else all witnesses must have gone back to its parent. A block on the
- * earlier origin may only show a slow endpoint, so then each witness must have seen a break, not just a skip.
+ * the origin and that op-node saw L1 break, or went back on two L1 heads. Else all witnesses must have gone back to its
+ * parent. A block on the earlier origin may only show a slow endpoint, so then each witness must have seen a break, not
+ * just a skip.
  *
  * Below the record, which begins anew with each adopted head, no origin is known to compare with. The witnesses must
  * all have gone back to one block, and have seen a break above its origin, or an endpoint without any known origin.

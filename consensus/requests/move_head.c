@@ -52,17 +52,24 @@ static bool has_derived_another(const struct head_case *c, const struct member_h
     const struct block_id *head = chain_record_head(c->record);
     const struct block_id *theirs =
         head != NULL && m->safe_head.number > head->number ? &m->facts.ancestor : &m->safe_head;
-    return m->answers && theirs->number != 0 && chain_record_hash(c->record, theirs->number) != NULL &&
+    return theirs->number != 0 && chain_record_hash(c->record, theirs->number) != NULL &&
            !chain_record_has(c->record, theirs);
 }
 
+/* An op-node that was restarted meanwhile was not seen to go back. Below the record, it cannot get the blocks either.
+ */
 static struct block_id find_unproven(const struct head_case *c, const struct head_verdict *verdict)
 {
-    for (const struct member_head *m = c->members->of; m < c->members->of + c->members->count; m++)
-        if (m->counts && !head_verdict_is_by_l1(verdict) &&
-            (placement_find(c, verdict, m) == PLACED_IN_DOUBT || has_derived_another(c, m)))
+    struct block_id below = {0};
+    for (const struct member_head *m = c->members->of; m < c->members->of + c->members->count; m++) {
+        if (!m->counts || !m->answers || !hash_is_known(m->head.hash) || head_verdict_is_by_l1(verdict))
+            continue;
+        if (placement_find(c, verdict, m) == PLACED_IN_DOUBT || has_derived_another(c, m))
             return m->head;
-    return (struct block_id){0};
+        if (m->head.number >= below.number && m->head.number < chain_record_first(c->record))
+            below = m->head;
+    }
+    return below;
 }
 
 void move_head_judge(struct node *n, const struct leader_view *v, uint64_t now_ms)
@@ -162,7 +169,8 @@ void move_head_on_refused(struct node *n, const struct leader_view *v, const str
                           uint64_t received_ns)
 {
     uint64_t now_ms = clock_mono_ms();
-    n->head_watch.rebuilt = *block;
+    n->head_watch.rebuilt.parent = block->parent;
+    n->head_watch.rebuilt.origin = block->origin;
     n->head_watch.rebuilt_ns = received_ns;
     move_head_judge(n, v, now_ms);
     lead(n, v, true, now_ms);

@@ -205,7 +205,9 @@ struct msg_self_record {
     uint64_t priority;            /* --raft.priority while it can take over at once, else 0 */
     struct block_id acknowledged; /* consensus fills it in on a leader: see leader_view_find_acknowledged() */
     struct chain_facts facts;
-    uint64_t went_back_ns; /* not for peers */
+    /* Not for peers: */
+    uint64_t went_back_ns;    /* 0: op-node's L1 heads have broken or skipped since */
+    uint64_t went_back_again; /* it had done the same on an earlier L1 head */
 };
 
 /* ---- op-node ---- */
@@ -251,10 +253,12 @@ struct msg_health {
     struct block_id safe_head;
     uint64_t safe_timestamp;
     struct block_id l1_head;
-    uint64_t status_ns;    /* when op-node was last asked for a status that it answered */
-    uint64_t l1_timestamp; /* of l1_head, in seconds */
-    uint64_t l1_jumps;     /* how often op-node's L1 heads broke or skipped */
-    uint64_t derived_l1;   /* the number of the L1 block that op-node has read the batches up to */
+    uint64_t status_ns;     /* when op-node was last asked for a status that it answered */
+    uint64_t l1_timestamp;  /* of l1_head, in seconds */
+    uint64_t l1_breaks;     /* how often one of op-node's L1 heads has contradicted an earlier one … */
+    uint64_t l1_jumps;      /* … or has done that or skipped some */
+    uint64_t is_identified; /* op-node was asked who it is, and has answered */
+    uint64_t derived_l1;    /* the number of the L1 block that op-node has read the batches up to */
     struct block_id el_head;
     uint64_t peer_count;
     /* The last time that op-node left blocks that its client had not lost: the newest, and where it went back to. */
@@ -294,6 +298,7 @@ struct msg_node_cmd {
     struct block_id head;
     uint64_t deadline_mono_ns;
     uint64_t record_count; /* in the fd, ascending by number */
+    uint64_t left_count;   /* see msg_health. If op-node has gone back since, nothing is posted */
 };
 
 enum node_rc {

@@ -99,8 +99,8 @@ void check_head_moved(struct host *h, uint64_t index, struct entry *e)
     for (uint32_t old = before; !block_is_ancestor(w, old, head); old = w->blocks[old].parent)
         check_given_up(h, &p, old, since_ms);
     w->chain_head = head;
-    if (!w->has_chain)
-        w->first_number = id->number;
+    if (!w->has_chain || (!is_commit && (!block_is_ancestor(w, head, before) || id->number < w->first_number)))
+        w->first_number = id->number + !is_commit;
     w->has_chain = true;
 }
 

@@ -55,7 +55,7 @@ static const char *describe_head(const struct world *w)
         first = w->blocks[first].parent;
     snprintf(text, sizeof text, "L1 has %s%s, and %s majority could know",
              l1_has(w, w->l1.head, w->blocks[first].origin) ? "replaced a block" : "lost an origin",
-             w->blocks[first].id.number < w->first_number ? " from before the cluster" : "",
+             w->blocks[first].id.number < w->first_number ? " from before the record" : "",
              operator_is_needless(w) ? "a" : "no");
     return text;
 }

@@ -6,11 +6,14 @@
 
 #define ANSWER_MS 5000
 
-/* That a block was derived, only op-nodes can know. */
+/* That a block was derived, only op-nodes can know. Of blocks that were never committed, the conductors know too
+ * little. */
 bool operator_is_needless(const struct world *w)
 {
     unsigned op_nodes = 0, endpoints = 0, half = world_count_voters(w) / 2;
     bool is_origin_lost = !l1_has(w, w->l1.head, w->blocks[w->chain_head].origin);
+    if (w->first_number > 0 && !block_is_good(w, block_at(w, w->chain_head, w->first_number - 1)))
+        return false;
     for (const struct host *h = w->hosts; h < w->hosts + w->host_count; h++) {
         if (!world_is_voter(h) || h->lost)
             continue;

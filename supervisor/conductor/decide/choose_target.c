@@ -60,6 +60,7 @@ static enum choose_class classify(const struct page_consensus *page, const struc
     case READY_UNKNOWN:
     case READY_UNHEALTHY:
     case READY_LAGGING:
+    case READY_COMPARING:
         return CHOOSE_FALLBACK;
     case READY_OTHER_BRANCH:
         return CHOOSE_LAST;

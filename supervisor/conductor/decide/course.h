@@ -27,6 +27,7 @@ struct course_input {
     uint64_t went_back_ns;
     bool leads;
     bool sequences;
+    bool is_outdated;     /* see place_is_outdated */
     bool has_new_l1_head; /* since its sequencer was last started on its own head */
 };
 

@@ -25,6 +25,7 @@ struct course decide_course(const struct conductor *c)
         .went_back_ns = c->place.went_back_ns,
         .leads = leadership_is_ours(c),
         .sequences = c->sequencer.state == SEQUENCER_RUNS,
+        .is_outdated = place_is_outdated(&c->place, &c->node.health),
         .has_new_l1_head = !block_id_equal(&c->place.began_on, &c->node.health.facts.node_l1.head),
     };
     return course_choose(&in);

@@ -50,8 +50,9 @@ bool readiness_is_stuck(const struct conductor *c)
 
 void readiness_excuse_old_head(struct conductor *c)
 {
-    c->old_head.excused_until_ns =
-        c->now_ns + COURSE_HOLD_NS + max_ns(block_time_ns(c), c->opts->health_interval_ms * MS_NS);
+    uint64_t length_ns = COURSE_HOLD_NS + max_ns(block_time_ns(c), c->opts->health_interval_ms * MS_NS);
+    if (c->now_ns < c->progress_ns + length_ns) /* else an op-node that resets again and again would lead for ever */
+        c->old_head.excused_until_ns = c->now_ns + length_ns;
 }
 
 void readiness_watch_old_head(struct conductor *c, const struct msg_health *h)
@@ -113,15 +114,13 @@ enum ready_reason readiness_of_node(const struct conductor *c)
         return owner;
     if (h->conductor_enabled == NODE_NO)
         return READY_CONDUCTOR_DISABLED;
-    if (course == READY_OTHER_BRANCH && (c->node.is_healthy || h->only_old_head))
-        return READY_OTHER_BRANCH;
+    if (course != READY_OK && (c->node.is_healthy || h->only_old_head) && !readiness_is_stuck(c))
+        return course;
     if (feed_is_refused(c))
         return READY_REFUSES;
     if ((!c->node.is_healthy && !whole_chain_stands_still(c) && !is_as_good_as_any(c) && !is_rebuilding(c)) ||
         readiness_is_stuck(c))
         return h->node_reachable ? READY_UNHEALTHY : READY_NODE_DOWN;
-    if (course != READY_OK)
-        return course;
     if (h->el_syncing == NODE_YES)
         return READY_EL_SYNCING;
     if (!is_near(c) && c->place.placement != PLACED_LEFT)

@@ -102,7 +102,12 @@ void op_node_on_health(struct conductor *c, const struct msg_health *h)
     readiness_watch_old_head(c, h);
     if (h->unsafe_head.number > n->health.unsafe_head.number)
         n->moved_ns = c->now_ns;
+    const struct chain_facts known = n->health.facts;
     n->health = *h;
+    if (h->is_identified == 0) { /* a new healthd has not asked yet */
+        n->health.facts.chain = known.chain;
+        n->health.facts.node_id = known.node_id;
+    }
     n->health.text[TEXT_SIZE - 1] = '\0';
     if (h->is_full_check)
         note_verdict(c, &n->health);

@@ -5,17 +5,21 @@
 
 void place_note_back(struct place *p, const struct msg_health *h, uint64_t now_ns)
 {
+    p->is_repeated = block_id_equal(&p->went_back, &h->left_for) && p->l1_breaks == h->l1_breaks &&
+                     (p->is_repeated || !block_id_equal(&p->l1_head, &h->facts.node_l1.head));
+    p->l1_head = h->facts.node_l1.head;
     p->went_back = h->left_for;
     p->went_back_from = h->left_head;
     p->went_back_ns = now_ns;
     p->l1_jumps = h->l1_jumps;
+    p->l1_breaks = h->l1_breaks;
 }
 
 void place_update(struct place *p, const struct msg_health *h, const struct page_consensus *page, uint64_t now_ns)
 {
     enum placement placement = page->placement <= PLACED_ELSEWHERE ? (enum placement)page->placement : PLACED_ON_CHAIN;
     /* On another branch of L1, the blocks may be good again. If they are not, op-node leaves them again. */
-    if (now_ns >= p->went_back_ns + WENT_BACK_VALID_NS || h->l1_jumps != p->l1_jumps)
+    if (now_ns >= p->went_back_ns + WENT_BACK_VALID_NS || h->l1_breaks != p->l1_breaks)
         p->went_back = p->went_back_from = (struct block_id){0};
     /* Consensus hears of a lower head a moment later. Until then, op-node must not get the blocks back. */
     if (hash_is_known(h->unsafe_head.hash) && !block_id_equal(&page->placed_head, &h->unsafe_head)) {
@@ -29,6 +33,12 @@ void place_update(struct place *p, const struct msg_health *h, const struct page
     p->placement = placement;
 }
 
+bool place_is_outdated(const struct place *p, const struct msg_health *h)
+{
+    bool is_weak = !p->is_repeated && h->facts.l1_broke_at <= h->unsafe_origin.number;
+    return h->l1_jumps != p->l1_jumps || (is_weak && !block_id_equal(&p->l1_head, &h->facts.node_l1.head));
+}
+
 void place_report(const struct place *p, const struct msg_health *h, struct msg_self_record *r)
 {
     r->facts = h->facts;
@@ -39,5 +49,6 @@ void place_report(const struct place *p, const struct msg_health *h, struct msg_
     }
     r->went_back = p->went_back;
     r->went_back_from = p->went_back_from;
-    r->went_back_ns = hash_is_known(p->went_back.hash) ? p->went_back_ns : 0;
+    r->went_back_ns = hash_is_known(p->went_back.hash) && h->l1_jumps == p->l1_jumps ? p->went_back_ns : 0;
+    r->went_back_again = r->went_back_ns != 0 && p->is_repeated;
 }

@@ -10,8 +10,10 @@ struct place {
     uint64_t since_ns;
     struct block_id went_back, went_back_from; /* see msg_self_record */
     uint64_t went_back_ns;
-    uint64_t l1_jumps;        /* at that time: see msg_health */
-    struct block_id began_on; /* op-node's L1 head when its sequencer was last started on its own head */
+    uint64_t l1_breaks, l1_jumps; /* at that time: see msg_health */
+    struct block_id l1_head;      /* at that time */
+    bool is_repeated;             /* it had gone back to that block on an earlier L1 head, too */
+    struct block_id began_on;     /* op-node's L1 head when its sequencer was last started on its own head */
 };
 
 /* op-node has gone back from h->left_head to h->left_for. */
@@ -19,6 +21,9 @@ void place_note_back(struct place *p, const struct msg_health *h, uint64_t now_n
 /* Call it before each decision. */
 void place_update(struct place *p, const struct msg_health *h, const struct page_consensus *page, uint64_t now_ns);
 
+/* Whether the sequencer's block would be better evidence if op-node went back once more. Only a reset makes it forget
+ * the L1 block that it wants to build on. */
+bool place_is_outdated(const struct place *p, const struct msg_health *h);
 /* Fills in the facts about op-node that consensus needs. */
 void place_report(const struct place *p, const struct msg_health *h, struct msg_self_record *record);
 

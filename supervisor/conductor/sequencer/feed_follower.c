@@ -73,7 +73,8 @@ bool feed_on_export_result(struct conductor *c, const struct chan_msg *msg)
                                      .head_valid = res->head_valid,
                                      .head = res->head,
                                      .deadline_mono_ns = c->now_ns + FOLLOW_TIMEOUT_NS,
-                                     .record_count = res->record_count};
+                                     .record_count = res->record_count,
+                                     .left_count = c->node.health.left_count};
     if (f->request_id == 0 || msg->request_id != f->request_id)
         return false;
     if (res->rc != 0 || msg->fd < 0 || find_newest(c).number < res->head.number) {

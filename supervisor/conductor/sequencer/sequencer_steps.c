@@ -128,7 +128,7 @@ void work_on_node_result(struct conductor *c, const struct chan_msg *msg)
 {
     struct msg_node_result res = *(const struct msg_node_result *)msg->body;
     const struct work_result r = {.text = *res.text != '\0' ? res.text : "op-node gave no reason",
-                                  .is_excused = res.rc == NODE_AHEAD || res.rc == NODE_LEFT_BLOCKS,
+                                  .is_excused = res.rc == NODE_AHEAD,
                                   .node = &res};
     bool is_start = work_is_waiting(c, WORK_START, msg->request_id);
     bool is_stop =

@@ -65,7 +65,8 @@ void start_on_export_result(struct conductor *c, const struct chan_msg *msg)
                   .head_valid = res->head_valid,
                   .head = res->head,
                   .deadline_mono_ns = c->now_ns + START_TIMEOUT_NS + payloads * START_PER_PAYLOAD_NS,
-                  .record_count = msg->fd >= 0 ? res->record_count : 0},
+                  .record_count = msg->fd >= 0 ? res->record_count : 0,
+                  .left_count = c->node.health.left_count},
         .start_fd = msg->fd,
     };
     if (!work_is_waiting(c, WORK_EXPORT, msg->request_id))
