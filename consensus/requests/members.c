@@ -147,6 +147,8 @@ static int decide(struct node *n)
     int rc = node_check_leader(n);
     if (rc != 0)
         return rc;
+    if (view.membership->index != view.committed_membership->index)
+        return 0; /* that change may still be lost, so it must not make this job look done */
     if (job->op.version && job->op.version != view.membership->index)
         return fail(n, OC_ECONFVERSION, "configuration changed since %" PRIu64 " (latest is %" PRIu64 ")",
                     job->op.version, view.membership->index);
@@ -349,10 +351,13 @@ static void run(struct node *n)
 
 /* ---- events ---- */
 
-static const char *deadline_text(const struct members *m)
+static const char *deadline_text(const struct node *n)
 {
+    const struct members *m = &n->members;
     if (m->change.is_waiting)
         return "timed out waiting for a majority to store the change; it may still take effect";
+    if (node_membership(n)->index != node_view(n).committed_membership->index)
+        return QUEUED_TOO_LONG;
     switch (m->jobs[0].step) {
     case STEP_DECIDE:
         return "two servers with this name are running, with different storage: rename one";
@@ -374,7 +379,7 @@ void members_tick(struct node *n, uint64_t now_ns)
             drop(m, i);
         }
     if (m->count > 0 && now_ns >= m->jobs[0].op.deadline_mono_ns)
-        finish(n, fail(n, OC_EDEADLINE, "%s", deadline_text(m)));
+        finish(n, fail(n, OC_EDEADLINE, "%s", deadline_text(n)));
     run(n);
     m->next_poll_ns = now_ns + POLL_NS;
 }

@@ -5,11 +5,12 @@
 
 #define FORK_DEPTH_MAX 6
 
-/* One of the newest blocks whose batch is not on L1 yet; 0: none. */
+/* One of the newest acknowledged blocks whose batch is not on L1 yet; 0: none. */
 static uint32_t find_replaceable(struct world *w)
 {
     uint32_t block = w->last_acked, safe = w->l1.blocks[w->l1.head].batched;
-    for (uint64_t i = dice_below(&w->dice, 200); i > 0 && w->blocks[block].parent != safe; i--)
+    for (uint64_t i = dice_below(&w->dice, 200);
+         i > 0 && w->blocks[block].parent != safe && w->blocks[block].id.number > w->first_number; i--)
         block = w->blocks[block].parent;
     bool is_unsafe = block != safe && block_is_ancestor(w, safe, block);
     return is_unsafe && block_is_good(w, block) ? block : 0;

@@ -5,6 +5,7 @@
 #include <inttypes.h>
 
 #define ANSWER_MS 5000
+#define STRANDED_MS 10000
 
 /* That a block was derived, only op-nodes can know. Of blocks that were never committed, the conductors know too
  * little. */
@@ -34,6 +35,36 @@ static bool is_unproven(const struct world *w, const struct block_id *named)
     return block_is_good(w, block) && !block_is_good(w, first) && !operator_is_needless(w);
 }
 
+/* The leader names one op-node's head. If that is dead too, the operator looks at the others. */
+static const struct block_id *find_unproven(const struct world *w, const struct block_id *named)
+{
+    const struct block_id *best = NULL;
+    if (!hash_is_known(named->hash) || is_unproven(w, named))
+        return hash_is_known(named->hash) ? named : NULL;
+    for (const struct host *h = w->hosts; h < w->hosts + w->host_count; h++) {
+        const struct block_id *head = &w->blocks[h->opnode.head].id;
+        if (h->opnode.up && is_unproven(w, head) && (best == NULL || head->number > best->number))
+            best = head;
+    }
+    return best;
+}
+
+/* In follow mode, only a restart makes op-node forget a next origin that L1 has lost. It matters if no other op-node
+ * can sequence. */
+static bool is_stranded(const struct world *w, const struct host *leader)
+{
+    for (const struct host *h = w->hosts; h < w->hosts + w->host_count; h++) {
+        const struct opnode *o = &h->opnode;
+        bool can_sequence = world_is_voter(h) && o->up && o->hang_until_ms != NEVER && o->refuse_until_ms != NEVER;
+        if (can_sequence &&
+            !(o->follows_source && h->cons_page.body.placement == PLACED_DEAD && o->next_origin != L1_NONE &&
+              w->l1.blocks[o->next_origin].parent == o->origin && !block_is_good(w, o->head)))
+            return false;
+    }
+    return leader->opnode.up && leader->cons_page.body.placement == PLACED_DEAD &&
+           w->now_ms > w->last_acked_ms + STRANDED_MS;
+}
+
 /* A new cluster does not begin below the newest block of all members. Only a standby has it, and cannot lead. */
 static bool is_standby_ahead(const struct world *w)
 {
@@ -53,8 +84,14 @@ void operator_choose_head(struct world *w)
     struct msg_adopt_head m = {.is_forced = 1, .deadline_mono_ns = (w->now_ms + ANSWER_MS) * UINT64_C(1000000)};
     if (leader == NULL || !leader->rpc.up || w->operator.move != MOVE_NONE) /* one thing at a time */
         return;
-    if (is_unproven(w, &leader->cons_page.body.unproven))
-        m.head = leader->cons_page.body.unproven;
+    if (is_stranded(w, leader)) {
+        world_log(w, leader, "operator restarts op-node");
+        opnode_kill(&leader->opnode, 500, 0);
+        return;
+    }
+    const struct block_id *unproven = find_unproven(w, &leader->cons_page.body.unproven);
+    if (unproven != NULL)
+        m.head = *unproven;
     else if (!w->has_chain && leader->opnode.up && is_standby_ahead(w))
         m.head = w->blocks[leader->opnode.head].id;
     else

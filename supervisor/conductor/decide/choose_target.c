@@ -103,17 +103,20 @@ static bool is_better(const struct page_consensus *page, const struct choose_his
 enum choose_class choose_target(const struct page_consensus *page, const char *self_id, const struct choose_history *h,
                                 uint64_t now_ns, bool is_idle, unsigned *ret_index)
 {
-    enum choose_class best = CHOOSE_NONE;
+    enum choose_class best = CHOOSE_NONE, best_rank = CHOOSE_NONE;
     unsigned n = page->server_count < CLUSTER_SERVERS_MAX ? (unsigned)page->server_count : CLUSTER_SERVERS_MAX;
     for (unsigned i = 0; i < n; i++) {
         enum choose_class class = classify(page, &page->servers[i], self_id);
-        if (class == CHOOSE_READY && is_idle && bad_leader_ns(h, page->servers[i].id, now_ns) != 0)
+        bool has_failed = is_idle && bad_leader_ns(h, page->servers[i].id, now_ns) != 0;
+        if (class == CHOOSE_READY && has_failed)
             class = CHOOSE_FALLBACK;
-
-        if (class == CHOOSE_NONE || class < best)
+        /* Else two voters that cannot start would take turns for ever, and one on another branch would never try. */
+        enum choose_class rank = class == CHOOSE_FALLBACK && has_failed ? CHOOSE_LAST : class;
+        if (class == CHOOSE_NONE || rank < best_rank)
             continue;
-        if (class > best || is_better(page, h, now_ns, &page->servers[i], &page->servers[*ret_index])) {
+        if (rank > best_rank || is_better(page, h, now_ns, &page->servers[i], &page->servers[*ret_index])) {
             best = class;
+            best_rank = rank;
             *ret_index = i;
         }
     }
