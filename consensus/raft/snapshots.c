@@ -33,6 +33,8 @@ static bool is_due(const struct driver *d)
     uint64_t since = d->snapshot_index;
     if (d->failed || !d->started || d->taking != NULL || d->installing != NULL || d->applied <= since)
         return false;
+    if (d->applied == 1) /* raft would not send a snapshot of the first entry to a server with an empty log */
+        return false;
     if (d->snapshot_backoff_ms > 0)
         return d->now_ms - d->snapshot_ms >= d->snapshot_backoff_ms;
     return d->applied - since >= d->options.snapshot_threshold ||

@@ -82,6 +82,8 @@ void conductor_refresh_view(struct conductor *c)
         return;
     if (!had_head || !block_id_equal(&before, &c->view.head))
         c->progress_ns = c->now_ns;
+    if (had_head && c->view.head.number < before.number) /* who failed on the old head may do well on this one */
+        c->choices.bad_leaders.count = 0;
     c->lead.last.head_valid = 1;
     c->lead.last.head = c->view.head;
 }

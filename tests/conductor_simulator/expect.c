@@ -63,13 +63,14 @@ static const char *describe_head(const struct world *w)
 
 /* A slow reset is a fault, and ends only by itself. An op-node on blocks that were given up counts as merely late for a
  * minute, so it takes that long to believe it when L1 has returned to them. */
-static uint64_t find_end_of_faults(const struct world *w, uint64_t begin)
+static uint64_t find_end_of_faults(struct world *w, uint64_t begin)
 {
     for (unsigned i = 0; i < w->host_count; i++) {
         const struct host *h = &w->hosts[i];
         if (h->cons.up && h->cons_page.body.placement == PLACED_DEAD && block_is_good(w, h->opnode.head))
-            return later(begin, w->last_acked_ms) + LATE_MS;
+            w->l1.believed_ms = later(begin, w->last_acked_ms) + LATE_MS;
     }
+    begin = later(begin, w->l1.believed_ms);
     for (unsigned i = 0; i < w->host_count; i++)
         begin = later(begin, w->hosts[i].opnode.slow_until_ms);
     return begin;

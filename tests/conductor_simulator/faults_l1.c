@@ -12,7 +12,8 @@ static uint32_t find_replaceable(struct world *w)
     for (uint64_t i = dice_below(&w->dice, 200);
          i > 0 && w->blocks[block].parent != safe && w->blocks[block].id.number > w->first_number; i--)
         block = w->blocks[block].parent;
-    bool is_unsafe = block != safe && block_is_ancestor(w, safe, block);
+    bool is_unsafe = w->has_chain && w->blocks[block].id.number >= w->first_number && block != safe &&
+                     block_is_ancestor(w, safe, block);
     return is_unsafe && block_is_good(w, block) ? block : 0;
 }
 

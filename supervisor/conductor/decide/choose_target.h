@@ -48,8 +48,8 @@ void choose_forget(struct choose_notes *n, const char *id);
  *   4. Its priority is the highest.
  *   5. Its head is nearest to the consensus head.
  *   6. Its id is the smallest.
- * is_idle: this node leads but does not sequence. Then a ready voter whose leadership ended badly is only a fallback.
- * Otherwise it would get every second turn when several nodes cannot sequence.
+ * is_idle: this node leads but does not sequence. Then a ready voter whose leadership ended badly is only a fallback,
+ * and ranks with those on another branch. Otherwise it would get every second turn when several nodes cannot sequence.
  * Sets *ret_index (into page->servers) unless it returns CHOOSE_NONE. */
 enum choose_class choose_target(const struct page_consensus *page, const char *self_id, const struct choose_history *h,
                                 uint64_t now_ns, bool is_idle, unsigned *ret_index);

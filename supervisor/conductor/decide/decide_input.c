@@ -6,7 +6,8 @@
 enum choose_class decide_choose_target(const struct conductor *c, struct msg_transfer *ret)
 {
     unsigned index = 0;
-    bool is_idle = leadership_is_ours(c) && c->sequencer.state != SEQUENCER_RUNS && c->permit.state != PERMIT_HELD &&
+    bool sequences = c->sequencer.state == SEQUENCER_RUNS && c->place.placement != PLACED_DEAD;
+    bool is_idle = leadership_is_ours(c) && !sequences && c->permit.state != PERMIT_HELD &&
                    c->operators.pause == PAUSE_NONE && !c->operators.stopped;
     enum choose_class class = choose_target(&c->view, c->opts->server_id, &c->choices, c->now_ns, is_idle, &index);
     if (class != CHOOSE_NONE) {
