@@ -144,13 +144,17 @@ void l1_evidence_below_record(const struct head_case *c, const struct member_hea
     }
 }
 
+bool l1_evidence_lacks_next_origin(const struct head_case *c, const struct member_head *m)
+{
+    const struct epoch *e = epoch_above(c->record, &m->head);
+    if (e == NULL || !hash_is_known(e->origin.hash))
+        return false;
+    bool builds_on_it = m->is_self && block_id_equal(&c->rebuilt.origin, &e->origin);
+    return !builds_on_it && !view_confirms(c->record, view_of(c, m, e), e);
+}
+
 bool l1_evidence_may_explain(const struct head_case *c, const struct member_head *m)
 {
-    const struct epoch *e = chain_record_epoch_of(c->record, m->head.number + 1);
-    if (!went_back_to(c->record, m, &m->head))
-        return false;
-    if (e == NULL || !hash_is_known(e->origin.hash))
-        return is_below_record(c->record, &m->head);
-    bool builds_on_it = m->is_self && block_id_equal(&c->rebuilt.origin, &e->origin);
-    return epoch_above(c->record, &m->head) != NULL && !builds_on_it && !view_confirms(c->record, view_of(c, m, e), e);
+    return went_back_to(c->record, m, &m->head) &&
+           (is_below_record(c->record, &m->head) || l1_evidence_lacks_next_origin(c, m));
 }

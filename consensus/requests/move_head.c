@@ -1,5 +1,6 @@
 #include "consensus/requests/move_head.h"
 
+#include "consensus/head/l1_evidence.h"
 #include "consensus/head/placement.h"
 #include "consensus/node.h"
 #include "consensus/requests/ask_healthd.h"
@@ -64,7 +65,8 @@ static struct block_id find_unproven(const struct head_case *c, const struct hea
     for (const struct member_head *m = c->members->of; m < c->members->of + c->members->count; m++) {
         if (!m->counts || !m->answers || !hash_is_known(m->head.hash) || head_verdict_is_by_l1(verdict))
             continue;
-        if (placement_find(c, verdict, m) == PLACED_IN_DOUBT || has_derived_another(c, m))
+        if (placement_find(c, verdict, m) == PLACED_IN_DOUBT || l1_evidence_lacks_next_origin(c, m) ||
+            has_derived_another(c, m))
             return m->head;
         if (m->head.number >= below.number && m->head.number < chain_record_first(c->record))
             below = m->head;

@@ -145,6 +145,7 @@ struct conductor {
     struct place place;
     struct msg_question question; /* the last one from consensus */
     uint64_t reset_from_l1;       /* op-node is not asked to reset again below this L1 head */
+    uint64_t resets;              /* that have not helped */
     struct old_head old_head;
     struct feed feed;
     struct hold_down hold_down;

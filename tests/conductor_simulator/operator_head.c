@@ -35,7 +35,8 @@ static bool is_unproven(const struct world *w, const struct block_id *named)
     return block_is_good(w, block) && !block_is_good(w, first) && !operator_is_needless(w);
 }
 
-/* The leader names one op-node's head. If that is dead too, the operator looks at the others. */
+/* The leader names one op-node's head. If that is dead too, the operator looks at the others. If all are, it is a step
+ * in the right direction. */
 static const struct block_id *find_unproven(const struct world *w, const struct block_id *named)
 {
     const struct block_id *best = NULL;
@@ -46,7 +47,7 @@ static const struct block_id *find_unproven(const struct world *w, const struct 
         if (h->opnode.up && is_unproven(w, head) && (best == NULL || head->number > best->number))
             best = head;
     }
-    return best;
+    return best == NULL && !block_is_good(w, block_find(w, named->hash)) && !operator_is_needless(w) ? named : best;
 }
 
 /* In follow mode, only a restart makes op-node forget a next origin that L1 has lost. It matters if no other op-node

@@ -5,8 +5,9 @@
 
 #define RESET_TIMEOUT_NS (2000 * MS_NS)
 /* op-node begins a reset when it hears of the next L1 block, so only the one after that shows that it has not helped.
- */
-#define RESET_AGAIN_L1_BLOCKS 2
+ * The pause doubles, because each reset makes derivation begin anew, and that may be op-node's only way out. */
+#define RESET_AGAIN_L1_BLOCKS UINT64_C(2)
+#define RESET_DOUBLINGS_MAX 6
 
 void leave_on_time(struct conductor *c)
 {
@@ -14,14 +15,15 @@ void leave_on_time(struct conductor *c)
     const struct msg_node_cmd cmd = {
         .verb = NODE_CMD_RESET, .head = h->unsafe_origin, .deadline_mono_ns = c->now_ns + RESET_TIMEOUT_NS};
     if (!decide_course(c).must_reset) {
-        c->reset_from_l1 = 0;
+        c->reset_from_l1 = c->resets = 0;
         return;
     }
     if (h->l1_head.number < c->reset_from_l1 || !block_id_equal(&c->view.placed_head, &h->unsafe_head) ||
         c->sequencer.work != WORK_NONE || c->operators.stopped || !op_node_answers(c) || !op_node_takes_commands(c) ||
         op_node_ownership(c).reason != READY_OK)
         return;
-    c->reset_from_l1 = h->l1_head.number + RESET_AGAIN_L1_BLOCKS;
+    c->reset_from_l1 = h->l1_head.number + (RESET_AGAIN_L1_BLOCKS << c->resets);
+    c->resets += c->resets < RESET_DOUBLINGS_MAX;
     LOG_INFO("op-node is on blocks that L1 has no place for: asking it to reset",
              LOG_U("number", h->unsafe_head.number), LOG_U("origin", h->unsafe_origin.number));
     (void)conductor_send(c, ROLE_HEALTHD, MSG_NODE_CMD, c->next_request_id++, &cmd, -1);
