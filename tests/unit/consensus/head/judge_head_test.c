@@ -7,6 +7,11 @@ static struct head_verdict judge(void)
     return members_judge((struct head_case){0});
 }
 
+static struct head_verdict judge_after_a_standstill(void)
+{
+    return members_judge((struct head_case){.has_stood_still = true});
+}
+
 /* Its op-node is on that block, and has the block `ancestor` of that fork below it. ancestor 0: not known. */
 static void stand(struct member_head *m, uint64_t number, uint64_t fork, uint64_t ancestor)
 {
@@ -141,7 +146,7 @@ static void what_proves_nothing(void **state)
                 m->facts.invalid = make_block(rows[r].invalid, rows[r].fork);
             m->refuses = rows[r].refuses;
         }
-        if (judge().evidence.kind != EVIDENCE_NONE)
+        if (judge().evidence.kind != EVIDENCE_NONE || judge_after_a_standstill().evidence.kind != EVIDENCE_NONE)
             fail_msg("%s moves the head", rows[r].what);
     }
 }
@@ -184,15 +189,16 @@ static void they_come_back_only_if_nobody_can_go_on_without_them(void **state)
         enum rewind_reason reason;
         bool is_safe;
         uint64_t own_head;
-        enum evidence_kind want;
+        bool at_once, after_a_standstill; /* whether they come back */
     } rows[] = {
-        {REWIND_OPERATOR, false, HEAD_BLOCK, EVIDENCE_DESCENDS},
-        {REWIND_OPERATOR, false, 111, EVIDENCE_NONE},
-        {REWIND_OPERATOR, false, 105, EVIDENCE_NONE},
-        {REWIND_L1_REORG, false, HEAD_BLOCK, EVIDENCE_NONE},
-        {REWIND_INVALID, false, HEAD_BLOCK, EVIDENCE_NONE},
-        {REWIND_L1_REORG, true, HEAD_BLOCK, EVIDENCE_DESCENDS}, /* L1 has returned */
-        {REWIND_L1_REORG, true, 111, EVIDENCE_NONE},
+        {REWIND_OPERATOR, false, HEAD_BLOCK, true, true},
+        {REWIND_OPERATOR, false, 111, false, false},
+        {REWIND_OPERATOR, false, 105, false, false},
+        {REWIND_L1_REORG, false, HEAD_BLOCK, false, true}, /* L1 has returned */
+        {REWIND_L1_REORG, false, 111, false, false},
+        {REWIND_INVALID, false, HEAD_BLOCK, false, true},
+        {REWIND_L1_REORG, true, HEAD_BLOCK, false, true},
+        {REWIND_L1_REORG, true, 111, false, false},
     };
     (void)state;
     for (size_t r = 0; r < sizeof rows / sizeof rows[0]; r++) {
@@ -202,9 +208,29 @@ static void they_come_back_only_if_nobody_can_go_on_without_them(void **state)
             stand(&members.of[i], i == 0 ? rows[r].own_head : HEAD_BLOCK, 1, 111);
             members.of[i].safe_head = make_block(rows[r].is_safe && i > 0 ? 115 : 105, 1);
         }
-        if (judge().evidence.kind != rows[r].want)
+        if (judge().evidence.kind != (rows[r].at_once ? EVIDENCE_DESCENDS : EVIDENCE_NONE) ||
+            judge_after_a_standstill().evidence.kind !=
+                (rows[r].after_a_standstill ? EVIDENCE_DESCENDS : EVIDENCE_NONE))
             fail_msg("row %zu", r);
     }
+}
+
+static void a_safe_head_that_l1_has_again_replaces_the_new_blocks(void **state)
+{
+    (void)state;
+    history_move(record, make_block(111, 1), REWIND_L1_REORG);
+    history_extend(record, 112, 116, 2);
+    members.of[1].safe_head = members.of[2].safe_head = make_block(115, 1);
+    assert_int_equal(judge().evidence.kind, EVIDENCE_NONE);
+    assert_int_equal(judge_after_a_standstill().evidence.kind, EVIDENCE_DERIVED);
+    assert_block(judge_after_a_standstill().head, make_block(115, 1));
+    members.of[0].head = make_block(116, 2);
+    assert_int_equal(judge_after_a_standstill().evidence.kind, EVIDENCE_NONE);
+    members.of[0].answers = false; /* then it cannot go on */
+    assert_int_equal(judge_after_a_standstill().evidence.kind, EVIDENCE_DERIVED);
+    members.of[0].answers = true;
+    members.of[0].is_heard = false;
+    assert_int_equal(judge_after_a_standstill().evidence.kind, EVIDENCE_DERIVED);
 }
 
 /* ---- an operator ---- */
@@ -277,6 +303,7 @@ int main(void)
         MEMBERS_TEST(an_operator_needs_force_unless_the_block_builds_on_the_head),
         MEMBERS_TEST(not_even_force_adopts_a_block_that_nobody_has),
         MEMBERS_TEST(an_operator_may_choose_the_first_head),
+        MEMBERS_TEST(a_safe_head_that_l1_has_again_replaces_the_new_blocks),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -213,9 +213,9 @@ static void report_op_nodes(const char *reports)
         report_op_node(&members.of[i], reports[i]);
 }
 
-static struct head_verdict judge_rebuilt(uint64_t parent, struct block_id origin, bool is_head_news)
+static struct head_verdict judge_rebuilt(uint64_t parent, struct block_id origin)
 {
-    return members_judge((struct head_case){.rebuilt = {make_block(parent, 1), origin, is_head_news}});
+    return members_judge((struct head_case){.rebuilt = {make_block(parent, 1), origin}});
 }
 
 static void the_leader_builds_another_block(void **state)
@@ -233,12 +233,12 @@ static void the_leader_builds_another_block(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         report_op_nodes(rows[i].reports);
-        const struct head_verdict named = judge_rebuilt(LAST_GOOD, make_l1_block(LOST, 2), true);
-        const struct head_verdict stays = judge_rebuilt(LAST_GOOD, make_l1_block(LOST - 1, 1), true);
+        const struct head_verdict named = judge_rebuilt(LAST_GOOD, make_l1_block(LOST, 2));
+        const struct head_verdict stays = judge_rebuilt(LAST_GOOD, make_l1_block(LOST - 1, 1));
         /* op-node may have met the origin on another branch than that of the L1 head which it reports. */
         for (unsigned k = 0; k < members.count; k++)
             members.of[k].facts.l1_broke_at = LOST - 1;
-        const struct head_verdict unsure = judge_rebuilt(LAST_GOOD, make_l1_block(LOST, 2), false);
+        const struct head_verdict unsure = judge_rebuilt(LAST_GOOD, make_l1_block(LOST, 2));
         if (named.evidence.kind != (rows[i].with_new_origin ? EVIDENCE_NEW_ORIGIN : EVIDENCE_NONE) ||
             stays.evidence.kind != (rows[i].without ? EVIDENCE_WENT_BACK : EVIDENCE_NONE) ||
             unsure.evidence.kind != stays.evidence.kind)
@@ -258,25 +258,46 @@ static void without_another_origin_a_majority_must_have_seen_a_break(void **stat
     (void)state;
     report_op_nodes("BBB");
     members.of[1].facts.l1_broke_at = 0;
-    assert_int_equal(judge_rebuilt(LAST_GOOD, make_l1_block(LOST - 1, 1), true).evidence.kind, EVIDENCE_WENT_BACK);
+    assert_int_equal(judge_rebuilt(LAST_GOOD, make_l1_block(LOST - 1, 1)).evidence.kind, EVIDENCE_WENT_BACK);
     members.of[2].facts.l1_broke_at = LOST - 1; /* an earlier reorg */
-    assert_int_equal(judge_rebuilt(LAST_GOOD, make_l1_block(LOST - 1, 1), true).evidence.kind, EVIDENCE_NONE);
+    assert_int_equal(judge_rebuilt(LAST_GOOD, make_l1_block(LOST - 1, 1)).evidence.kind, EVIDENCE_NONE);
 }
 
-static void after_a_break_the_leaders_l1_head_is_new_enough(void **state)
+static void a_new_origin_needs_the_leaders_own_break_or_a_repeat(void **state)
 {
+    static const struct {
+        const char *reports;
+        uint64_t broke_at, origin;
+        bool is_repeated;
+        enum evidence_kind want;
+    } rows[] = {
+        {"Bbb", LOST, LOST, false, EVIDENCE_NEW_ORIGIN},
+        {"Bbb", LOST - 1, LOST, false, EVIDENCE_NONE}, /* the breaks of the others do not help */
+        {"Bbb", 0, LOST, false, EVIDENCE_NONE},
+        {"Bbb", 0, LOST, true, EVIDENCE_NEW_ORIGIN},
+        {"Bbb", 0, LOST - 1, true, EVIDENCE_NONE}, /* an endpoint may be slow twice */
+        {"Boo", 0, LOST, true, EVIDENCE_NONE},
+        {"Bcc", 0, LOST, true, EVIDENCE_NONE},
+    };
     (void)state;
-    report_op_nodes("Bbb");
-    assert_int_equal(judge_rebuilt(LAST_GOOD, make_l1_block(LOST, 2), false).evidence.kind, EVIDENCE_NEW_ORIGIN);
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        const struct rebuilt_block block = {.parent = make_block(LAST_GOOD, 1),
+                                            .origin = make_l1_block(rows[i].origin, rows[i].origin == LOST ? 2 : 1),
+                                            .is_repeated = rows[i].is_repeated};
+        report_op_nodes(rows[i].reports);
+        members.of[0].facts.l1_broke_at = rows[i].broke_at;
+        if (members_judge((struct head_case){.rebuilt = block}).evidence.kind != rows[i].want)
+            fail_msg("row %zu", i);
+    }
 }
 
 static void a_longer_branch_with_the_origin_makes_them_wait(void **state)
 {
     (void)state;
     report_op_nodes("BBo");
-    assert_false(judge_rebuilt(LAST_GOOD, make_l1_block(LOST, 2), true).must_wait);
+    assert_false(judge_rebuilt(LAST_GOOD, make_l1_block(LOST, 2)).must_wait);
     members.of[2].facts.node_l1 = make_view(L1_HEAD + 1, 0, 1);
-    assert_true(judge_rebuilt(LAST_GOOD, make_l1_block(LOST, 2), true).must_wait);
+    assert_true(judge_rebuilt(LAST_GOOD, make_l1_block(LOST, 2)).must_wait);
 }
 
 static void lower_heads_alone_prove_nothing(void **state)
@@ -285,10 +306,10 @@ static void lower_heads_alone_prove_nothing(void **state)
     report_op_nodes("BBB");
     assert_int_equal(members_judge((struct head_case){0}).evidence.kind, EVIDENCE_NONE);
     /* L1 still has the origin: the clients have only lost their blocks. */
-    assert_int_equal(judge_rebuilt(LAST_GOOD, make_l1_block(LOST, 1), true).evidence.kind, EVIDENCE_NONE);
-    assert_int_equal(judge_rebuilt(LAST_GOOD, (struct block_id){0}, true).evidence.kind, EVIDENCE_NONE);
+    assert_int_equal(judge_rebuilt(LAST_GOOD, make_l1_block(LOST, 1)).evidence.kind, EVIDENCE_NONE);
+    assert_int_equal(judge_rebuilt(LAST_GOOD, (struct block_id){0}).evidence.kind, EVIDENCE_NONE);
     /* The block is from an earlier time that op-node went back. */
-    assert_int_equal(judge_rebuilt(115, make_l1_block(29, 2), true).evidence.kind, EVIDENCE_NONE);
+    assert_int_equal(judge_rebuilt(115, make_l1_block(29, 2)).evidence.kind, EVIDENCE_NONE);
 }
 
 static void l1_takes_no_half_epoch(void **state)
@@ -297,8 +318,8 @@ static void l1_takes_no_half_epoch(void **state)
     report_op_nodes("bbb");
     for (unsigned i = 0; i < 3; i++)
         member_goes_back(&members.of[i], 113);
-    assert_int_equal(judge_rebuilt(113, make_l1_block(LOST, 2), true).evidence.kind, EVIDENCE_NONE);
-    assert_int_equal(judge_rebuilt(113, make_l1_block(LOST + 1, 2), true).evidence.kind, EVIDENCE_NONE);
+    assert_int_equal(judge_rebuilt(113, make_l1_block(LOST, 2)).evidence.kind, EVIDENCE_NONE);
+    assert_int_equal(judge_rebuilt(113, make_l1_block(LOST + 1, 2)).evidence.kind, EVIDENCE_NONE);
 }
 
 static void following_an_earlier_verdict_is_no_new_evidence(void **state)
@@ -307,7 +328,7 @@ static void following_an_earlier_verdict_is_no_new_evidence(void **state)
     report_op_nodes("BBB");
     history_move(record, make_block(LAST_GOOD, 1), REWIND_L1_REORG);
     history_extend(record, LAST_GOOD + 1, 113, 2);
-    assert_int_equal(judge_rebuilt(LAST_GOOD, make_l1_block(LOST - 1, 1), true).evidence.kind, EVIDENCE_NONE);
+    assert_int_equal(judge_rebuilt(LAST_GOOD, make_l1_block(LOST - 1, 1)).evidence.kind, EVIDENCE_NONE);
 }
 
 static void an_l1_head_below_the_origin_says_nothing_about_it(void **state)
@@ -319,7 +340,110 @@ static void an_l1_head_below_the_origin_says_nothing_about_it(void **state)
         members.of[i].went_back_from = make_block(115, 1);
         members.of[i].facts.node_l1 = make_blind_view(LOST - 1, 1);
     }
-    assert_int_equal(judge_rebuilt(LAST_GOOD, make_l1_block(LOST - 1, 1), true).evidence.kind, EVIDENCE_NONE);
+    assert_int_equal(judge_rebuilt(LAST_GOOD, make_l1_block(LOST - 1, 1)).evidence.kind, EVIDENCE_NONE);
+}
+
+/* ---- below the record ---- */
+
+enum { DEEP = 91, DEEP_ORIGIN = DEEP / EPOCH_BLOCKS };
+
+/* The letters of report_op_node, but capitals went back to this block. */
+static void report_back_to(const char *reports, uint64_t number)
+{
+    report_op_nodes(reports);
+    for (struct member_head *m = members.of; m < members.of + members.count; m++) {
+        if (hash_is_known(m->went_back.hash))
+            m->head = m->went_back = make_block(number, 1);
+        m->origin = make_l1_block(m->head.number / EPOCH_BLOCKS, 1);
+    }
+}
+
+static uint32_t find_evidence(void)
+{
+    return members_judge((struct head_case){0}).evidence.kind;
+}
+
+static void a_majority_went_back_below_the_record(void **state)
+{
+    static const char *const PROOFS[] = {"B", "BBB", "bBB", "BPs", "BBo", "BBBss"};
+    static const char *const NO_PROOFS[] = {"Bbb", "BSS", "BOb", "BGG", "BCC", "BQQ", "TTb", "BBa", "BBss"};
+    (void)state;
+    for (size_t i = 0; i < sizeof PROOFS / sizeof PROOFS[0]; i++) {
+        report_back_to(PROOFS[i], DEEP);
+        const struct head_verdict v = members_judge((struct head_case){0});
+        if (v.evidence.kind != EVIDENCE_WENT_BACK)
+            fail_msg("%s proves nothing", PROOFS[i]);
+        assert_int_equal(v.reason, REWIND_L1_REORG);
+        assert_block(v.head, make_block(DEEP, 1));
+        assert_int_equal(v.evidence.lost.number, DEEP_ORIGIN + 1);
+        assert_block(v.evidence.found, make_l1_block(L1_HEAD, 2));
+    }
+    for (size_t i = 0; i < sizeof NO_PROOFS / sizeof NO_PROOFS[0]; i++) {
+        report_back_to(NO_PROOFS[i], DEEP);
+        if (find_evidence() != EVIDENCE_NONE)
+            fail_msg("%s passes as a proof", NO_PROOFS[i]);
+    }
+}
+
+static void below_the_record_all_must_name_one_block(void **state)
+{
+    (void)state;
+    report_back_to("BBb", DEEP);
+    members.of[1].head = members.of[1].went_back = make_block(DEEP - EPOCH_BLOCKS, 1);
+    assert_int_equal(find_evidence(), EVIDENCE_NONE);
+}
+
+static void below_the_record_it_takes_a_break_or_an_endpoint_without_the_origins(void **state)
+{
+    static const struct {
+        uint64_t broke_at, endpoint_state, endpoint_id;
+        enum evidence_kind want;
+    } rows[] = {
+        {DEEP_ORIGIN + 1, L1_ENDPOINT_NONE, 0, EVIDENCE_WENT_BACK},
+        {DEEP_ORIGIN, L1_ENDPOINT_NONE, 0, EVIDENCE_NONE},
+        {0, L1_ENDPOINT_OTHER_CHAIN, 1, EVIDENCE_WENT_BACK},
+        {0, L1_ENDPOINT_OTHER_CHAIN, 2, EVIDENCE_NONE}, /* another network */
+        {0, L1_ENDPOINT_SILENT, 1, EVIDENCE_NONE},
+    };
+    struct chain_facts *facts = &members.of[1].facts;
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        report_back_to("BBb", DEEP);
+        facts->l1_broke_at = rows[i].broke_at;
+        facts->endpoint_state = rows[i].endpoint_state;
+        facts->endpoint_id = rows[i].endpoint_id;
+        if (find_evidence() != rows[i].want)
+            fail_msg("row %zu", i);
+    }
+}
+
+static void it_ends_where_the_record_knows_the_next_origin(void **state)
+{
+    (void)state;
+    report_back_to("BBB", FIRST_BLOCK - 2);
+    assert_int_equal(find_evidence(), EVIDENCE_WENT_BACK);
+    report_back_to("BBB", FIRST_BLOCK - 1);
+    assert_int_equal(find_evidence(), EVIDENCE_NONE);
+}
+
+static void op_nodes_that_lagged_may_have_left_from_below_the_record(void **state)
+{
+    (void)state;
+    report_back_to("BBb", DEEP);
+    members.of[1].went_back_from = make_block(DEEP + 2, 1);
+    assert_int_equal(find_evidence(), EVIDENCE_WENT_BACK);
+    members.of[1].went_back_from = make_block(HEAD_BLOCK, 2); /* no block of the chain */
+    assert_int_equal(find_evidence(), EVIDENCE_NONE);
+}
+
+static void going_back_below_the_record_is_used_up_by_the_rewind(void **state)
+{
+    (void)state;
+    report_back_to("BBB", DEEP);
+    history_move(record, make_block(DEEP, 1), REWIND_L1_REORG);
+    assert_int_equal(find_evidence(), EVIDENCE_NONE);
+    history_extend(record, DEEP + 1, HEAD_BLOCK, 2);
+    assert_int_equal(find_evidence(), EVIDENCE_NONE);
 }
 
 int main(void)
@@ -337,12 +461,18 @@ int main(void)
         MEMBERS_TEST(the_oldest_origin_cannot_be_proven_lost),
         MEMBERS_TEST(the_leader_builds_another_block),
         MEMBERS_TEST(without_another_origin_a_majority_must_have_seen_a_break),
-        MEMBERS_TEST(after_a_break_the_leaders_l1_head_is_new_enough),
+        MEMBERS_TEST(a_new_origin_needs_the_leaders_own_break_or_a_repeat),
         MEMBERS_TEST(a_longer_branch_with_the_origin_makes_them_wait),
         MEMBERS_TEST(lower_heads_alone_prove_nothing),
         MEMBERS_TEST(l1_takes_no_half_epoch),
         MEMBERS_TEST(following_an_earlier_verdict_is_no_new_evidence),
         MEMBERS_TEST(an_l1_head_below_the_origin_says_nothing_about_it),
+        MEMBERS_TEST(a_majority_went_back_below_the_record),
+        MEMBERS_TEST(below_the_record_all_must_name_one_block),
+        MEMBERS_TEST(below_the_record_it_takes_a_break_or_an_endpoint_without_the_origins),
+        MEMBERS_TEST(it_ends_where_the_record_knows_the_next_origin),
+        MEMBERS_TEST(op_nodes_that_lagged_may_have_left_from_below_the_record),
+        MEMBERS_TEST(going_back_below_the_record_is_used_up_by_the_rewind),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

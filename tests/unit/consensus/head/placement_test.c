@@ -70,6 +70,7 @@ static void when_l1_derives_another_block(void **state)
     members.of[1].safe_head = members.of[2].safe_head = make_block(110, 2);
     assert_int_equal(place_at(HEAD_BLOCK, 1), PLACED_DOOMED);
     assert_int_equal(place_at(110, 1), PLACED_DOOMED);
+    assert_int_equal(place_at(109, 1), PLACED_ON_CHAIN); /* it has nothing to leave */
     SELF->safe_head = make_block(110, 2);
     assert_int_equal(place_at(110, 2), PLACED_LEFT);
     SELF->safe_head = make_block(111, 2);

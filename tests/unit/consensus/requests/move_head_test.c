@@ -212,21 +212,96 @@ static void time_proves_nothing_and_an_operator_is_told(void **state)
     assert_block(node.head_watch.unproven, make_block(111, 1));
 }
 
-static void a_block_from_before_the_sequencer_began_anew_is_no_evidence(void **state)
+static void a_block_from_before_op_node_went_back_is_no_evidence(void **state)
 {
     const struct rebuilt_block block = {.parent = make_block(111, 1), .origin = make_l1_block(28, 2)};
     (void)state;
     for (unsigned i = 0; i < 2; i++)
         members.of[i].facts.node_l1 = make_blind_view(L1_HEAD, 2);
     member_goes_back(SELF, 111);
+    SELF->facts.l1_broke_at = L1_HEAD;
     take_view();
-    node.head_watch.is_l1_head_news = true;
-    move_head_on_refused(&node, &view, &block, 1000); /* nobody knows on which L1 head it was built */
-    node.head_watch.builds_anew_ns = 2000;
+    move_head_on_refused(&node, &view, &block, 1000); /* nobody knows on which branch of L1 it was built */
+    node.head_watch.went_back_ns = 2000;
     assert_int_equal(look(0), 0);
     move_head_on_refused(&node, &view, &block, 3000);
     assert_int_equal(played.proposals, 1);
     assert_int_equal(played.proposal.evidence.kind, EVIDENCE_NEW_ORIGIN);
+}
+
+static void a_refused_block_keeps_the_supervisors_word_on_a_repeat(void **state)
+{
+    const struct rebuilt_block block = {.parent = make_block(111, 1), .origin = make_l1_block(28, 2)};
+    for (unsigned is_repeated = 0; is_repeated < 2; is_repeated++) {
+        (void)setup(state);
+        SELF->facts.node_l1 = members.of[1].facts.node_l1 = make_blind_view(L1_HEAD, 2);
+        member_goes_back(SELF, 111);
+        take_view();
+        node.head_watch.went_back_ns = 2000;
+        node.head_watch.rebuilt.is_repeated = is_repeated;
+        move_head_on_refused(&node, &view, &block, 3000);
+        assert_int_equal(played.proposals, is_repeated);
+    }
+}
+
+static void the_rewind_does_not_wait_for_a_leader_on_another_branch(void **state)
+{
+    (void)state;
+    prove_a_reorg();
+    SELF->head = make_block(115, 1);
+    assert_int_equal(look(0), 0);
+    SELF->head = make_block(115, 2);
+    assert_int_equal(look(0), 1);
+    assert_block(played.proposal.block, make_block(111, 1));
+}
+
+static void an_operator_is_told_of_a_block_that_only_one_has_derived(void **state)
+{
+    struct member_head *other = &members.of[1];
+    (void)state;
+    other->safe_head = make_block(110, 1);
+    assert_int_equal(look(10000), 0);
+    assert_int_equal(node.head_watch.unproven.number, 0);
+    other->head = other->safe_head = make_block(110, 2);
+    assert_int_equal(look(10000), 0);
+    assert_block(node.head_watch.unproven, make_block(110, 2));
+    other->head = other->safe_head = make_block(125, 2);
+    assert_int_equal(look(10000), 0);
+    assert_int_equal(node.head_watch.unproven.number, 0); /* it may build on the head */
+    other->facts.ancestor = make_block(HEAD_BLOCK, 2);
+    assert_int_equal(look(10000), 0);
+    assert_block(node.head_watch.unproven, make_block(125, 2));
+    other->answers = false;
+    assert_int_equal(look(10000), 0);
+    assert_int_equal(node.head_watch.unproven.number, 0);
+}
+
+static void an_operator_is_told_the_highest_head_below_the_record(void **state)
+{
+    static const uint64_t HEADS[] = {87, 91, 83};
+    (void)state;
+    for (unsigned i = 0; i < 3; i++)
+        members.of[i].head = make_block(FIRST_BLOCK - 1, 1);
+    assert_int_equal(look(10000), 0);
+    assert_int_equal(node.head_watch.unproven.number, 0); /* they can be fed */
+    for (unsigned i = 0; i < 3; i++)
+        members.of[i].head = make_block(HEADS[i], 1);
+    assert_int_equal(look(9999), 0);
+    assert_int_equal(node.head_watch.unproven.number, 0);
+    assert_int_equal(look(10000), 0);
+    assert_block(node.head_watch.unproven, make_block(91, 1));
+    members.of[1].is_heard = false;
+    assert_int_equal(look(10000), 0);
+    assert_block(node.head_watch.unproven, make_block(87, 1));
+}
+
+static void with_a_proof_no_operator_is_needed(void **state)
+{
+    (void)state;
+    prove_a_reorg();
+    members.of[1].head = make_block(91, 1);
+    assert_int_equal(look(10000), 0);
+    assert_int_equal(node.head_watch.unproven.number, 0);
 }
 
 static void no_member_gets_an_entry_that_it_does_not_know(void **state)
@@ -373,7 +448,7 @@ int main(void)
         T(it_waits_for_witnesses_that_lack_the_newest_l1_block),
         T(every_member_judges_but_only_a_ready_leader_proposes),
         T(time_proves_nothing_and_an_operator_is_told),
-        T(a_block_from_before_the_sequencer_began_anew_is_no_evidence),
+        T(a_block_from_before_op_node_went_back_is_no_evidence),
         T(no_member_gets_an_entry_that_it_does_not_know),
         T(a_higher_head_is_adopted_when_nobody_else_sequences),
         T(no_adoption_replaces_a_pending_block),
@@ -382,6 +457,11 @@ int main(void)
         T(a_block_with_a_bad_hash_goes_at_once),
         T(the_chain_is_named_when_all_members_can_read_that),
         T(healthd_is_asked_when_there_is_news),
+        T(a_refused_block_keeps_the_supervisors_word_on_a_repeat),
+        T(the_rewind_does_not_wait_for_a_leader_on_another_branch),
+        T(an_operator_is_told_of_a_block_that_only_one_has_derived),
+        T(an_operator_is_told_the_highest_head_below_the_record),
+        T(with_a_proof_no_operator_is_needed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
