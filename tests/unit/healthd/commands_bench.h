@@ -21,6 +21,7 @@ struct bench {
     struct outcome outcomes[RESULTS_MAX];
     size_t count;
     unsigned statuses;
+    uint64_t left_count; /* for the next commands */
 };
 
 int bench_open(void **state);

@@ -141,6 +141,34 @@ static void test_blocks_that_it_leaves_meanwhile_are_not_posted_again(void **sta
     assert_int_equal(last(b)->rc, NODE_LEFT_BLOCKS);
     assert_int_equal(last(b)->head.number, 95);
     assert_true(last(b)->posted_count < 6);
+    assert_int_equal(last(b)->taken.number, 0);
+}
+
+static void test_nothing_is_posted_if_it_went_back_since_the_command_was_made(void **state)
+{
+    struct bench *b = *state;
+    commands_note_left(b->commands, 1);
+    submit_blocks(b, 1, NODE_CMD_FOLLOW, 101, 103);
+    run_until(b, 1);
+    assert_int_equal(last(b)->rc, NODE_LEFT_BLOCKS);
+    assert_int_equal(fake_node_calls(b->node, FAKE_POST), 0);
+    b->left_count = 1;
+    submit_blocks(b, 2, NODE_CMD_FOLLOW, 101, 103);
+    run_until(b, 2);
+    assert_int_equal(last(b)->rc, NODE_OK);
+    assert_int_equal(fake_node_head(b->node).number, 103);
+}
+
+static void test_a_reset_right_after_a_post_names_the_block(void **state)
+{
+    struct bench *b = *state;
+    fake_node_set_mood(b->node, FAKE_POST, FAKE_IGNORES, NULL);
+    submit_blocks(b, 1, NODE_CMD_FOLLOW, 101, 103);
+    run_until_called(b, FAKE_POST);
+    fake_node_set_blank(b->node, true);
+    run_until(b, 1);
+    assert_int_equal(last(b)->rc, NODE_LEFT_BLOCKS);
+    assert_int_equal(last(b)->taken.number, 101);
 }
 
 static void test_no_block_at_or_below_its_head_is_posted(void **state)
@@ -189,6 +217,8 @@ int main(void)
         COMMANDS_TEST(test_no_block_at_or_below_its_head_is_posted),
         COMMANDS_TEST(test_feeding_starts_nothing),
         COMMANDS_TEST(test_a_take_over_does_not_wait_for_feeding),
+        COMMANDS_TEST(test_nothing_is_posted_if_it_went_back_since_the_command_was_made),
+        COMMANDS_TEST(test_a_reset_right_after_a_post_names_the_block),
     };
     curl_global_init(CURL_GLOBAL_DEFAULT);
     int failed = cmocka_run_group_tests_name("leave commands", tests, NULL, NULL);

@@ -165,6 +165,43 @@ static void test_the_ancestor_is_that_of_one_head(void **state)
     assert_int_equal(health.facts.ancestor.number, 0);
 }
 
+static void test_breaks_and_skips_are_counted(void **state)
+{
+    static const struct {
+        uint64_t number;
+        uint8_t fork, parent_fork;
+        uint64_t breaks, jumps;
+    } rows[] = {
+        {29, 1, 1, 0, 0}, {28, 1, 1, 0, 0}, {27, 1, 1, 0, 0}, {0, 0, 0, 0, 0}, /* on one branch */
+        {30, 1, 1, 0, 1}, {31, 2, 2, 0, 1},                                    /* skips */
+        {28, 2, 1, 1, 1}, {29, 2, 2, 1, 1},                                    /* breaks */
+    };
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        (void)setup(state);
+        uint64_t jumps = health.l1_jumps;
+        for (unsigned k = 0; k < 2; k++) /* each status repeats the head */
+            see_l1(rows[i].number, rows[i].fork, rows[i].parent_fork);
+        if (health.l1_breaks != rows[i].breaks || health.l1_jumps - jumps != rows[i].jumps)
+            fail_msg("row %zu", i);
+    }
+}
+
+static void test_it_leaves_a_block_that_no_status_has_shown(void **state)
+{
+    const struct block_id none = {0}, next = block(120, 1);
+    (void)state;
+    node_facts_note_taken(&facts, &none);
+    see_head(119);
+    assert_int_equal(health.left_count, 0);
+    node_facts_note_taken(&facts, &next);
+    node_facts_note_taken(&facts, &none);
+    see_head(0);
+    see_head(119);
+    assert_int_equal(health.left_count, 1);
+    assert_int_equal(health.left_head.number, 120);
+    assert_int_equal(health.left_for.number, 119);
+}
+
 #define T(name) cmocka_unit_test_setup(name, setup)
 
 int main(void)
@@ -177,6 +214,8 @@ int main(void)
         T(test_it_went_back),
         T(test_a_client_that_may_have_lost_blocks_did_not_leave_them),
         T(test_the_ancestor_is_that_of_one_head),
+        T(test_breaks_and_skips_are_counted),
+        T(test_it_leaves_a_block_that_no_status_has_shown),
     };
     return cmocka_run_group_tests_name("node facts", tests, NULL, NULL);
 }
