@@ -51,7 +51,7 @@ static enum choose_class class_of(const struct candidate *c, bool has_head)
     if (c->reason == READY_OK)
         return has_head && c->place == 2 ? CHOOSE_FALLBACK : CHOOSE_READY;
     if (c->reason == READY_HELD_DOWN || c->reason == READY_UNKNOWN || c->reason == READY_UNHEALTHY ||
-        c->reason == READY_LAGGING)
+        c->reason == READY_LAGGING || c->reason == READY_COMPARING)
         return CHOOSE_FALLBACK;
     return c->reason == READY_OTHER_BRANCH ? CHOOSE_LAST : CHOOSE_NONE;
 }
@@ -180,7 +180,7 @@ static void test_every_three(void **state)
 
 static void check_ready(unsigned code)
 {
-    static struct options opts = {.health_interval_ms = 1000, .window_payloads = 64};
+    static struct options opts = {.health_interval_ms = 1000, .window_payloads = 64, .window_bytes = 64 << 20};
     static struct conductor in = {.opts = &opts, .now_ns = NOW};
     struct msg_health *h = &in.node.health;
     bool is_witness = take(&code, 2), leads = take(&code, 2), node_up = take(&code, 2), rpcd_fails = take(&code, 2);

@@ -84,7 +84,8 @@ static void test_classes(void **state)
     (void)state;
     for (unsigned r = 0; r < READY_REASON_COUNT; r++) {
         bool ready = r == READY_OK;
-        bool fallback = r == READY_UNKNOWN || r == READY_UNHEALTHY || r == READY_LAGGING || r == READY_HELD_DOWN;
+        bool fallback = r == READY_UNKNOWN || r == READY_UNHEALTHY || r == READY_LAGGING || r == READY_COMPARING ||
+                        r == READY_HELD_DOWN;
 
         page->server_count = 0;
         memset(page->servers, 0, sizeof page->servers);

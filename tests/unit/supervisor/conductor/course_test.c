@@ -19,7 +19,7 @@ static struct course choose(enum placement placement, enum who who, uint64_t pas
                                                 .placed_ns = THEN,
                                                 .went_back_ns = THEN,
                                                 .leads = who != FOLLOWER,
-                                                .builds_anew = who == REBUILDING_LEADER});
+                                                .sequences = who == REBUILDING_LEADER});
 }
 
 static void test_the_table(void **state)
@@ -38,8 +38,8 @@ static void test_the_table(void **state)
         {PLACED_IN_DOUBT, REBUILDING_LEADER, 2999, WAY_WAIT, READY_COMPARING},
         {PLACED_IN_DOUBT, LEADER, 3000, WAY_OWN_HEAD, READY_OTHER_BRANCH},
         {PLACED_IN_DOUBT, LEADER, 30000, WAY_JOIN, READY_OK},
-        {PLACED_IN_DOUBT, FOLLOWER, 0, WAY_WAIT, READY_OTHER_BRANCH},
-        {PLACED_IN_DOUBT, FOLLOWER, 29999, WAY_WAIT, READY_OTHER_BRANCH},
+        {PLACED_IN_DOUBT, FOLLOWER, 0, WAY_WAIT, READY_COMPARING},
+        {PLACED_IN_DOUBT, FOLLOWER, 29999, WAY_WAIT, READY_COMPARING},
         {PLACED_IN_DOUBT, FOLLOWER, 30000, WAY_JOIN, READY_OK},
         /* Blocks that must go are never posted again. */
         {PLACED_LEFT, FOLLOWER, 900000, WAY_WAIT, READY_OK},
@@ -72,11 +72,38 @@ static void test_only_proof_resets_and_only_a_leader_sequences(void **state)
             }
 }
 
+static void test_what_a_new_l1_head_changes(void **state)
+{
+    static const struct {
+        enum placement placement;
+        bool leads;
+        enum course_way if_outdated, if_new_l1_head;
+    } rows[] = {
+        {PLACED_IN_DOUBT, true, WAY_JOIN, WAY_WAIT}, /* only a reset makes it forget its next origin */
+        {PLACED_IN_DOUBT, false, WAY_WAIT, WAY_WAIT}, {PLACED_DEAD, true, WAY_WAIT, WAY_OWN_HEAD},
+        {PLACED_DEAD, false, WAY_WAIT, WAY_WAIT},     {PLACED_LEFT, true, WAY_WAIT, WAY_WAIT},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        struct course_input outdated = {.now_ns = THEN,
+                                        .placement = rows[i].placement,
+                                        .placed_ns = THEN,
+                                        .went_back_ns = THEN,
+                                        .leads = rows[i].leads,
+                                        .sequences = rows[i].leads};
+        struct course_input moved = outdated;
+        outdated.is_outdated = moved.has_new_l1_head = true;
+        if (course_choose(&outdated).way != rows[i].if_outdated || course_choose(&moved).way != rows[i].if_new_l1_head)
+            fail_msg("row %zu", i);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_the_table),
         cmocka_unit_test(test_only_proof_resets_and_only_a_leader_sequences),
+        cmocka_unit_test(test_what_a_new_l1_head_changes),
     };
     return cmocka_run_group_tests_name("course", tests, NULL, NULL);
 }

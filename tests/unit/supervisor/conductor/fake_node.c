@@ -96,6 +96,7 @@ void fake_open(struct fake_node *f, const char *id, bool managed)
     memset(f, 0, sizeof *f);
     log_set_level(LOG_LEVEL_COUNT);
     f->now_ns = 1000 * MS;
+    f->more.is_identified = 1;
     snprintf(f->opts.server_id, sizeof f->opts.server_id, "%s", id);
     f->opts.health_interval_ms = 1000;
     f->opts.window_payloads = 64;

@@ -201,6 +201,19 @@ static void test_without_proof_it_gets_the_blocks_back_in_the_end(void **state)
     fake_expect_none(f, MSG_NODE_CMD);
 }
 
+static void test_a_skip_of_l1_brings_the_blocks_back_early(void **state)
+{
+    (void)state;
+    go_back_to_7(NODE_YES);
+    fake_place(f, PLACED_IN_DOUBT, 7);
+    stay(12000, 7, NODE_YES);
+    fake_expect_none(f, MSG_EXPORT);
+    f->more.l1_jumps++;
+    set_l1_head(53);
+    stay(250, 7, NODE_YES);
+    assert_int_equal(fake_take(f, MSG_EXPORT).body.export.above_number, 7);
+}
+
 static void test_with_proof_it_goes_on_from_there(void **state)
 {
     (void)state;
@@ -289,6 +302,16 @@ static void test_an_export_is_not_posted_if_op_node_went_back_meanwhile(void **s
     fake_expect_none(f, MSG_NODE_CMD);
 }
 
+static void test_a_start_says_how_often_op_node_had_gone_back(void **state)
+{
+    (void)state;
+    go_back_to_7(NODE_NO);
+    fake_place(f, PLACED_ON_CHAIN, 7);
+    win(7);
+    answer_export(7, 10);
+    assert_int_equal(expect_command(NODE_CMD_TAKEOVER).body.node_cmd.left_count, 1);
+}
+
 /* ---- an op-node that is not ours ---- */
 
 static void test_a_foreign_op_node_gets_no_commands(void **state)
@@ -324,6 +347,20 @@ static void test_one_that_two_followers_share_is_neither_fed_nor_reset(void **st
     stay(1000, 7, NODE_NO);
     assert_int_equal(f->record.reason, READY_SHARED_NODE);
     assert_int_equal(f->sent_count, 0);
+}
+
+static void test_op_node_stays_foreign_until_healthd_has_asked_again(void **state)
+{
+    (void)state;
+    f->consensus.chain.l2_id = 10;
+    f->more.facts.chain.l2_id = 11;
+    stay(500, 10, NODE_NO);
+    f->more.is_identified = f->more.facts.chain.l2_id = 0;
+    stay(500, 10, NODE_NO);
+    assert_int_equal(f->record.facts.chain.l2_id, 11);
+    f->more.is_identified = 1; /* it does not say who it is */
+    stay(500, 10, NODE_NO);
+    assert_int_equal(f->record.facts.chain.l2_id, 0);
 }
 
 static void test_a_new_healthd_gets_the_last_question(void **state)
@@ -362,6 +399,9 @@ int main(void)
         TF(test_the_leaders_op_node_is_not_stopped_by_a_follower),
         TF(test_one_that_two_followers_share_is_neither_fed_nor_reset),
         TF(test_a_new_healthd_gets_the_last_question),
+        TL(test_a_skip_of_l1_brings_the_blocks_back_early),
+        TF(test_a_start_says_how_often_op_node_had_gone_back),
+        TF(test_op_node_stays_foreign_until_healthd_has_asked_again),
     };
     return cmocka_run_group_tests_name("leave blocks", tests, NULL, NULL);
 }

@@ -75,7 +75,7 @@ static void test_that_it_went_back_expires(void **state)
     assert_int_equal(report().went_back_from.number, 10);
     place_update(&place, &health, &page, THEN + 120 * S);
     assert_false(hash_is_known(report().went_back.hash));
-    assert_int_equal(report().builds_anew_ns, 0);
+    assert_int_equal(report().went_back_ns, 0);
 }
 
 static void test_a_silent_op_node_is_no_evidence(void **state)
@@ -91,25 +91,67 @@ static void test_a_silent_op_node_is_no_evidence(void **state)
     assert_int_equal(report().facts.endpoint.head.number, 51); /* --l1.rpc does not need it */
 }
 
-/* A sequencer whose commit is refused sends the same block again. That says nothing about a newer L1 head. */
-static void test_a_block_speaks_only_for_the_l1_head_that_it_began_on(void **state)
+static void test_a_skip_ends_the_word_of_its_block_and_a_break_ends_all(void **state)
 {
     (void)state;
-    assert_int_equal(report().builds_anew_ns, THEN);
     health.facts.node_l1.head = block(51);
-    assert_false(place_builds_anew(&place, &health));
-    assert_int_equal(report().builds_anew_ns, 0);
-    place_note_start(&place, &health.facts.node_l1.head, THEN + S);
-    assert_int_equal(report().builds_anew_ns, THEN + S);
+    place_update(&place, &health, &page, THEN + S);
+    assert_int_equal(report().went_back_ns, THEN);
+    health.l1_jumps++;
+    place_update(&place, &health, &page, THEN + S);
+    assert_int_equal(report().went_back_ns, 0);
+    assert_int_equal(report().went_back.number, 7);
+    health.l1_breaks++;
+    place_update(&place, &health, &page, THEN + S);
+    assert_false(hash_is_known(report().went_back.hash));
+    assert_int_equal(place.placement, PLACED_ON_CHAIN);
 }
 
-/* op-node may meet another branch of L1 up to 12 s before it asks for L1's head again. */
-static void test_the_l1_head_may_be_older_than_the_reason_to_go_back(void **state)
+static void test_a_repeat_is_the_same_block_on_a_later_head_of_one_branch(void **state)
 {
+    static const struct {
+        uint64_t left_for, l1_head, l1_breaks, passed_s;
+        bool want;
+    } rows[] = {
+        {7, 51, 0, 12, true},  {7, 50, 0, 12, false},  {6, 51, 0, 12, false},
+        {7, 51, 1, 12, false}, {7, 51, 0, 120, false},
+    };
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        (void)setup(state);
+        assert_false(report().went_back_again);
+        place_update(&place, &health, &page, THEN + rows[i].passed_s * S);
+        health.left_for = block(rows[i].left_for);
+        health.facts.node_l1.head = block(rows[i].l1_head);
+        health.l1_jumps = health.l1_breaks = rows[i].l1_breaks;
+        for (unsigned k = 0; k < 2; k++) { /* once more on that L1 head changes nothing */
+            place_note_back(&place, &health, THEN + rows[i].passed_s * S);
+            if ((report().went_back_again != 0) != rows[i].want)
+                fail_msg("row %zu, time %u", i, k);
+        }
+        health.l1_jumps++;
+        assert_false(report().went_back_again);
+    }
+}
+
+static void test_when_going_back_once_more_would_prove_more(void **state)
+{
+    static const struct {
+        uint64_t l1_head, l1_jumps, broke_at;
+        bool is_repeated, want;
+    } rows[] = {
+        {50, 0, 0, false, false},  {51, 0, 0, false, true}, {51, 0, 45, false, true}, /* an earlier reorg */
+        {51, 0, 46, false, false}, {51, 0, 0, true, false}, {53, 1, 46, true, true},
+    };
     (void)state;
-    assert_false(report().is_l1_head_news);
-    health.facts.node_l1.head = block(51);
-    assert_true(report().is_l1_head_news);
+    health.unsafe_origin = block(45);
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        health.facts.node_l1.head = block(rows[i].l1_head);
+        health.l1_jumps = rows[i].l1_jumps;
+        health.facts.l1_broke_at = rows[i].broke_at;
+        place.is_repeated = rows[i].is_repeated;
+        if (place_is_outdated(&place, &health) != rows[i].want)
+            fail_msg("row %zu", i);
+    }
 }
 
 #define T(name) cmocka_unit_test_setup(name, setup)
@@ -120,8 +162,9 @@ int main(void)
         T(test_a_placement_is_about_one_head),
         T(test_that_it_went_back_expires),
         T(test_a_silent_op_node_is_no_evidence),
-        T(test_a_block_speaks_only_for_the_l1_head_that_it_began_on),
-        T(test_the_l1_head_may_be_older_than_the_reason_to_go_back),
+        T(test_a_skip_ends_the_word_of_its_block_and_a_break_ends_all),
+        T(test_a_repeat_is_the_same_block_on_a_later_head_of_one_branch),
+        T(test_when_going_back_once_more_would_prove_more),
     };
     return cmocka_run_group_tests_name("op-node's place", tests, NULL, NULL);
 }

@@ -176,6 +176,47 @@ static void test_an_old_head_of_the_whole_chain(void **state)
     assert_int_equal(readiness_of_node(&in), READY_UNHEALTHY);
 }
 
+/* An op-node that resets again and again must not lead for ever. The excuse lasts for 3 s and one block time. */
+static void test_the_excuse_for_an_old_head_needs_progress(void **state)
+{
+    static const struct {
+        uint64_t reset_ms, now_ms;
+        enum ready_reason want;
+    } rows[] = {
+        {1000, 5999, READY_OK},
+        {1000, 6000, READY_UNHEALTHY},
+        {4999, 9998, READY_OK},
+        {5000, 9999, READY_UNHEALTHY},
+    };
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        (void)make_fit(state);
+        in.lead.standing = STANDING_LEADER;
+        in.node.is_healthy = false;
+        in.node.health.only_old_head = 1;
+        in.lead.last.leader_id[0] = 'a';
+        in.now_ns = rows[i].reset_ms * MS;
+        readiness_excuse_old_head(&in);
+        in.now_ns = in.node.verdict_ns = rows[i].now_ms * MS;
+        if (readiness_of_node(&in) != rows[i].want)
+            fail_msg("row %zu: %s", i, ready_reason_words(readiness_of_node(&in))->sentence);
+    }
+}
+
+static void test_doubt_explains_an_old_head_but_no_other_fault(void **state)
+{
+    (void)state;
+    in.place.placement = PLACED_IN_DOUBT;
+    assert_int_equal(readiness_of_node(&in), READY_COMPARING);
+    in.node.is_healthy = false;
+    assert_int_equal(readiness_of_node(&in), READY_UNHEALTHY);
+    in.node.health.only_old_head = 1;
+    assert_int_equal(readiness_of_node(&in), READY_COMPARING);
+    in.lead.standing = STANDING_LEADER;
+    in.node.health.el_useless = 1;
+    in.now_ns = in.node.verdict_ns = in.place.went_back_ns = 4000 * MS;
+    assert_int_equal(readiness_of_node(&in), READY_UNHEALTHY);
+}
+
 /* A late block counts only if op-node or its execution client is the reason. */
 static void test_a_late_block(void **state)
 {
@@ -449,6 +490,8 @@ int main(void)
         T(test_a_leader_whose_rpcd_keeps_ending),
         T(test_one_late_record_is_no_wrong_clock),
         T(test_priority_needs_a_ready_node_at_the_head),
+        cmocka_unit_test_setup(test_the_excuse_for_an_old_head_needs_progress, make_fit),
+        cmocka_unit_test_setup(test_doubt_explains_an_old_head_but_no_other_fault, make_fit),
     };
     return cmocka_run_group_tests_name("readiness", tests, NULL, NULL);
 }
