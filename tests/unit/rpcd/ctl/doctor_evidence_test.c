@@ -62,13 +62,12 @@ static char *finish(struct text *out)
 static void look_with(const cJSON *payload)
 {
     static const struct config_common config = {.server_id = "a"};
-    static struct status s;
+    struct status s = {.config = &config};
     struct metrics_cpu cpu = {0};
     struct text json = {0}, numbers = {0};
     struct page_writer *shared = page_create(ROLE_CONSENSUS, 1, sizeof page);
     size_t len;
     (void)free_texts(NULL);
-    s = (struct status){.config = &config};
     assert_int_equal(
         status_set_page(&s, &(struct msg_page){.owner_role = ROLE_CONSENSUS, .incarnation = 1}, page_fd(shared)), 0);
     page_publish(shared, &page, UINT64_MAX / 2); /* so that it never gets stale */
