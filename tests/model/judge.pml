@@ -15,6 +15,8 @@
  *  3. A report, with the delay of its source, is at most one L1 block old. Then it expires.
  *  4. While an endpoint hangs, a member with another one is heard. Else nobody can tell that L1 has gone on.
  *  5. A member's op-node and its --l1.rpc see one branch, and get their head and the older blocks from the same one.
+ *     But a leader that may be on a wrong fork can have its head from the right one, and meet the fork only as it builds.
+ *     Then it has seen no break, the others have not gone back, and it does not do so again on its next L1 head.
  *  6. The leader's refused block counts only until its op-node's L1 heads break or skip again.
  *  7. An op-node sees its L1 heads break only if L1 has lost the origin, or if its own L1 is a wrong fork. A reorg above
  *     the origins, crashes of most clients and a slow endpoint of the leader do not all come together.
@@ -49,6 +51,8 @@ bool went_back[VOTERS]; /* to the last block before it, by a reset or by a crash
 bool has_gap[VOTERS];   /* op-node has restarted, or its L1 heads broke or skipped: it knows only the newest */
 mtype = {SAME_ORIGIN, OTHER_HASH, EARLIER_ORIGIN};
 mtype built; /* by the leader's sequencer, there, with commits refused */
+bool leader_broke; /* its op-node's L1 heads have broken at k or above; a skip or a restart hides that */
+bool is_repeated;  /* it had gone back there on an earlier L1 head, too, with no break since */
 
 #define heard(i) (told[i].branch != 0)
 #define count(p) (p(0) + p(1) + p(2))
@@ -85,7 +89,15 @@ mtype built; /* by the leader's sequencer, there, with commits refused */
 #define saw_break(i) (told[i].branch <= k)
 #endif
 #define shares_and_left(i) (shares(i) && went_back[i] && saw_break(i))
-#define NEW_ORIGIN (leader_left && built == OTHER_HASH && saw_break(LEADER) && majority(shares))
+#define shares_and_went_back(i) (shares(i) && went_back[i])
+#ifdef ANY_BLOCK_NAMES
+#define is_named true
+#else
+#define is_named (leader_broke || is_repeated)
+#endif
+#define has_other (leader_left && built == OTHER_HASH)
+#define NEW_ORIGIN (has_other && is_named && majority(shares))
+#define WENT_BACK_UNNAMED (has_other && !is_named && majority(shares_and_went_back))
 #define WENT_BACK (leader_left && built == EARLIER_ORIGIN && majority(shares_and_left))
 
 /* ---- the world ---- */
@@ -144,7 +156,10 @@ inline build()
 {
     if
     :: went_back[LEADER] && told[LEADER].branch > k -> built = SAME_ORIGIN
-    :: went_back[LEADER] && told[LEADER].branch == k -> built = OTHER_HASH
+    :: went_back[LEADER] && told[LEADER].branch == k -> built = OTHER_HASH;
+       if :: leader_broke = true :: is_repeated = true :: skip fi
+    :: went_back[LEADER] && told[LEADER].branch > k && forked == LEADER && !went_back[1] && !went_back[2] ->
+       built = OTHER_HASH /* it met the fork after it got its head */
     :: went_back[LEADER] && told[LEADER].branch == k -> built = EARLIER_ORIGIN /* L1's block lacks confirmations */
     :: went_back[LEADER] && told[LEADER].branch > k -> built = EARLIER_ORIGIN /* its endpoint was slow */
     :: else /* it has not gone back, or not far enough, and then resets */
@@ -159,13 +174,15 @@ inline judge()
     build();
     if
     :: L1_HASH -> assert(ago[k] <= RECENT)
-    :: NEW_ORIGIN -> assert(ago[k] <= RECENT)
+    :: NEW_ORIGIN && !is_repeated -> assert(ago[k] <= RECENT)
+    :: NEW_ORIGIN && is_repeated -> assert(ago[k] <= RECENT) /* apart, so that the search must reach both */
+    :: WENT_BACK_UNNAMED -> assert(ago[k] <= RECENT)
     :: WENT_BACK -> assert(ago[k] <= RECENT)
     :: else
     fi;
     d_step {
         for (k : 0 .. VOTERS - 1) { has_gap[k] = false; went_back[k] = false }
-        k = 0; built = 0
+        k = 0; built = 0; leader_broke = false; is_repeated = false
     }
 }
 
