@@ -59,8 +59,8 @@ int storage_open(const struct storage_options *options, struct storage **ret_sto
 void storage_close(struct storage *s);
 /* Whether somebody has deleted the files. Writes to them still succeed then, but nothing is stored. */
 bool storage_is_deleted(const struct storage *s);
-/* Renames the directory, so that the next storage_open makes a new one. Deletes the one that was set aside before.
- * Returns 0 or -errno. */
+/* Renames the directory, so that the next storage_open makes a new one. If the name is taken, a number comes before
+ * the suffix. Returns 0 or -errno. */
 #define STORAGE_ASIDE_SUFFIX ".former"
 int storage_set_aside(const struct storage *s);
 

@@ -138,10 +138,18 @@ void l1_evidence_below_record(const struct head_case *c, const struct member_hea
         bool has_no_origin = f->endpoint_state == L1_ENDPOINT_OTHER_CHAIN && f->endpoint_id == c->members->chain.l1_id;
         bool confirms = chain_record_epoch_on(c->record, &f->endpoint.confirmed) != NULL ||
                         chain_record_epoch_on(c->record, &f->node_l1.confirmed) != NULL;
-        if (went_back_to(c->record, m, &claimant->head) && share_head(own, &f->node_l1, next_origin) && !confirms &&
-            (f->l1_broke_at >= next_origin || has_no_origin))
+        /* A member that is on the chain again has used its report up: the record may have begun anew since. */
+        if (went_back_to(c->record, m, &claimant->head) && !chain_record_has(c->record, &m->head) &&
+            share_head(own, &f->node_l1, next_origin) && !confirms && (f->l1_broke_at >= next_origin || has_no_origin))
             v->witnesses |= 1u << i;
     }
+}
+
+bool l1_evidence_confirms_head(const struct head_case *c, const struct member_head *m)
+{
+    const struct block_id *head = chain_record_head(c->record);
+    const struct epoch *e = head != NULL ? chain_record_epoch_of(c->record, head->number) : NULL;
+    return e != NULL && hash_is_known(e->origin.hash) && view_confirms(c->record, view_of(c, m, e), e);
 }
 
 bool l1_evidence_lacks_next_origin(const struct head_case *c, const struct member_head *m)

@@ -57,21 +57,24 @@ static bool has_derived_another(const struct head_case *c, const struct member_h
            !chain_record_has(c->record, theirs);
 }
 
-/* An op-node that was restarted meanwhile was not seen to go back. Below the record, it cannot get the blocks either.
- */
+/* The head of an op-node that contradicts the chain, where no majority says so. One that was restarted meanwhile was
+ * not seen to go back, and looks like one that is still syncing. So it is named only if nobody confirms the chain. */
 static struct block_id find_unproven(const struct head_case *c, const struct head_verdict *verdict)
 {
-    struct block_id below = {0};
+    struct block_id behind = {0};
+    bool is_confirmed = false;
     for (const struct member_head *m = c->members->of; m < c->members->of + c->members->count; m++) {
         if (!m->counts || !m->answers || !hash_is_known(m->head.hash) || head_verdict_is_by_l1(verdict))
             continue;
-        if (placement_find(c, verdict, m) == PLACED_IN_DOUBT || l1_evidence_lacks_next_origin(c, m) ||
-            has_derived_another(c, m))
+        bool has_returned = c->has_stood_still && chain_record_gave_up(c->record, &m->safe_head) == REWIND_L1_REORG;
+        if (placement_find(c, verdict, m) == PLACED_IN_DOUBT || has_derived_another(c, m) || has_returned)
             return m->head;
-        if (m->head.number >= below.number && m->head.number < chain_record_first(c->record))
-            below = m->head;
+        is_confirmed |= l1_evidence_confirms_head(c, m);
+        if (m->head.number >= behind.number &&
+            (m->head.number < chain_record_first(c->record) || l1_evidence_lacks_next_origin(c, m)))
+            behind = m->head;
     }
-    return below;
+    return is_confirmed ? (struct block_id){0} : behind;
 }
 
 void move_head_judge(struct node *n, const struct leader_view *v, uint64_t now_ms)

@@ -256,7 +256,9 @@ static void on_healthd_worker(struct conductor *c, bool up)
             (void)conductor_send(c, ROLE_HEALTHD, MSG_HEALTH_QUESTION, 0, &c->question, -1);
         return;
     }
+    /* The next healthd counts from zero, so it could not show that L1 has changed since op-node went back. */
     c->node.health.left_count = 0;
+    c->place.went_back = c->place.went_back_from = (struct block_id){0};
     if (c->node.health.facts.endpoint_state != L1_ENDPOINT_NONE)
         c->node.health.facts.endpoint_state = L1_ENDPOINT_SILENT;
     /* The last health check still counts for a while (readiness_expires_ns), but the sequencer may start or stop. */

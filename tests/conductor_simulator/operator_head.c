@@ -12,6 +12,7 @@
 bool operator_is_needless(const struct world *w)
 {
     unsigned op_nodes = 0, endpoints = 0, half = world_count_voters(w) / 2;
+    uint64_t head_number = w->blocks[w->chain_head].id.number;
     bool is_origin_lost = !l1_has(w, w->l1.head, w->blocks[w->chain_head].origin);
     if (w->first_number > 0 && !block_is_good(w, block_at(w, w->chain_head, w->first_number - 1)))
         return false;
@@ -21,15 +22,19 @@ bool operator_is_needless(const struct world *w)
         op_nodes += !h->witness && h->opnode.hang_until_ms != NEVER;
         endpoints += h->endpoint.source != NULL && h->endpoint.network == NETWORK_RIGHT;
     }
-    return op_nodes > half || (is_origin_lost && endpoints > half);
+    /* An endpoint must confirm an earlier origin. */
+    bool has_good_origin = block_is_good(w, block_at(w, w->chain_head, earlier(w->first_number, head_number)));
+    return op_nodes > half || (is_origin_lost && has_good_origin && endpoints > half);
 }
 
 /* Unlike the conductors, the operator can look at the canonical L1: the block is good, and the next one is not. */
 static bool is_unproven(const struct world *w, const struct block_id *named)
 {
     uint32_t block = block_find(w, named->hash), first = w->chain_head;
-    if (!hash_is_known(named->hash) || block_is_ancestor(w, first, block))
+    if (!hash_is_known(named->hash) || block == first)
         return false;
+    if (block_is_ancestor(w, first, block)) /* L1 has returned to it */
+        return block_is_good(w, block) && !operator_is_needless(w);
     while (!block_is_ancestor(w, w->blocks[first].parent, block))
         first = w->blocks[first].parent;
     return block_is_good(w, block) && !block_is_good(w, first) && !operator_is_needless(w);
