@@ -17,8 +17,8 @@ static void list_origins(const struct chain_record *record, struct msg_question 
         q->first_origin = e->origin.number;
         q->origin_count++;
     }
-    for (size_t i = 0; i < q->origin_count; i++)
-        memcpy(q->origins[i], chain_record_epoch_back(record, q->origin_count - 1 - i)->origin.hash, HASH_SIZE);
+    for (size_t i = 0; i < q->origin_count && (e = chain_record_epoch_back(record, i)) != NULL; i++)
+        memcpy(q->origins[q->origin_count - 1 - i], e->origin.hash, HASH_SIZE);
 }
 
 /* A new L1 block, and any sign of a reorg. */
