@@ -446,6 +446,20 @@ static void going_back_below_the_record_is_used_up_by_the_rewind(void **state)
     assert_int_equal(find_evidence(), EVIDENCE_NONE);
 }
 
+/* The record begins anew above the block that they went back from, so their reports look like those of laggards. */
+static void op_nodes_that_are_on_the_chain_again_are_no_witnesses(void **state)
+{
+    (void)state;
+    report_back_to("BBB", DEEP);
+    history_move(record, make_block(125, 2), REWIND_L1_REORG);
+    history_extend(record, 126, 127, 2);
+    assert_true(chain_record_first(record) > HEAD_BLOCK);
+    members.of[0].head = make_block(127, 2);
+    assert_int_equal(find_evidence(), EVIDENCE_WENT_BACK); /* the other two are still a majority */
+    members.of[1].head = make_block(127, 2);
+    assert_int_equal(find_evidence(), EVIDENCE_NONE);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -473,6 +487,7 @@ int main(void)
         MEMBERS_TEST(it_ends_where_the_record_knows_the_next_origin),
         MEMBERS_TEST(op_nodes_that_lagged_may_have_left_from_below_the_record),
         MEMBERS_TEST(going_back_below_the_record_is_used_up_by_the_rewind),
+        MEMBERS_TEST(op_nodes_that_are_on_the_chain_again_are_no_witnesses),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -85,6 +85,29 @@ static void a_quiet_log_gets_its_snapshot(void **state)
     end(w);
 }
 
+/* raft would not send that snapshot to a server with an empty log. */
+static void the_first_entry_alone_gets_none(void **state)
+{
+    (void)state;
+    struct world *w = start(3, 0);
+    driver_limit_log(w->driver, 0, 0); /* so that one is always due */
+    advance(w, 10);
+    assert_int_equal(driver_view(w->driver).applied_index, 1);
+    assert_null(w->written);
+
+    advance(w, 2 * ET + 2);
+    answer_votes(w, 2);
+    uint64_t index, term;
+    struct entry *e = entry_new(ENTRY_COMMAND, 0, 1);
+    memset(entry_payload(e), 1, 1);
+    assert_int_equal(driver_propose(w->driver, w->now, e, &index, &term), 0);
+    settle(w);
+    acknowledge(w, 2, index);
+    assert_non_null(w->written);
+    assert_int_equal(w->written->index, index);
+    end(w);
+}
+
 /* ---- the disk ---- */
 
 static struct storage_event save(struct fixture *f, uint64_t index, size_t len)
@@ -197,11 +220,9 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
 #define T(name) cmocka_unit_test_setup_teardown(name, fixture_setup, fixture_teardown)
-        cmocka_unit_test(it_is_tried_again_later),
-        cmocka_unit_test(a_quiet_log_gets_its_snapshot),
-        T(the_log_goes_on_without_it),
-        T(an_old_log_file_makes_room_for_the_next),
-        T(the_next_log_file_makes_room_for_a_snapshot),
+        cmocka_unit_test(it_is_tried_again_later),         cmocka_unit_test(a_quiet_log_gets_its_snapshot),
+        cmocka_unit_test(the_first_entry_alone_gets_none), T(the_log_goes_on_without_it),
+        T(an_old_log_file_makes_room_for_the_next),        T(the_next_log_file_makes_room_for_a_snapshot),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -21,7 +21,8 @@
 
 static struct {
     struct node node;
-    struct membership latest;
+    struct membership latest, committed; /* committed.index 0: the latest one is committed */
+    peer_probe_fn on_probe;
     uint64_t term;
     bool leads;
     uint32_t silent; /* by place */
@@ -37,7 +38,7 @@ struct driver_view node_view(const struct node *n)
     return (struct driver_view){.state = f.leads ? RAFT_ROLE_LEADER : RAFT_ROLE_FOLLOWER,
                                 .term = f.term,
                                 .membership = &f.latest,
-                                .committed_membership = &f.latest};
+                                .committed_membership = f.committed.index != 0 ? &f.committed : &f.latest};
 }
 
 const struct membership *node_membership(const struct node *n)
@@ -116,8 +117,9 @@ bool peers_is_connected(const struct peers *p, uint64_t id)
 struct peer_probe *peer_probe_start(struct peers *p, const char *host_port, uint64_t timeout_ms, peer_probe_fn done,
                                     void *ctx)
 {
-    (void)p, (void)host_port, (void)timeout_ms, (void)done, (void)ctx;
-    return NULL;
+    (void)p, (void)host_port, (void)timeout_ms, (void)ctx;
+    f.on_probe = done;
+    return (struct peer_probe *)&f; /* anything but NULL */
 }
 
 void peer_probe_cancel(struct peer_probe *probe)
@@ -157,6 +159,7 @@ static void ask(enum member_verb verb, const char *id, bool is_forced)
         .verb = verb, .is_forced = is_forced, .deadline_mono_ns = clock_mono_ns() + 60 * SECOND_NS};
     struct chan_msg msg = {.type = MSG_MEMBER_OP, .request_id = 1, .body = &op, .body_len = sizeof op, .fd = -1};
     snprintf(op.id, sizeof op.id, "%s", id);
+    snprintf(op.addr, sizeof op.addr, "host:%d", id[0] - 'a' + 1);
     members_request(&f.node, &msg);
     for (uint64_t end = clock_mono_ns() + HEARTBEAT_NS; clock_mono_ns() < end;) /* the others must be heard once more */
         members_tick(&f.node, clock_mono_ns());
@@ -223,11 +226,51 @@ static void unless_it_is_forced(void **state)
     assert_int_equal(f.submitted, 1);
 }
 
+/* An earlier request has made "c" a voter, but no majority has stored that yet. */
+static void add_a_voter_again(void)
+{
+    f.committed = f.latest;
+    f.committed.members[2].role = MEMBER_SPARE;
+    f.latest.index = 15;
+    ask(MEMBER_ADD_VOTER, "c", false);
+    assert_non_null(f.on_probe);
+    f.on_probe(&f.node, 0, &(struct frame_hello){.raft_id = 3, .name = "c"}, NULL);
+    members_tick(&f.node, clock_mono_ns());
+    assert_int_equal(f.answers, 0);
+}
+
+static void a_job_waits_for_the_change_before_it(void **state)
+{
+    (void)state;
+    add_a_voter_again();
+    f.committed = f.latest;
+    members_on_view(&f.node);
+    assert_int_equal(f.answers, 1);
+    assert_int_equal(f.answer.rc, 0);
+    assert_int_equal(f.submitted, 0);
+}
+
+static void it_fails_if_that_change_is_not_committed_in_time(void **state)
+{
+    (void)state;
+    add_a_voter_again();
+    members_tick(&f.node, clock_mono_ns() + 60 * SECOND_NS);
+    assert_int_equal(f.answers, 1);
+    assert_int_equal(f.answer.rc, OC_EDEADLINE);
+    assert_string_equal(f.answer.text, "timed out enqueuing operation");
+}
+
 #define T(name) cmocka_unit_test_setup(name, setup)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {T(a_committed_change_is_told), T(a_lost_change_is_no_success),
-                                       T(a_majority_stays_alive), T(unless_it_is_forced)};
+    const struct CMUnitTest tests[] = {
+        T(a_committed_change_is_told),
+        T(a_lost_change_is_no_success),
+        T(a_majority_stays_alive),
+        T(unless_it_is_forced),
+        T(a_job_waits_for_the_change_before_it),
+        T(it_fails_if_that_change_is_not_committed_in_time),
+    };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

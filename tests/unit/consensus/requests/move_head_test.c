@@ -280,8 +280,10 @@ static void an_operator_is_told_the_highest_head_below_the_record(void **state)
 {
     static const uint64_t HEADS[] = {87, 91, 83};
     (void)state;
-    for (unsigned i = 0; i < 3; i++)
+    for (unsigned i = 0; i < 3; i++) {
         members.of[i].head = make_block(FIRST_BLOCK - 1, 1);
+        members.of[i].facts.node_l1 = make_view(FIRST_BLOCK / EPOCH_BLOCKS, 0, 1); /* the next origin, not the head's */
+    }
     assert_int_equal(look(10000), 0);
     assert_int_equal(node.head_watch.unproven.number, 0); /* they can be fed */
     for (unsigned i = 0; i < 3; i++)
@@ -293,6 +295,53 @@ static void an_operator_is_told_the_highest_head_below_the_record(void **state)
     members.of[1].is_heard = false;
     assert_int_equal(look(10000), 0);
     assert_block(node.head_watch.unproven, make_block(87, 1));
+}
+
+/* Nobody saw it go back, so it may just be syncing. */
+static void a_lagging_op_node_is_named_only_if_nobody_confirms_the_heads_origin(void **state)
+{
+    static const struct {
+        uint64_t head, confirmed_l1, want;
+    } rows[] = {
+        {91, 0, 91},   {91, 28, 91},   {91, 29, 0},  /* below the record */
+        {111, 0, 111}, {111, 28, 111}, {111, 29, 0}, /* at the end of an epoch */
+        {110, 0, 0},                                 /* no reorg of L1 ends there */
+    };
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        for (unsigned other = 0; other < 3; other += 2) { /* listed before it, and after it */
+            (void)setup(state);
+            members.of[1].head = make_block(rows[i].head, 1);
+            if (rows[i].confirmed_l1 != 0)
+                members.of[other].facts.node_l1 = make_view(rows[i].confirmed_l1, 0, 1);
+            assert_int_equal(look(10000), 0);
+            if (node.head_watch.unproven.number != rows[i].want)
+                fail_msg("row %zu, member %u", i, other);
+        }
+    }
+}
+
+static void an_op_node_that_went_back_is_named_although_another_confirms(void **state)
+{
+    (void)state;
+    SELF->facts.node_l1 = make_view(L1_HEAD, 0, 1);
+    member_goes_back(&members.of[1], 111);
+    assert_int_equal(look(10000), 0);
+    assert_block(node.head_watch.unproven, make_block(111, 1));
+}
+
+static void an_operator_is_told_after_a_minute_that_one_derives_blocks_that_l1_lost(void **state)
+{
+    static const enum rewind_reason REASONS[] = {REWIND_L1_REORG, REWIND_OPERATOR};
+    for (size_t i = 0; i < sizeof REASONS / sizeof REASONS[0]; i++) {
+        (void)setup(state);
+        history_move(record, make_block(111, 1), REASONS[i]);
+        SELF->head = members.of[2].head = members.of[1].facts.ancestor = make_block(111, 1);
+        members.of[1].head = members.of[1].safe_head = make_block(115, 1);
+        assert_int_equal(look(59999), 0);
+        assert_int_equal(node.head_watch.unproven.number, 0); /* it may not have noticed the reorg yet */
+        assert_int_equal(look(60000), 0);
+        assert_int_equal(node.head_watch.unproven.number, REASONS[i] == REWIND_L1_REORG ? 115 : 0);
+    }
 }
 
 static void with_a_proof_no_operator_is_needed(void **state)
@@ -461,6 +510,9 @@ int main(void)
         T(the_rewind_does_not_wait_for_a_leader_on_another_branch),
         T(an_operator_is_told_of_a_block_that_only_one_has_derived),
         T(an_operator_is_told_the_highest_head_below_the_record),
+        T(a_lagging_op_node_is_named_only_if_nobody_confirms_the_heads_origin),
+        T(an_op_node_that_went_back_is_named_although_another_confirms),
+        T(an_operator_is_told_after_a_minute_that_one_derives_blocks_that_l1_lost),
         T(with_a_proof_no_operator_is_needed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -309,6 +309,31 @@ static void test_an_idle_leader_does_not_go_by_words(void **state)
     assert_string_equal(page->servers[index].id, "b");
 }
 
+static void expect_when_idle(enum choose_class want, const char *id)
+{
+    unsigned index = 0;
+    assert_int_equal(choose_target(page, "self", &history, 1000, true, &index), want);
+    assert_string_equal(page->servers[index].id, id);
+}
+
+static void test_a_voter_on_another_branch_gets_its_turn(void **state)
+{
+    (void)state;
+    add("a", READY_OK, 100);
+    add("b", READY_OTHER_BRANCH, 90);
+    add("c", READY_UNHEALTHY, 100);
+    choose_note(&history.bad_leaders, "a", 500);
+    expect_when_idle(CHOOSE_FALLBACK, "c");
+    choose_note(&history.bad_leaders, "c", 600);
+    expect_when_idle(CHOOSE_LAST, "b");
+    choose_note(&history.bad_leaders, "b", 700);
+    expect_when_idle(CHOOSE_FALLBACK, "a");
+    page->servers[0].record.paused = 1;
+    choose_forget(&history.bad_leaders, "b");
+    expect_when_idle(CHOOSE_LAST, "b");
+    expect(CHOOSE_FALLBACK, "c"); /* a leader that sequences goes by the class alone */
+}
+
 static void test_priority_counts_until_it_fails(void **state)
 {
     (void)state;
@@ -330,6 +355,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_ready_before_near, setup, teardown),
         cmocka_unit_test_setup_teardown(test_classes, setup, teardown),
         cmocka_unit_test_setup_teardown(test_an_idle_leader_does_not_go_by_words, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_a_voter_on_another_branch_gets_its_turn, setup, teardown),
         cmocka_unit_test_setup_teardown(test_held_down_is_between, setup, teardown),
         cmocka_unit_test_setup_teardown(test_order, setup, teardown),
         cmocka_unit_test_setup_teardown(test_the_first_head, setup, teardown),

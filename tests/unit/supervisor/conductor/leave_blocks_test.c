@@ -1,6 +1,7 @@
 /* What op-node is told when it is not simply on the chain: resets, restarts and handovers, and blocks in parts. The
  * consensus head is 10. */
 #include "fixture.h"
+#include "supervisor/conductor/conductor_internal.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -109,6 +110,34 @@ static void test_dead_blocks_get_a_reset_until_they_are_left(void **state)
     go_back_to_7(NODE_NO); /* consensus has not heard of that yet */
     stay(5000, 7, NODE_NO);
     assert_int_equal(f->sent_count, 0);
+}
+
+static unsigned count_resets_at(uint64_t l1)
+{
+    f->sent_count = 0;
+    set_l1_head(l1);
+    stay(500, 10, NODE_NO);
+    return count_commands(NODE_CMD_RESET);
+}
+
+static void test_the_pause_between_resets_doubles(void **state)
+{
+    static const uint64_t PAUSES_L1_BLOCKS[] = {2, 4, 8, 16, 32, 64, 128, 128, 128};
+    uint64_t l1 = 50;
+    (void)state;
+    fake_place(f, PLACED_DEAD, 10);
+    assert_int_equal(count_resets_at(l1), 1);
+    for (size_t i = 0; i < sizeof PAUSES_L1_BLOCKS / sizeof PAUSES_L1_BLOCKS[0]; i++) {
+        l1 += PAUSES_L1_BLOCKS[i];
+        assert_int_equal(count_resets_at(l1 - 1), 0);
+        assert_int_equal(count_resets_at(l1), 1);
+    }
+    fake_place(f, PLACED_ON_CHAIN, 10);
+    assert_int_equal(count_resets_at(l1), 0);
+    fake_place(f, PLACED_DEAD, 10); /* the next reorg begins with the shortest pause */
+    assert_int_equal(count_resets_at(l1), 1);
+    assert_int_equal(count_resets_at(l1 + 1), 0);
+    assert_int_equal(count_resets_at(l1 + 2), 1);
 }
 
 static void test_a_stopped_conductor_resets_nothing(void **state)
@@ -377,6 +406,38 @@ static void test_a_new_healthd_gets_the_last_question(void **state)
     assert_int_equal(fake_take(f, MSG_HEALTH_QUESTION).body.question.first_origin, 45);
 }
 
+/* ---- what is forgotten ---- */
+
+static void test_bad_leaders_are_forgotten_when_the_head_goes_back(void **state)
+{
+    const struct choose_notes *bad = &f->c->choices.bad_leaders;
+    (void)state;
+    fake_add_server(f, "c", READY_OK);
+    fake_leadership(f, 2, false, "c"); /* "b" has built nothing */
+    assert_int_equal(bad->count, 1);
+    fake_set_head(f, 11);
+    stay(500, 11, NODE_NO);
+    assert_int_equal(bad->count, 1);
+    rewind_to_7();
+    assert_int_equal(bad->count, 0);
+}
+
+static void test_that_op_node_went_back_is_forgotten_when_healthd_ends(void **state)
+{
+    (void)state;
+    go_back_to_7(NODE_NO);
+    fake_place(f, PLACED_IN_DOUBT, 7);
+    stay(500, 7, NODE_NO);
+    assert_int_equal(f->record.went_back.number, 7);
+    assert_int_equal(f->record.went_back_from.number, 10);
+    fake_worker(f, ROLE_HEALTHD, false);
+    fake_worker(f, ROLE_HEALTHD, true);
+    f->more.left_count = 0;
+    stay(500, 7, NODE_NO);
+    assert_false(hash_is_known(f->record.went_back.hash));
+    assert_false(hash_is_known(f->record.went_back_from.hash));
+}
+
 #define TL(name) cmocka_unit_test_setup_teardown(name, setup_leader, teardown)
 #define TF(name) cmocka_unit_test_setup_teardown(name, setup_follower, teardown)
 
@@ -385,6 +446,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TF(test_no_reset_serves_to_find_out),
         TF(test_dead_blocks_get_a_reset_until_they_are_left),
+        TF(test_the_pause_between_resets_doubles),
         TF(test_a_stopped_conductor_resets_nothing),
         TL(test_a_leader_has_30_s_to_leave_them),
         TL(test_a_leader_on_dead_blocks_is_restarted_once_for_each_l1_head),
@@ -402,6 +464,8 @@ int main(void)
         TL(test_a_skip_of_l1_brings_the_blocks_back_early),
         TF(test_a_start_says_how_often_op_node_had_gone_back),
         TF(test_op_node_stays_foreign_until_healthd_has_asked_again),
+        TF(test_bad_leaders_are_forgotten_when_the_head_goes_back),
+        TF(test_that_op_node_went_back_is_forgotten_when_healthd_ends),
     };
     return cmocka_run_group_tests_name("leave blocks", tests, NULL, NULL);
 }
