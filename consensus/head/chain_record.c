@@ -187,6 +187,20 @@ static void note_given_up(struct chain_record *r, const struct proposal *p)
     }
 }
 
+/* A head that was given up is back, as when L1 returns to its old branch. So are the blocks below it. */
+static void take_back(struct chain_record *r, const struct block_id *head)
+{
+    size_t kept = 0;
+    if (chain_record_gave_up(r, head) == REWIND_NONE)
+        return;
+    for (size_t i = 0; i < r->given_up.count; i++) {
+        const struct given_up *g = series_at(&r->given_up, i);
+        if (g->block.number > head->number)
+            memmove(series_at(&r->given_up, kept++), g, sizeof *g);
+    }
+    r->given_up.count = kept;
+}
+
 void chain_record_apply(struct chain_record *r, const struct proposal *p)
 {
     struct block_id parent = {.number = p->block.number - 1};
@@ -198,8 +212,10 @@ void chain_record_apply(struct chain_record *r, const struct proposal *p)
     }
     if (p->evidence.kind == EVIDENCE_OPERATOR && !chain_record_has(r, &p->block))
         r->id = (struct chain_id){0}; /* the operator may have begun another chain */
-    if (p->kind >= PROPOSAL_ADOPT)
+    if (p->kind >= PROPOSAL_ADOPT) {
+        take_back(r, &p->block);
         note_given_up(r, p);
+    }
     if (p->record == NULL || p->block.number == 0) {
         go_to(r, &p->block);
         return;

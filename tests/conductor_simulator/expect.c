@@ -28,7 +28,8 @@ void describe(struct world *w)
         const struct host *h = &w->hosts[i];
         const struct opnode *o = &h->opnode;
         const struct sim_block *b = opnode_head(o);
-        world_log(w, h, "%s%s, op-node %s on %u (%u, parent %u, %s), safe %u, %u wait", h->absent ? "absent " : "",
+        world_log(w, h, "%s%s, op-node %s on %u (%u, parent %u, %s), safe %u, %u wait, sequencer %u",
+                  h->absent ? "absent " : "",
                   h->witness           ? "witness"
                   : h->sup_page.paused ? "paused"
                                        : "",
@@ -36,7 +37,7 @@ void describe(struct world *w)
                   !block_is_good(w, o->head) ? "dead"
                   : b->acked_ms != 0         ? "acknowledged"
                                              : "unknown to consensus",
-                  (unsigned)w->blocks[o->safe].id.number, o->pending_count);
+                  (unsigned)w->blocks[o->safe].id.number, o->pending_count, (unsigned)o->state);
         if (h->cons.up)
             world_log(w, h, "%s%s, head %u, placement %u, unproven %u, ready reason %u", h->lost ? "lost " : "",
                       h->cons_page.body.leader_ready ? "leader" : "follower", (unsigned)h->cons_page.body.head.number,
@@ -70,7 +71,7 @@ static uint64_t find_end_of_faults(struct world *w, uint64_t begin)
         if (h->cons.up && h->cons_page.body.placement == PLACED_DEAD && block_is_good(w, h->opnode.head))
             w->l1.believed_ms = later(begin, w->last_acked_ms) + LATE_MS;
     }
-    begin = later(begin, w->l1.believed_ms);
+    begin = later(begin, later(w->l1.believed_ms, w->operator.chose_ms));
     for (unsigned i = 0; i < w->host_count; i++)
         begin = later(begin, w->hosts[i].opnode.slow_until_ms);
     return begin;

@@ -6,6 +6,8 @@
 
 #define ANSWER_MS 5000
 #define STRANDED_MS 10000
+#define RETURNED_MS 70000
+#define CHOICES_MAX 4 /* later ones buy no time, so that a run ends */
 
 /* That a block was derived, only op-nodes can know. Of blocks that were never committed, the conductors know too
  * little. */
@@ -71,6 +73,23 @@ static bool is_stranded(const struct world *w, const struct host *leader)
            w->now_ms > w->last_acked_ms + STRANDED_MS;
 }
 
+static bool has_majority_on(const struct world *w, uint32_t block)
+{
+    unsigned count = 0;
+    for (const struct host *h = w->hosts; h < w->hosts + w->host_count; h++)
+        count += world_is_voter(h) && !h->lost && h->opnode.up && h->opnode.hang_until_ms != NEVER &&
+                 h->opnode.head == block;
+    return count > world_count_voters(w) / 2;
+}
+
+/* L1 has returned to blocks that were given up, and in a whole minute no majority has reported the same of them. */
+static bool has_returned(const struct world *w, const struct host *leader)
+{
+    return leader->opnode.up && leader->cons_page.body.placement == PLACED_DEAD &&
+           block_is_good(w, leader->opnode.head) && block_is_ancestor(w, w->chain_head, leader->opnode.head) &&
+           w->now_ms > w->last_acked_ms + RETURNED_MS && !has_majority_on(w, leader->opnode.head);
+}
+
 /* A new cluster does not begin below the newest block of all members. Only a standby has it, and cannot lead. */
 static bool is_standby_ahead(const struct world *w)
 {
@@ -98,12 +117,14 @@ void operator_choose_head(struct world *w)
     const struct block_id *unproven = find_unproven(w, &leader->cons_page.body.unproven);
     if (unproven != NULL)
         m.head = *unproven;
-    else if (!w->has_chain && leader->opnode.up && is_standby_ahead(w))
+    else if (has_returned(w, leader) || (!w->has_chain && leader->opnode.up && is_standby_ahead(w)))
         m.head = w->blocks[leader->opnode.head].id;
     else
         return;
     world_log(w, leader, "operator chooses block %" PRIu64 " as the head", m.head.number);
     w->forced_heads++;
+    if (w->forced_heads <= CHOICES_MAX)
+        w->operator.chose_ms = w->now_ms;
     w->operator.look_ms = w->now_ms + ANSWER_MS;
     channel_send(leader, RPC_TO_CONS, MSG_ADOPT_HEAD, ++leader->next_request_id, &m, sizeof m, -1);
 }
