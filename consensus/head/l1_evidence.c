@@ -1,5 +1,7 @@
 #include "consensus/head/l1_evidence.h"
 
+#include <stddef.h>
+
 /* Whether that view has this epoch's origin: it has confirmed it, or a later origin of the chain. */
 static bool view_confirms(const struct chain_record *r, const struct l1_view *view, const struct epoch *e)
 {
@@ -55,11 +57,29 @@ static void find_by_hash(const struct head_case *c, const struct l1_view *claim,
     v->must_wait = !is_current;
 }
 
+/* An endpoint that claims too high a head makes all others look stuck. If it agrees with them, they do not need it. */
+static void find_without(const struct head_case *c, const struct member_head *claimant, struct head_verdict *v)
+{
+    const struct l1_view *claim = member_heads_endpoint(c->members, claimant);
+    if (claim == NULL || claim->head.number < c->members->l1_number || !hash_is_known(claim->instead))
+        return;
+    struct member_heads others = *c->members;
+    struct head_case without = *c;
+    ptrdiff_t position = claimant - c->members->of;
+    others.of[position].is_heard = false;
+    member_heads_weigh(&others, c->record);
+    without.members = &others;
+    find_by_hash(&without, claim, v);
+    v->witnesses &= ~(1u << position);
+}
+
 void l1_evidence_by_hash(const struct head_case *c, const struct member_head *claimant, struct head_verdict *v)
 {
     find_by_hash(c, &claimant->facts.endpoint, v);
     if (!member_heads_are_majority(c->members, v->witnesses))
         find_by_hash(c, &claimant->facts.node_l1, v);
+    if (!member_heads_are_majority(c->members, v->witnesses))
+        find_without(c, claimant, v);
 }
 
 /* ---- by the sequencer ---- */

@@ -9,8 +9,7 @@
 #include "shared/ipc/chan.h"
 
 #define EXPORTS_IN_FLIGHT_MAX 4
-/* A batch ends when it has reached one of these. */
-#define EXPORT_BLOCKS_MAX 64
+/* A batch ends when it has reached this, or EXPORT_BLOCKS_MAX. */
 #define EXPORT_BYTES_MAX ((uint64_t)8 << 20)
 
 struct node;

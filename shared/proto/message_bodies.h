@@ -109,6 +109,8 @@ struct msg_export {
     uint32_t reserved;
 };
 
+#define EXPORT_BLOCKS_MAX 64 /* kept blocks in one export */
+
 struct msg_export_result {
     int32_t rc;
     uint32_t head_valid; /* 0: no head yet, no fd */

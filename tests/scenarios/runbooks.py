@@ -408,6 +408,21 @@ def new_addresses_all_at_once(s):
     assert len(members(kept)) == 3
 
 
+@scenario(sim=["--sim=safe_after_blocks=4000", "--sim=no_sync=1"], block_time_ms=50)
+def a_forced_cluster_gives_lost_blocks_back(s):
+    """The survivor's client has lost 300 blocks. Only the start waits for the node's turn, not each batch."""
+    s.wait_moving(330, 90)
+    survivor = s.c.wait_sequencer()
+    for n in [*s.others(survivor), survivor]:  # the leader last, or the others would go on without it
+        n.kill_tree()
+    force_new_cluster(s, survivor)
+    s.node_sim = {s.c.nodes.index(survivor): ["--lose-blocks=300"]}
+    s.start(survivor)
+    survivor.wait_leading()
+    ctl(survivor, "resume")
+    cl.wait_for(survivor.sequencing, 60, "the sequencer")  # five turns would take 80 s at least
+
+
 @scenario(nodes=5, form=False)
 def majority_lost_for_good(s):
     """Two of three machines are lost for good. The survivor becomes a new cluster and goes on from its last block, and

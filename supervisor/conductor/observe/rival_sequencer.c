@@ -142,6 +142,15 @@ uint64_t rival_turn_begins_ns(const struct conductor *c)
     return c->now_ns + rival_turn_wait_ms(c->opts->server_id, c->io.wall_ms(c->io.ctx)) * MS_NS;
 }
 
+/* Then the next command only brings blocks, and starts nothing. So it need not wait for a turn. */
+static bool is_far_behind(const struct conductor *c)
+{
+    uint64_t number = c->node.health.unsafe_head.number, head = c->lead.last.head.number;
+    if (c->permit.left_number > number) /* op-node's head is reported late */
+        number = c->permit.left_number - 1;
+    return c->lead.last.head_valid && head > number + EXPORT_BLOCKS_MAX && readiness_can_catch_up(c);
+}
+
 uint64_t rival_start_waits_ns(const struct conductor *c)
 {
     if (c->rival.manual_number > 0 && c->now_ns < c->rival.manual_ns + RIVAL_LIVES_NS)
@@ -156,7 +165,9 @@ uint64_t rival_start_waits_ns(const struct conductor *c)
     uint64_t ends_ns = rival_search_ends_ns(c, c->now_ns);
     if (!c->lead.last.head_valid)
         ends_ns = max_ns(ends_ns, first_watch_ends_ns(c));
-    return ends_ns > c->now_ns ? ends_ns : rival_turn_begins_ns(c);
+    if (ends_ns > c->now_ns)
+        return ends_ns;
+    return is_far_behind(c) ? 0 : rival_turn_begins_ns(c);
 }
 
 /* Whether a member of this cluster may have built op-node's new blocks. A silent member may still be sequencing, unless
@@ -167,7 +178,8 @@ static bool may_be_ours(const struct conductor *c)
     /* While consensus refuses op-node's blocks, only foreign blocks can raise op-node's head. */
     bool is_refused =
         rival_may_own_sequencer(c) && c->rival.refused_ns != 0 && c->now_ns < c->rival.refused_ns + RIVAL_WATCH_NS;
-    bool ours = c->sequencer.state > SEQUENCER_IDLE && !is_refused;
+    bool is_fed = c->work.is_partial && c->node.health.unsafe_head.number < c->view.head.number;
+    bool ours = (c->sequencer.state > SEQUENCER_IDLE && !is_refused) || is_fed;
     bool is_beyond =
         c->view.head_valid && c->node.health.unsafe_head.number > c->view.head.number && !leadership_is_elsewhere(c);
     for (const struct page_server *s = NULL; (s = conductor_next_other(c, s)) != NULL;)

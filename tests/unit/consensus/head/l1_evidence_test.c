@@ -125,6 +125,18 @@ static void an_endpoint_that_hangs_on_the_old_branch_has_no_veto(void **state)
     assert_int_equal(members_judge((struct head_case){0}).evidence.kind, EVIDENCE_L1_HASH);
 }
 
+static void an_endpoint_that_agrees_and_claims_too_high_a_head_has_no_veto(void **state)
+{
+    (void)state;
+    (void)judge_l1("RRR");
+    members.of[2].facts.endpoint.head.number += 100;
+    const struct head_verdict v = members_judge((struct head_case){0});
+    assert_int_equal(v.evidence.kind, EVIDENCE_L1_HASH);
+    assert_false(v.must_wait);
+    members.of[1].is_heard = false; /* the one that is left may really hang */
+    assert_int_equal(members_judge((struct head_case){0}).evidence.kind, EVIDENCE_NONE);
+}
+
 static void the_evidence_names_those_who_count(void **state)
 {
     static const uint64_t WITNESSES[CLUSTER_SERVERS_MAX] = {2, 4, 6};
@@ -467,6 +479,7 @@ int main(void)
         MEMBERS_TEST(nothing_less_is_a_proof),
         MEMBERS_TEST(witnesses_that_all_lack_the_newest_block_must_wait),
         MEMBERS_TEST(an_endpoint_that_hangs_on_the_old_branch_has_no_veto),
+        MEMBERS_TEST(an_endpoint_that_agrees_and_claims_too_high_a_head_has_no_veto),
         MEMBERS_TEST(the_evidence_names_those_who_count),
         MEMBERS_TEST(an_endpoint_below_an_origin_of_the_chain_is_stuck),
         MEMBERS_TEST(l1_can_return_to_its_old_branch),
