@@ -63,7 +63,7 @@ static bool is_stranded(const struct world *w, const struct host *leader)
 {
     for (const struct host *h = w->hosts; h < w->hosts + w->host_count; h++) {
         const struct opnode *o = &h->opnode;
-        bool can_sequence = world_is_voter(h) && o->up && o->hang_until_ms != NEVER && o->refuse_until_ms != NEVER;
+        bool can_sequence = world_is_voter(h) && !h->lost && o->up && o->hang_until_ms != NEVER && o->refuse_until_ms != NEVER;
         if (can_sequence &&
             !(o->follows_source && h->cons_page.body.placement == PLACED_DEAD && o->next_origin != L1_NONE &&
               w->l1.blocks[o->next_origin].parent == o->origin && !block_is_good(w, o->head)))
@@ -123,6 +123,7 @@ void operator_choose_head(struct world *w)
         return;
     world_log(w, leader, "operator chooses block %" PRIu64 " as the head", m.head.number);
     w->forced_heads++;
+    w->was_resumed |= !w->has_chain; /* a first head ends the pause of a new cluster */
     if (w->forced_heads <= CHOICES_MAX)
         w->operator.chose_ms = w->now_ms;
     w->operator.look_ms = w->now_ms + ANSWER_MS;

@@ -117,12 +117,16 @@ void world_empty_disk(struct host *h)
 {
     struct world *w = h->world;
     world_log(w, h, "has an empty disk");
-    if (h->lost_id != 0)
-        sim_disk_free(&h->lost_disk);
-    h->lost_disk = h->storage.disk;
-    if (h->lost_disk.jobs == NULL)
-        h->lost_disk.jobs_end = &h->lost_disk.jobs;
-    h->lost_id = h->raft_id;
+    if (h->lost_id != 0 && h->storage.disk.log.last == 0) { /* the disk before it is the one that counts */
+        sim_disk_free(&h->storage.disk);
+    } else {
+        if (h->lost_id != 0)
+            sim_disk_free(&h->lost_disk);
+        h->lost_disk = h->storage.disk;
+        if (h->lost_disk.jobs == NULL)
+            h->lost_disk.jobs_end = &h->lost_disk.jobs;
+        h->lost_id = h->raft_id;
+    }
     h->raft_id += HOSTS_MAX;
     sim_disk_init(&h->storage.disk, &w->dice);
     h->storage.disk.delay_ms_max = h->lost_disk.delay_ms_max;

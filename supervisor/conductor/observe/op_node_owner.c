@@ -4,6 +4,7 @@ struct ownership op_node_owner_find(const struct chain_facts *own, const struct 
                                     const char *self_id, const char *leader_id)
 {
     struct ownership o = {.reason = READY_OK, .may_command = true};
+    bool is_doubted = false, is_backed = false; /* its chain, by another member's */
     if (chain_id_differs(&page->chain, &own->chain))
         return (struct ownership){.reason = READY_OTHER_CHAIN};
     if (strcmp(leader_id, self_id) == 0)
@@ -16,10 +17,13 @@ struct ownership op_node_owner_find(const struct chain_facts *own, const struct 
         if (is_shared)
             o.reason = READY_SHARED_NODE;
         /* A node that has just started hears of the leader before it hears the leader's report, and knows the chain. */
-        bool may_be_foreign = !chain_id_is_known(&page->chain) && chain_id_differs(&theirs->chain, &own->chain);
         bool is_unheard = own->node_id != 0 && s->record_age_ms == UINT64_MAX;
-        if (strcmp(s->id, leader_id) == 0 && (is_shared || may_be_foreign || is_unheard))
+        if (strcmp(s->id, leader_id) == 0 && (is_shared || is_unheard))
             o.may_command = false;
+        is_doubted |= chain_id_differs(&theirs->chain, &own->chain);
+        is_backed |= chain_id_is_known(&theirs->chain) && !chain_id_differs(&theirs->chain, &own->chain);
     }
+    if (!chain_id_is_known(&page->chain) && is_doubted && !is_backed)
+        o.may_command = false;
     return o;
 }

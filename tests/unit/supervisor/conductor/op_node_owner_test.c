@@ -25,6 +25,7 @@ static void test_the_table(void **state)
         {"does not say its chain", "b", 10, 0, 10, 1, 2, 0, READY_OK, true},
         {"the leader's is foreign", "b", 10, 10, 11, 1, 2, 0, READY_OK, true},
         {"differs from the leader's, and nobody knows more", "b", 0, 11, 10, 1, 2, 0, READY_OK, false},
+        {"differs from a follower's, and the leader has none", "c", 0, 11, 10, 1, 2, 0, READY_OK, false},
         {"the leader's", "b", 10, 10, 10, 1, 1, 0, READY_SHARED_NODE, false},
         {"shared, and leads", "a", 10, 10, 10, 1, 1, 0, READY_OK, true},
         {"shared with a follower", "c", 10, 10, 10, 1, 1, 0, READY_SHARED_NODE, true},
