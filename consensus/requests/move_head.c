@@ -74,7 +74,9 @@ static struct block_id find_unproven(const struct head_case *c, const struct hea
             (m->head.number < chain_record_first(c->record) || l1_evidence_lacks_next_origin(c, m)))
             behind = m->head;
     }
-    return is_confirmed ? (struct block_id){0} : behind;
+    if (is_confirmed)
+        return (struct block_id){0};
+    return behind;
 }
 
 void move_head_judge(struct node *n, const struct leader_view *v, uint64_t now_ms)

@@ -50,7 +50,8 @@ class PeerTest(unittest.TestCase):
         executables = dict.fromkeys(peer.SIDES, self.executable)
         with mock.patch.object(peer, "counts", lambda quick: {"1 KB": 3}), \
                 mock.patch.object(peer.traffic, "wrk", ask_once):
-            peer.commit_rounds(self.figures, self.build / "bench", self.dir, executables, quick=True)
+            peer.commit_rounds(self.figures, self.build / "bench", self.dir, executables, quick=True,
+                               only_commits=False)
         for side in peer.SIDES:
             self.assertGreater(self.figures.get(f"{side}: commit json 1 KB p50"), 0)
 

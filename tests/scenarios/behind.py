@@ -75,10 +75,10 @@ def new_leader_60_blocks_behind(s):
     take_over_behind(s, 60, 10)
 
 
-@scenario(block_time_ms=100, flags=["--healthcheck.unsafe-interval=60", "--raft.keep-bytes=0"])
+@scenario(block_time_ms=100, flags=["--healthcheck.unsafe-interval=60", "--raft.max-level=2"])
 def behind_by_more_than_the_window(s):
-    """The new leader's op-node lacks blocks that the conductors no longer keep. Its node cannot sequence, says so, and
-    gives leadership back at once."""
+    """The new leader's op-node lacks blocks that the conductors no longer keep: at level 2, they have only the window.
+    Its node cannot sequence, says so, and gives leadership back at once."""
     lead = s.c.wait_sequencer()
     target, third = s.others(lead)
     s.fall_behind(target, 70)

@@ -117,6 +117,7 @@ def op_node_of_another_chain(s):
     try:
         point_at(s, wrong, node_port, el_port)
         s.wait_reason(wrong, "other_chain")
+        s.wait_seen(wrong, "other_chain")
         assert "another chain" in lead.ctl("doctor", code=4)
         s.cost("an operator makes it leader", lambda: s.transfer(lead, wrong),
                lambda: (time.sleep(1), s.c.wait_sequencer(20, not_this=wrong)), 10)

@@ -211,8 +211,13 @@ def restored_member(c, node):
 
 
 def commands(bin_dir):
-    with support.running_cluster(bin_dir, block_time_ms=500, payload_bytes=2000) as c:
-        node = next(n for n in c.nodes if n is not c.wait_leader())
+    with support.running_cluster(bin_dir, block_time_ms=500, payload_bytes=2000, flags=["--raft.max-level=2"]) as c:
+        c.flags.clear()  # a cluster that has used level 3 stays there, so one node holds it back all the time
+        node = c.nodes[0]
+        for other in c.nodes[1:]:
+            other.stop()
+            other.start()
+            wait_ready(other)
         restart(node, "--rpc.allowed-origins=http://localhost:3000, HTTPS://Dashboard.example:443/",
                 "--raft.max-level=1", *LARGE_VALUES)
         wait_ready(node)

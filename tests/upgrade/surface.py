@@ -72,7 +72,7 @@ def declared(tree, bin_dir):
         spellings = (option, *re.findall(r"also (-\w)\)", words))
         facts |= {f"option {spelling} of {name}" for spelling in spellings for name in names.split(", ")}
     installer = run(tree / "packaging/install", "--help").stdout
-    facts |= {f"installer {option}" for option in re.findall(r"^  (?:sudo \S+ )?(--[a-z-]+)", installer, re.M)}
+    facts |= {f"installer {option}" for option in re.findall(r"^  (?:sudo \S+ )?(--[a-z0-9-]+)", installer, re.M)}
     alerts = (tree / "packaging/prometheus/op-conductor-alerts.yml").read_text()
     return facts | {f"alert {name}" for name in re.findall(r"alert: (\w+)", alerts)}
 
