@@ -262,10 +262,10 @@ def refused_blocks_and_an_operator(s):
     refuse_a_block(s, recover)
 
 
-@scenario(block_time_ms=100, flags=["--raft.keep-bytes=0"])
+@scenario(block_time_ms=100, flags=["--raft.max-level=2"])
 def all_clients_lost_too_many_blocks(s):
-    """All execution clients lose 150 blocks at once, more than the conductors may keep. `doctor` says so, and an operator gives
-    them up."""
+    """All execution clients lose 150 blocks at once, more than the conductors keep at level 2. `doctor` says so,
+    and an operator gives them up."""
     s.wait_moving(170, 60)
 
     def recovered():

@@ -7,8 +7,7 @@ enum choose_class decide_choose_target(const struct conductor *c, struct msg_tra
 {
     unsigned index = 0;
     bool sequences = c->sequencer.state == SEQUENCER_RUNS && c->place.placement != PLACED_DEAD;
-    /* An op-node that is ahead cannot start at all, so any that is on the head does better. */
-    bool is_idle = leadership_is_ours(c) && !sequences && c->permit.state != PERMIT_HELD && c->ahead_failures == 0 &&
+    bool is_idle = leadership_is_ours(c) && !sequences && c->permit.state != PERMIT_HELD &&
                    c->operators.pause == PAUSE_NONE && !c->operators.stopped;
     enum choose_class class = choose_target(&c->view, c->opts->server_id, &c->choices, c->now_ns, is_idle, &index);
     if (class != CHOOSE_NONE) {
