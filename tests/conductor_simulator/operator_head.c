@@ -44,17 +44,19 @@ static bool is_unproven(const struct world *w, const struct block_id *named)
 
 /* The leader names one op-node's head. If that is dead too, the operator looks at the others. If all are, it is a step
  * in the right direction. */
-static const struct block_id *find_unproven(const struct world *w, const struct block_id *named)
+static struct block_id find_unproven(const struct world *w, struct block_id named)
 {
-    const struct block_id *best = NULL;
-    if (!hash_is_known(named->hash) || is_unproven(w, named))
-        return hash_is_known(named->hash) ? named : NULL;
+    struct block_id best = {0};
+    if (!hash_is_known(named.hash) || is_unproven(w, &named))
+        return named;
     for (const struct host *h = w->hosts; h < w->hosts + w->host_count; h++) {
-        const struct block_id *head = &w->blocks[h->opnode.head].id;
-        if (h->opnode.up && is_unproven(w, head) && (best == NULL || head->number > best->number))
+        const struct block_id head = w->blocks[h->opnode.head].id;
+        if (h->opnode.up && is_unproven(w, &head) && (!hash_is_known(best.hash) || head.number > best.number))
             best = head;
     }
-    return best == NULL && !block_is_good(w, block_find(w, named->hash)) && !operator_is_needless(w) ? named : best;
+    if (!hash_is_known(best.hash) && !block_is_good(w, block_find(w, named.hash)) && !operator_is_needless(w))
+        return named;
+    return best;
 }
 
 /* In follow mode, only a restart makes op-node forget a next origin that L1 has lost. It matters if no other op-node
@@ -63,7 +65,8 @@ static bool is_stranded(const struct world *w, const struct host *leader)
 {
     for (const struct host *h = w->hosts; h < w->hosts + w->host_count; h++) {
         const struct opnode *o = &h->opnode;
-        bool can_sequence = world_is_voter(h) && !h->lost && o->up && o->hang_until_ms != NEVER && o->refuse_until_ms != NEVER;
+        bool can_sequence =
+            world_is_voter(h) && !h->lost && o->up && o->hang_until_ms != NEVER && o->refuse_until_ms != NEVER;
         if (can_sequence &&
             !(o->follows_source && h->cons_page.body.placement == PLACED_DEAD && o->next_origin != L1_NONE &&
               w->l1.blocks[o->next_origin].parent == o->origin && !block_is_good(w, o->head)))
@@ -114,9 +117,9 @@ void operator_choose_head(struct world *w)
         opnode_kill(&leader->opnode, 500, 0);
         return;
     }
-    const struct block_id *unproven = find_unproven(w, &leader->cons_page.body.unproven);
-    if (unproven != NULL)
-        m.head = *unproven;
+    const struct block_id unproven = find_unproven(w, leader->cons_page.body.unproven);
+    if (hash_is_known(unproven.hash))
+        m.head = unproven;
     else if (has_returned(w, leader) || (!w->has_chain && leader->opnode.up && is_standby_ahead(w)))
         m.head = w->blocks[leader->opnode.head].id;
     else
