@@ -73,6 +73,10 @@ static int fit_log(struct storage *s, const struct snapshot *snapshot, const str
     if (is_empty && covered == 0 && s->identity.has_log)
         return storage_report(s, OC_ECORRUPT, "%s: the log is gone, although this server took part in a cluster",
                               s->dir);
+    /* It may have crashed between joining a cluster and its first entry. That cluster may be gone, and the id would
+     * shut the candidates of the next one out. */
+    if (is_empty && covered == 0)
+        memset(s->identity.id.cluster_id, 0, CLUSTER_ID_BYTES);
     if (is_empty && s->segments.count == 0)
         return 0;
     bool differs = snapshot != NULL && covered >= s->first_index && covered - s->first_index < s->entry_count &&

@@ -187,15 +187,20 @@ static void note_given_up(struct chain_record *r, const struct proposal *p)
     }
 }
 
-/* A head that was given up is back, as when L1 returns to its old branch. So are the blocks below it. */
+/* A head that was given up is back, as when L1 returns to its old branch. So are the blocks below it. Nor does the
+ * proof still hold against those above it that the same reorg took. */
 static void take_back(struct chain_record *r, const struct block_id *head)
 {
     size_t kept = 0;
+    uint64_t next = 0; /* of the blocks that went with the head */
     if (chain_record_gave_up(r, head) == REWIND_NONE)
         return;
     for (size_t i = 0; i < r->given_up.count; i++) {
         const struct given_up *g = series_at(&r->given_up, i);
-        if (g->block.number > head->number)
+        bool went_with_it =
+            g->reason == REWIND_L1_REORG && (block_id_equal(&g->block, head) || g->block.number == next);
+        next = went_with_it ? g->block.number + 1 : 0;
+        if (g->block.number > head->number && !went_with_it)
             memmove(series_at(&r->given_up, kept++), g, sizeof *g);
     }
     r->given_up.count = kept;

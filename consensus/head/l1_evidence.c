@@ -135,8 +135,7 @@ void l1_evidence_by_sequencer(const struct head_case *c, const struct member_hea
 
 /* ---- below the record ---- */
 
-/* Whether the record cannot say which origin the block above this one has. */
-static bool is_below_record(const struct chain_record *r, const struct block_id *block)
+bool l1_evidence_is_below_record(const struct chain_record *r, const struct block_id *block)
 {
     const struct epoch *e = chain_record_epoch_of(r, block->number + 1);
     return chain_record_head(r) != NULL && block->number < chain_record_head(r)->number &&
@@ -147,7 +146,7 @@ void l1_evidence_below_record(const struct head_case *c, const struct member_hea
 {
     const struct l1_view *own = &claimant->facts.node_l1;
     uint64_t next_origin = claimant->origin.number + 1;
-    if (!is_below_record(c->record, &claimant->head) || is_stuck(c, own))
+    if (!l1_evidence_is_below_record(c->record, &claimant->head) || is_stuck(c, own))
         return;
     *v = (struct head_verdict){.evidence = {.kind = EVIDENCE_WENT_BACK, .lost.number = next_origin, .found = own->head},
                                .reason = REWIND_L1_REORG,
@@ -184,5 +183,5 @@ bool l1_evidence_lacks_next_origin(const struct head_case *c, const struct membe
 bool l1_evidence_may_explain(const struct head_case *c, const struct member_head *m)
 {
     return went_back_to(c->record, m, &m->head) &&
-           (is_below_record(c->record, &m->head) || l1_evidence_lacks_next_origin(c, m));
+           (l1_evidence_is_below_record(c->record, &m->head) || l1_evidence_lacks_next_origin(c, m));
 }

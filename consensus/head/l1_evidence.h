@@ -25,6 +25,8 @@ void l1_evidence_by_hash(const struct head_case *c, const struct member_head *cl
 void l1_evidence_by_sequencer(const struct head_case *c, const struct member_head *claimant, struct head_verdict *v);
 void l1_evidence_below_record(const struct head_case *c, const struct member_head *claimant, struct head_verdict *v);
 
+/* Whether the record cannot say which origin the block above this one has. */
+bool l1_evidence_is_below_record(const struct chain_record *r, const struct block_id *block);
 /* Whether this member has seen the origin of the consensus head on L1. */
 bool l1_evidence_confirms_head(const struct head_case *c, const struct member_head *member);
 /* Whether the block above this member's head begins an epoch whose origin the member has not seen on L1. */

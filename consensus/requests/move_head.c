@@ -58,7 +58,8 @@ static bool has_derived_another(const struct head_case *c, const struct member_h
 }
 
 /* The head of an op-node that contradicts the chain, where no majority says so. One that was restarted meanwhile was
- * not seen to go back, and looks like one that is still syncing. So it is named only if nobody confirms the chain. */
+ * not seen to go back, and looks like one that is still syncing. One that stays on blocks that were given up may be
+ * stuck, or L1 has returned to them. So these are named only if nobody confirms the chain. */
 static struct block_id find_unproven(const struct head_case *c, const struct head_verdict *verdict)
 {
     struct block_id behind = {0};
@@ -66,12 +67,14 @@ static struct block_id find_unproven(const struct head_case *c, const struct hea
     for (const struct member_head *m = c->members->of; m < c->members->of + c->members->count; m++) {
         if (!m->counts || !m->answers || !hash_is_known(m->head.hash) || head_verdict_is_by_l1(verdict))
             continue;
+        enum placement placement = placement_find(c, verdict, m);
         bool has_returned = c->has_stood_still && chain_record_gave_up(c->record, &m->safe_head) == REWIND_L1_REORG;
-        if (placement_find(c, verdict, m) == PLACED_IN_DOUBT || has_derived_another(c, m) || has_returned)
+        if (placement == PLACED_IN_DOUBT || placement == PLACED_TOO_DEEP || has_derived_another(c, m) || has_returned)
             return m->head;
         is_confirmed |= l1_evidence_confirms_head(c, m);
         if (m->head.number >= behind.number &&
-            (m->head.number < chain_record_first(c->record) || l1_evidence_lacks_next_origin(c, m)))
+            (m->head.number < chain_record_first(c->record) || l1_evidence_lacks_next_origin(c, m) ||
+             (placement == PLACED_DEAD && c->has_stood_still)))
             behind = m->head;
     }
     if (is_confirmed)

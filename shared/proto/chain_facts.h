@@ -113,6 +113,7 @@ struct evidence {
 enum placement {
     PLACED_ON_CHAIN,  /* at the head, below it, or on a block that consensus has not heard of yet */
     PLACED_IN_DOUBT,  /* it went back to the end of an epoch, and nothing shows yet whether L1 still has the next one */
+    PLACED_TOO_DEEP,  /* as IN_DOUBT, but below the record: a new block there would show nothing */
     PLACED_LEFT,      /* it is below blocks that must go */
     PLACED_DOOMED,    /* on a block that must go, and has not gone yet */
     PLACED_DEAD,      /* on a block that was given up because of L1 */

@@ -81,7 +81,7 @@ void conductor_refresh_view(struct conductor *c)
     if (!c->view.head_valid)
         return;
     if (!had_head || !block_id_equal(&before, &c->view.head))
-        c->progress_ns = c->now_ns;
+        c->progress_ns = c->head_moved_ns = c->now_ns;
     if (had_head && c->view.head.number < before.number) /* who failed on the old head may do well on this one */
         c->choices.bad_leaders.count = 0;
     c->lead.last.head_valid = 1;

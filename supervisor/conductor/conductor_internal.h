@@ -128,7 +128,8 @@ struct conductor {
     const struct page_reader *page; /* consensus's status page */
     struct page_consensus view;     /* its latest contents */
     bool view_valid;
-    uint64_t progress_ns; /* when the consensus head last moved, leadership was won or the sequencer started */
+    uint64_t head_moved_ns; /* when the consensus head last moved */
+    uint64_t progress_ns;   /* when the consensus head last moved, leadership was won or the sequencer started */
 
     struct leadership lead;
     struct operators operators;

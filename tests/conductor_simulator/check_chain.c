@@ -80,6 +80,8 @@ void check_head_moved(struct host *h, uint64_t index, struct entry *e)
     if (!block_id_equal(id, &w->blocks[head].id))
         world_fail(w, "%s adopts a block that was never sealed", h->options.server_id);
     check_one_cluster(h);
+    if (p.kind == PROPOSAL_NAME_CHAIN && chain_id_is_known(&p.chain) && w->named_ms == 0)
+        w->named_ms = w->now_ms;
     if (w->has_chain && head == before)
         return;
     bool is_commit = p.kind == PROPOSAL_EXTEND || p.kind == PROPOSAL_REPLACE;

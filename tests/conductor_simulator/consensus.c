@@ -108,6 +108,8 @@ static void start_driver(struct host *h)
     io.changed = on_changed;
     snprintf(options.self_address, sizeof options.self_address, "%s@%s", h->options.server_id, n->advertised);
     sim_disk_recover(&h->storage.disk, &recovered, &entries);
+    if (recovered.snapshot == NULL && recovered.entry_count == 0) /* as storage_recover does */
+        memset(h->storage.identity.cluster_id, 0, CLUSTER_ID_BYTES);
     for (unsigned i = 0; i < recovered.entry_count; i++)
         n->has_logged_block |= entry_type(recovered.entries[i]) == ENTRY_COMMAND;
     int rc = driver_open(&options, &io, &n->driver);

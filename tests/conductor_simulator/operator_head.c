@@ -9,11 +9,38 @@
 #define RETURNED_MS 70000
 #define CHOICES_MAX 4 /* later ones buy no time, so that a run ends */
 
-/* That a block was derived, only op-nodes can know. Of blocks that were never committed, the conductors know too
- * little. */
+static bool can_sequence(const struct host *h)
+{
+    const struct opnode *o = &h->opnode;
+    return world_is_voter(h) && !h->lost && o->up && o->hang_until_ms != NEVER && o->refuse_until_ms != NEVER;
+}
+
+/* L1 has returned to that block before op-node left it. */
+static bool has_stayed_behind(const struct world *w, uint32_t block)
+{
+    return w->blocks[block].was_given_up && block_is_good(w, block) && !block_is_ancestor(w, block, w->chain_head);
+}
+
+/* Most op-nodes never saw that fork, so their L1 did not break. And the canonical block came too late to be the origin
+ * of a block in place of the first dead one. Then going back looks like a crash beside a slow endpoint. */
+static bool leaves_no_trace(const struct world *w)
+{
+    uint32_t first = w->chain_head;
+    while (!l1_has(w, w->l1.head, w->blocks[w->blocks[first].parent].origin))
+        first = w->blocks[first].parent;
+    uint32_t origin = w->blocks[first].origin;
+    for (uint32_t i = 0; i < w->l1.moment_count; i++)
+        if (l1_has(w, w->l1.moments[i].head, origin))
+            return false;
+    return w->l1.blocks[l1_at(w, w->l1.head, w->l1.blocks[origin].number)].time_ms > w->blocks[first].slot_ms;
+}
+
+/* That a block was derived, only op-nodes can know. That an origin is lost, they show only by sequencing on the chain.
+ * Of blocks that were never committed, the conductors know too little. */
 bool operator_is_needless(const struct world *w)
 {
     unsigned op_nodes = 0, endpoints = 0, half = world_count_voters(w) / 2;
+    bool can_show = false;
     uint64_t head_number = w->blocks[w->chain_head].id.number;
     bool is_origin_lost = !l1_has(w, w->l1.head, w->blocks[w->chain_head].origin);
     if (w->first_number > 0 && !block_is_good(w, block_at(w, w->chain_head, w->first_number - 1)))
@@ -22,11 +49,13 @@ bool operator_is_needless(const struct world *w)
         if (!world_is_voter(h) || h->lost)
             continue;
         op_nodes += !h->witness && h->opnode.hang_until_ms != NEVER;
+        can_show |= can_sequence(h) && !has_stayed_behind(w, h->opnode.head);
         endpoints += h->endpoint.source != NULL && h->endpoint.network == NETWORK_RIGHT;
     }
     /* An endpoint must confirm an earlier origin. */
     bool has_good_origin = block_is_good(w, block_at(w, w->chain_head, earlier(w->first_number, head_number)));
-    return op_nodes > half || (is_origin_lost && has_good_origin && endpoints > half);
+    return (op_nodes > half && (!is_origin_lost || (can_show && !leaves_no_trace(w)))) ||
+           (is_origin_lost && has_good_origin && endpoints > half);
 }
 
 /* Unlike the conductors, the operator can look at the canonical L1: the block is good, and the next one is not. */
@@ -51,7 +80,8 @@ static struct block_id find_unproven(const struct world *w, struct block_id name
         return named;
     for (const struct host *h = w->hosts; h < w->hosts + w->host_count; h++) {
         const struct block_id head = w->blocks[h->opnode.head].id;
-        if (h->opnode.up && is_unproven(w, &head) && (!hash_is_known(best.hash) || head.number > best.number))
+        if (h->opnode.up && !h->lost && is_unproven(w, &head) &&
+            (!hash_is_known(best.hash) || head.number > best.number))
             best = head;
     }
     if (!hash_is_known(best.hash) && !block_is_good(w, block_find(w, named.hash)) && !operator_is_needless(w))
@@ -65,15 +95,27 @@ static bool is_stranded(const struct world *w, const struct host *leader)
 {
     for (const struct host *h = w->hosts; h < w->hosts + w->host_count; h++) {
         const struct opnode *o = &h->opnode;
-        bool can_sequence =
-            world_is_voter(h) && !h->lost && o->up && o->hang_until_ms != NEVER && o->refuse_until_ms != NEVER;
-        if (can_sequence &&
+        if (can_sequence(h) &&
             !(o->follows_source && h->cons_page.body.placement == PLACED_DEAD && o->next_origin != L1_NONE &&
               w->l1.blocks[o->next_origin].parent == o->origin && !block_is_good(w, o->head)))
             return false;
     }
     return leader->opnode.up && leader->cons_page.body.placement == PLACED_DEAD &&
            w->now_ms > w->last_acked_ms + STRANDED_MS;
+}
+
+/* The last step of the guide: the chain has not gone on from the chosen head, and op-nodes stay on the lost blocks. */
+static void finish_choice(struct world *w)
+{
+    if (w->operator.chose_ms <= w->last_acked_ms || w->now_ms<w->operator.chose_ms +
+        STRANDED_MS || !block_is_good(w, w->chain_head))
+        return;
+    for (struct host *h = w->hosts; h < w->hosts + w->host_count; h++) {
+        if (!can_sequence(h) || !h->opnode.follows_source || block_is_good(w, h->opnode.head))
+            continue;
+        world_log(w, h, "operator restarts op-node");
+        opnode_kill(&h->opnode, 500, 0);
+    }
 }
 
 static bool has_majority_on(const struct world *w, uint32_t block)
@@ -88,9 +130,9 @@ static bool has_majority_on(const struct world *w, uint32_t block)
 /* L1 has returned to blocks that were given up, and in a whole minute no majority has reported the same of them. */
 static bool has_returned(const struct world *w, const struct host *leader)
 {
-    return leader->opnode.up && leader->cons_page.body.placement == PLACED_DEAD &&
-           block_is_good(w, leader->opnode.head) && block_is_ancestor(w, w->chain_head, leader->opnode.head) &&
-           w->now_ms > w->last_acked_ms + RETURNED_MS && !has_majority_on(w, leader->opnode.head);
+    return leader->opnode.up && has_stayed_behind(w, leader->opnode.head) &&
+           block_is_ancestor(w, w->chain_head, leader->opnode.head) && w->now_ms > w->last_acked_ms + RETURNED_MS &&
+           !has_majority_on(w, leader->opnode.head);
 }
 
 /* A new cluster does not begin below the newest block of all members. Only a standby has it, and cannot lead. */
@@ -112,6 +154,7 @@ void operator_choose_head(struct world *w)
     struct msg_adopt_head m = {.is_forced = 1, .deadline_mono_ns = (w->now_ms + ANSWER_MS) * UINT64_C(1000000)};
     if (leader == NULL || !leader->rpc.up || w->operator.move != MOVE_NONE) /* one thing at a time */
         return;
+    finish_choice(w);
     if (is_stranded(w, leader)) {
         world_log(w, leader, "operator restarts op-node");
         opnode_kill(&leader->opnode, 500, 0);

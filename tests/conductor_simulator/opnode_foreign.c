@@ -42,7 +42,7 @@ void opnode_answer_as_foreign(struct opnode *o, uint64_t id, const char *method)
         answer_block(w, id, &block);
     } else if (strncmp(method, "admin_", strlen("admin_")) != 0) {
         health_answer(w, id, "\"result\":null");
-    } else if (o->foreign.known_ms <= w->now_ms) {
+    } else if (o->foreign.known_ms <= w->now_ms && w->named_ms != 0 && w->named_ms + UNDER_WAY_MS <= w->now_ms) {
         world_fail(w, "the op-node of another chain gets %.*s", (int)strcspn(method, "\""), method);
     } else {
         answer_error(w, id, "block hash does not match: head H, received R");

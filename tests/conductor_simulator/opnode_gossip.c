@@ -105,6 +105,10 @@ static void fill_gap(struct opnode *o)
     for (unsigned i = 0; i < w->host_count; i++) {
         if (!is_served(o, i, w->blocks[first].parent))
             continue;
+        /* The client refuses a forkchoice whose safe block is on another branch, and op-node keeps its head
+         * (insertUnsafePayload in rollup/engine, forkchoiceUpdated in op-geth). */
+        if (o->gaps == GAPS_CLIENT_SYNCS && !block_is_ancestor(w, o->safe, first))
+            return;
         if (o->gaps == GAPS_CLIENT_SYNCS) {
             world_log(o->host->world, o->host, "its client syncs to block %u", (unsigned)number_of(o, first));
             opnode_adopt(o, first);

@@ -5,11 +5,15 @@ struct course course_choose(const struct course_input *in)
     enum course_way astray = in->leads && !in->sequences ? WAY_OWN_HEAD : WAY_WAIT;
     bool holds = !in->leads || in->now_ns < in->went_back_ns + COURSE_HOLD_NS;
     switch (in->placement) {
+    case PLACED_TOO_DEEP:
+        astray = WAY_WAIT;
+        /* fall through */
     case PLACED_IN_DOUBT:
         if (in->now_ns >= in->went_back_ns + COURSE_NOTICE_NS)
             break;
-        /* If the blocks are dead, the sequencer leaves them again, and then its block is news. */
-        return (struct course){.way = in->leads && in->is_outdated ? WAY_JOIN : astray,
+        /* If the blocks are dead, the sequencer leaves them again, and then its block is news. That takes time, so a
+         * voter that is ready goes first. */
+        return (struct course){.way = !holds && in->is_outdated ? WAY_JOIN : astray,
                                .reason = holds ? READY_COMPARING : READY_OTHER_BRANCH};
     case PLACED_LEFT:
         return (struct course){.way = WAY_WAIT};

@@ -84,10 +84,11 @@ static bool can_pass_on(const struct decide_input *in)
     return in->target == CHOOSE_READY && may_now(in, DECIDE_TRANSFER);
 }
 
-/* When a voter on another branch may lead, too: it would do no better than an op-node that is only being restarted. */
+/* When a voter on another branch may lead, too: it would do no better than an op-node that is only being restarted. The
+ * chain waits for that once, not once for each leader that cannot sequence. */
 static uint64_t last_resort_ns(const struct decide_input *in)
 {
-    return in->progress_ns + DECIDE_PROGRESS_NS;
+    return in->head_moved_ns + DECIDE_PROGRESS_NS;
 }
 
 /* Whether leadership can go to any voter now, ready or not. */

@@ -7,7 +7,8 @@ enum choose_class decide_choose_target(const struct conductor *c, struct msg_tra
 {
     unsigned index = 0;
     bool sequences = c->sequencer.state == SEQUENCER_RUNS && c->place.placement != PLACED_DEAD;
-    bool is_idle = leadership_is_ours(c) && !sequences && c->permit.state != PERMIT_HELD &&
+    /* A leader that is ahead does not try, so even a voter that has failed is better. */
+    bool is_idle = leadership_is_ours(c) && !sequences && c->permit.state != PERMIT_HELD && c->ahead_failures == 0 &&
                    c->operators.pause == PAUSE_NONE && !c->operators.stopped;
     enum choose_class class = choose_target(&c->view, c->opts->server_id, &c->choices, c->now_ns, is_idle, &index);
     if (class != CHOOSE_NONE) {
@@ -108,6 +109,7 @@ void decide_gather_input(const struct conductor *c, struct decide_input *ret, st
         .is_ahead = c->ahead_failures > 0,
         .grace_until_ns = c->started_ns != 0 ? c->started_ns + grace_ns : 0,
         .progress_ns = c->progress_ns,
+        .head_moved_ns = c->head_moved_ns,
         .node_moved_ns = c->node.moved_ns,
         .target = decide_choose_target(c, ret_target),
     };

@@ -34,6 +34,13 @@ static void a_new_directory(void **state)
     memcpy(uuid, storage_identity(f->storage)->uuid, sizeof uuid);
     assert_int_equal(storage_set_cluster_id(f->storage, uuid), 0);
     fixture_close(f);
+    /* It belongs to a cluster only from its first entry on. */
+    assert_int_equal(fixture_recover(f), 0);
+    assert_memory_equal(storage_identity(f->storage)->cluster_id, none, sizeof none);
+    assert_int_equal(storage_start(f->storage), 0);
+    assert_int_equal(storage_set_cluster_id(f->storage, uuid), 0);
+    fixture_append(f, 1, 1, 100);
+    fixture_close(f);
     assert_int_equal(fixture_recover(f), 0);
     assert_memory_equal(storage_identity(f->storage)->uuid, uuid, sizeof uuid);
     assert_memory_equal(storage_identity(f->storage)->cluster_id, uuid, sizeof uuid);

@@ -81,6 +81,28 @@ static void a_rewind_is_remembered_until_the_blocks_come_back(void **state)
     assert_int_equal(gave_up(112, 1), REWIND_OPERATOR);
 }
 
+static void blocks_that_a_reorg_took_together_come_back_together(void **state)
+{
+    (void)state;
+    history_move(record, make_block(111, 1), REWIND_L1_REORG);
+    history_extend(record, 112, 117, 2);
+    history_move(record, make_block(113, 2), REWIND_L1_REORG);
+    history_move(record, make_block(113, 1), REWIND_MAJORITY);
+    for (uint64_t n = 112; n <= HEAD_BLOCK; n++)
+        assert_int_equal(gave_up(n, 1), REWIND_NONE);
+    assert_int_equal(gave_up(113, 2), REWIND_MAJORITY);
+    assert_int_equal(gave_up(114, 2), REWIND_L1_REORG);
+}
+
+static void what_an_operator_gave_up_stays_so_above_the_head(void **state)
+{
+    (void)state;
+    history_move(record, make_block(111, 1), REWIND_OPERATOR);
+    history_move(record, make_block(113, 1), REWIND_OPERATOR);
+    assert_int_equal(gave_up(112, 1), REWIND_NONE);
+    assert_int_equal(gave_up(114, 1), REWIND_OPERATOR);
+}
+
 static void below_another_block_it_claims_nothing(void **state)
 {
     (void)state;
@@ -275,6 +297,8 @@ int main(void)
         cmocka_unit_test(a_new_one_knows_nothing),
         MEMBERS_TEST(it_knows_hashes_and_origins),
         MEMBERS_TEST(a_rewind_is_remembered_until_the_blocks_come_back),
+        MEMBERS_TEST(blocks_that_a_reorg_took_together_come_back_together),
+        MEMBERS_TEST(what_an_operator_gave_up_stays_so_above_the_head),
         MEMBERS_TEST(below_another_block_it_claims_nothing),
         MEMBERS_TEST(a_higher_block_of_another_branch_gives_the_head_up),
         MEMBERS_TEST(a_block_that_was_never_acknowledged_is_not_given_up),

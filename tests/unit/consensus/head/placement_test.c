@@ -54,6 +54,10 @@ static void when_a_reorg_is_proven(void **state)
     member_asks_l1(&members.of[1], make_view(L1_HEAD, 28, 2));
     assert_int_equal(place_at(112, 1), PLACED_ON_CHAIN); /* one member's word resets nobody */
     member_asks_l1(&members.of[2], make_view(L1_HEAD, 28, 2));
+    assert_int_equal(place_at(HEAD_BLOCK + 1, 2), PLACED_ON_CHAIN); /* this member's log may be behind */
+    SELF->facts.ancestor = make_block(HEAD_BLOCK, 2);
+    assert_int_equal(place_at(HEAD_BLOCK + 1, 2), PLACED_ON_CHAIN);
+    SELF->facts.ancestor = make_block(HEAD_BLOCK, 1);
     assert_int_equal(place_at(HEAD_BLOCK + 1, 1), PLACED_DOOMED);
     assert_int_equal(place_at(112, 1), PLACED_DOOMED);
     assert_int_equal(place_at(111, 1), PLACED_LEFT);
@@ -69,6 +73,7 @@ static void when_l1_derives_another_block(void **state)
     (void)state;
     members.of[1].safe_head = members.of[2].safe_head = make_block(110, 2);
     assert_int_equal(place_at(HEAD_BLOCK, 1), PLACED_DOOMED);
+    assert_int_equal(place_at(HEAD_BLOCK + 1, 2), PLACED_ON_CHAIN);
     assert_int_equal(place_at(110, 1), PLACED_DOOMED);
     assert_int_equal(place_at(109, 1), PLACED_ON_CHAIN); /* it has nothing to leave */
     SELF->safe_head = make_block(110, 2);
@@ -92,7 +97,7 @@ static void doubt_needs_a_reorg_that_can_explain_it(void **state)
     assert_int_equal(place(), PLACED_IN_DOUBT);
     assert_int_equal(place_at(115, 1), PLACED_ON_CHAIN); /* it has taken the blocks again */
     member_goes_back(SELF, 50);                          /* the record cannot tell */
-    assert_int_equal(place(), PLACED_IN_DOUBT);
+    assert_int_equal(place(), PLACED_TOO_DEEP);
 }
 
 static void a_follower_that_follows_a_rewind_is_not_in_doubt(void **state)

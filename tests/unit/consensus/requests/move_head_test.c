@@ -297,6 +297,26 @@ static void an_operator_is_told_the_highest_head_below_the_record(void **state)
     assert_block(node.head_watch.unproven, make_block(87, 1));
 }
 
+/* L1 may have returned to them, and no op-node on the chain is left to show that. */
+static void op_nodes_that_stay_on_given_up_blocks_are_named_after_a_minute(void **state)
+{
+    (void)state;
+    history_move(record, make_block(111, 1), REWIND_L1_REORG);
+    history_extend(record, 112, 121, 2);
+    for (unsigned i = 0; i < 3; i++) {
+        members.of[i].head = make_block(115, 1);
+        members.of[i].facts.node_l1 = make_view(L1_HEAD, 0, 1);
+        members.of[i].facts.node_l1.confirmed = (struct block_id){0};
+    }
+    assert_int_equal(look(59999), 0);
+    assert_int_equal(node.head_watch.unproven.number, 0);
+    assert_int_equal(look(60000), 0);
+    assert_block(node.head_watch.unproven, make_block(115, 1));
+    members.of[2].facts.node_l1.confirmed = chain_record_epoch_back(record, 0)->origin;
+    assert_int_equal(look(60000), 0);
+    assert_int_equal(node.head_watch.unproven.number, 0);
+}
+
 /* Nobody saw it go back, so it may just be syncing. */
 static void a_lagging_op_node_is_named_only_if_nobody_confirms_the_heads_origin(void **state)
 {
@@ -510,6 +530,7 @@ int main(void)
         T(the_rewind_does_not_wait_for_a_leader_on_another_branch),
         T(an_operator_is_told_of_a_block_that_only_one_has_derived),
         T(an_operator_is_told_the_highest_head_below_the_record),
+        T(op_nodes_that_stay_on_given_up_blocks_are_named_after_a_minute),
         T(a_lagging_op_node_is_named_only_if_nobody_confirms_the_heads_origin),
         T(an_op_node_that_went_back_is_named_although_another_confirms),
         T(an_operator_is_told_after_a_minute_that_one_derives_blocks_that_l1_lost),

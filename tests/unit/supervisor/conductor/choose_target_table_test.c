@@ -204,7 +204,7 @@ static void check_ready(unsigned code)
     h->only_old_head = take(&code, 2);
     h->el_useless = take(&code, 2);
     bool is_late = take(&code, 2);
-    in.progress_ns = is_late ? 0 : NOW;
+    in.progress_ns = in.head_moved_ns = is_late ? 0 : NOW;
     bool has_leader = take(&code, 2) || leads;
     in.lead.last.leader_id[0] = has_leader ? 'a' : '\0';
 

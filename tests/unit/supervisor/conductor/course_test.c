@@ -41,6 +41,9 @@ static void test_the_table(void **state)
         {PLACED_IN_DOUBT, FOLLOWER, 0, WAY_WAIT, READY_COMPARING},
         {PLACED_IN_DOUBT, FOLLOWER, 29999, WAY_WAIT, READY_COMPARING},
         {PLACED_IN_DOUBT, FOLLOWER, 30000, WAY_JOIN, READY_OK},
+        {PLACED_TOO_DEEP, LEADER, 2999, WAY_WAIT, READY_COMPARING},
+        {PLACED_TOO_DEEP, LEADER, 3000, WAY_WAIT, READY_OTHER_BRANCH},
+        {PLACED_TOO_DEEP, FOLLOWER, 30000, WAY_JOIN, READY_OK},
         /* Blocks that must go are never posted again. */
         {PLACED_LEFT, FOLLOWER, 900000, WAY_WAIT, READY_OK},
         {PLACED_LEFT, LEADER, 900000, WAY_WAIT, READY_OK},
@@ -85,7 +88,7 @@ static void test_what_a_new_l1_head_changes(void **state)
     };
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        struct course_input outdated = {.now_ns = THEN,
+        struct course_input outdated = {.now_ns = THEN + COURSE_HOLD_NS,
                                         .placement = rows[i].placement,
                                         .placed_ns = THEN,
                                         .went_back_ns = THEN,
@@ -95,6 +98,8 @@ static void test_what_a_new_l1_head_changes(void **state)
         outdated.is_outdated = moved.has_new_l1_head = true;
         if (course_choose(&outdated).way != rows[i].if_outdated || course_choose(&moved).way != rows[i].if_new_l1_head)
             fail_msg("row %zu", i);
+        outdated.now_ns--; /* a voter that is ready may still take over */
+        assert_int_equal(course_choose(&outdated).way, WAY_WAIT);
     }
 }
 

@@ -49,7 +49,7 @@ static uint64_t make_input(uint64_t code, struct decide_input *in)
     in->is_ahead = take(&code, 2);
     in->start_failures = failures[take(&code, 3)];
     in->standing_since_ns = take(&code, 2) ? NOW - 1 : NOW - DECIDE_STRANDED_NS;
-    in->progress_ns = progress[take(&code, 3)];
+    in->progress_ns = in->head_moved_ns = progress[take(&code, 3)];
     in->node_moved_ns =
         in->healthd_up ? NOW - 1 : 0; /* tied to healthd_up to save combinations: no decision uses both */
     in->grace_until_ns = take(&code, 2) * FUTURE;
@@ -111,7 +111,7 @@ static const char *check(const struct decide_input *in, const struct decide_outp
         return "stops a live sequencer although nobody else is known to lead";
     if (a == DECIDE_TRANSFER && (in->target == CHOOSE_NONE || in->not_before_ns[DECIDE_TRANSFER] > NOW))
         return "transfers to nobody, or a second time";
-    if (a == DECIDE_TRANSFER && in->target == CHOOSE_LAST && NOW < in->progress_ns + DECIDE_PROGRESS_NS)
+    if (a == DECIDE_TRANSFER && in->target == CHOOSE_LAST && NOW < in->head_moved_ns + DECIDE_PROGRESS_NS)
         return "gives leadership to a node on another branch without need";
     if (a == DECIDE_TRANSFER && in->target <= CHOOSE_FALLBACK && node_up && !paused && in->reason == READY_OK &&
         in->start_failures == 0)
@@ -208,6 +208,7 @@ static struct decide_input base(bool leader, bool healthy, bool active)
         .standing = leader ? STANDING_LEADER : STANDING_FOLLOWER,
         .standing_since_ns = NOW - 50,
         .progress_ns = NOW - 50,
+        .head_moved_ns = NOW - 50,
         .healthd_up = true,
         .reason = healthy ? READY_OK : READY_UNHEALTHY,
         .sequencer = active ? SEQUENCER_RUNS : SEQUENCER_IDLE,
