@@ -57,9 +57,17 @@ static bool has_derived_another(const struct head_case *c, const struct member_h
            !chain_record_has(c->record, theirs);
 }
 
-/* The head of an op-node that contradicts the chain, where no majority says so. One that was restarted meanwhile was
- * not seen to go back, and looks like one that is still syncing. One that stays on blocks that were given up may be
- * stuck, or L1 has returned to them. So these are named only if nobody confirms the chain. */
+/* Whether a reorg that nobody saw can be why this op-node is not on the head. It may as well be syncing, or stuck. */
+static bool may_be_right(const struct head_case *c, const struct member_head *m, enum placement placement)
+{
+    if (chain_record_gave_up(c->record, &m->head) != REWIND_NONE) /* L1 may have returned to it */
+        return placement == PLACED_DEAD && c->has_stood_still;
+    return placement == PLACED_ELSEWHERE || m->head.number < chain_record_first(c->record) ||
+           l1_evidence_lacks_next_origin(c, m);
+}
+
+/* The head of an op-node that contradicts the chain, where no majority says so. One that only may be right is named if
+ * nobody confirms the chain. */
 static struct block_id find_unproven(const struct head_case *c, const struct head_verdict *verdict)
 {
     struct block_id behind = {0};
@@ -72,9 +80,7 @@ static struct block_id find_unproven(const struct head_case *c, const struct hea
         if (placement == PLACED_IN_DOUBT || placement == PLACED_TOO_DEEP || has_derived_another(c, m) || has_returned)
             return m->head;
         is_confirmed |= l1_evidence_confirms_head(c, m);
-        if (m->head.number >= behind.number &&
-            (m->head.number < chain_record_first(c->record) || l1_evidence_lacks_next_origin(c, m) ||
-             (placement == PLACED_DEAD && c->has_stood_still)))
+        if (m->head.number >= behind.number && may_be_right(c, m, placement))
             behind = m->head;
     }
     if (is_confirmed)

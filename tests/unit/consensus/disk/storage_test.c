@@ -39,6 +39,7 @@ static void a_new_directory(void **state)
     assert_memory_equal(storage_identity(f->storage)->cluster_id, none, sizeof none);
     assert_int_equal(storage_start(f->storage), 0);
     assert_int_equal(storage_set_cluster_id(f->storage, uuid), 0);
+    assert_int_equal(storage_save_term_vote(f->storage, 1, 0), 0);
     fixture_append(f, 1, 1, 100);
     fixture_close(f);
     assert_int_equal(fixture_recover(f), 0);

@@ -312,6 +312,9 @@ static void op_nodes_that_stay_on_given_up_blocks_are_named_after_a_minute(void 
     assert_int_equal(node.head_watch.unproven.number, 0);
     assert_int_equal(look(60000), 0);
     assert_block(node.head_watch.unproven, make_block(115, 1));
+    members.of[1].head = make_block(116, 3); /* the record never had it, so it cannot be merely late */
+    assert_int_equal(look(10000), 0);
+    assert_block(node.head_watch.unproven, make_block(116, 3));
     members.of[2].facts.node_l1.confirmed = chain_record_epoch_back(record, 0)->origin;
     assert_int_equal(look(60000), 0);
     assert_int_equal(node.head_watch.unproven.number, 0);
