@@ -127,12 +127,17 @@ static bool has_majority_on(const struct world *w, uint32_t block)
     return count > world_count_voters(w) / 2;
 }
 
-/* L1 has returned to blocks that were given up, and in a whole minute no majority has reported the same of them. */
+/* L1 has returned to blocks that were given up, no majority stands on the same of them, and no other op-node can go on.
+ * While the conductors still take the leader's op-node for late, they get their minute. */
 static bool has_returned(const struct world *w, const struct host *leader)
 {
-    return leader->opnode.up && has_stayed_behind(w, leader->opnode.head) &&
-           block_is_ancestor(w, w->chain_head, leader->opnode.head) && w->now_ms > w->last_acked_ms + RETURNED_MS &&
-           !has_majority_on(w, leader->opnode.head);
+    uint32_t head = leader->opnode.head;
+    bool is_late = leader->cons_page.body.placement == PLACED_DEAD;
+    for (const struct host *h = w->hosts; !is_late && h < w->hosts + w->host_count; h++)
+        if (can_sequence(h) && block_is_ancestor(w, h->opnode.head, w->chain_head))
+            return false;
+    return leader->opnode.up && has_stayed_behind(w, head) && block_is_ancestor(w, w->chain_head, head) &&
+           w->now_ms > w->last_acked_ms + (is_late ? RETURNED_MS : STRANDED_MS) && !has_majority_on(w, head);
 }
 
 /* A new cluster does not begin below the newest block of all members. Only a standby has it, and cannot lead. */
