@@ -197,10 +197,18 @@ void l1_watch_ask(struct l1_watch *w, const struct msg_question *question)
     w->question = *question;
 }
 
+/* A rewind waits for an endpoint that has the newest L1 block. One that gets each block a moment after the news would
+ * be one behind at every check. */
+static bool is_about_to_count(const struct l1_watch *w)
+{
+    return hash_is_known(w->view.instead) && w->view.head.number + 1 == w->question.l1_number;
+}
+
 uint64_t l1_watch_tick(struct l1_watch *w, uint64_t now_ns)
 {
     uint64_t expires_ns = w->answered_ns + L1_WATCH_VALID_MS * MS_NS;
-    uint64_t due_ns = w->begun_ns + (w->has_news ? L1_WATCH_PAUSE_MS : L1_WATCH_PERIOD_MS) * MS_NS;
+    uint64_t wait_ms = w->has_news ? L1_WATCH_PAUSE_MS : is_about_to_count(w) ? L1_WATCH_AGAIN_MS : L1_WATCH_PERIOD_MS;
+    uint64_t due_ns = w->begun_ns + wait_ms * MS_NS;
     if (w->answered_ns == 0 || now_ns >= expires_ns) {
         report(w, L1_ENDPOINT_SILENT, &(struct l1_view){0});
         expires_ns = UINT64_MAX;

@@ -10,6 +10,8 @@
 /* A check follows each piece of news about L1, but not sooner than the pause. Without news, the period counts. */
 #define L1_WATCH_PAUSE_MS 200
 #define L1_WATCH_PERIOD_MS 6000
+/* While it has found a lost origin, and lacks only the newest block. */
+#define L1_WATCH_AGAIN_MS 500
 /* How long a result stays valid if the next checks fail. */
 #define L1_WATCH_VALID_MS 15000
 

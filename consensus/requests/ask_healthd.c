@@ -35,7 +35,8 @@ static uint64_t sum_up_news(const struct member_heads *members)
 void ask_healthd(struct node *n, const struct leader_view *v, uint64_t now_ms)
 {
     const struct block_id *head = chain_record_head(v->chain.record);
-    struct msg_question q = {.l1_id = v->members.chain.l1_id, .l1_news = sum_up_news(&v->members)};
+    struct msg_question q = {
+        .l1_id = v->members.chain.l1_id, .l1_number = v->members.l1_number, .l1_news = sum_up_news(&v->members)};
     if (head != NULL && n->self_head.number > head->number && now_ms >= n->head_changed_ms + AHEAD_MS)
         q.ancestor_number = head->number;
     list_origins(v->chain.record, &q);

@@ -80,6 +80,7 @@ struct chain_facts {
 struct msg_question {
     uint64_t ancestor_number; /* see chain_facts.ancestor; 0: none */
     uint64_t l1_id;           /* of the chain */
+    uint64_t l1_number;       /* the highest L1 head that any member has */
     uint64_t l1_news;         /* changes when a member has learnt something about L1: then ask the endpoint again */
     uint64_t first_origin, origin_count;
     uint8_t origins[ORIGINS_ASKED_MAX][HASH_SIZE]; /* the newest ones of the chain, oldest first */

@@ -182,6 +182,22 @@ static void test_it_finds_the_first_lost_origin(void **state)
     expect_view(NEWEST, 0);
 }
 
+static void test_it_asks_again_if_only_the_newest_block_is_missing_for_a_proof(void **state)
+{
+    (void)state;
+    b.question.l1_number = HEAD + 1;
+    l1_watch_ask(b.watch, &b.question);
+    assert_int_equal(pass(0), 3);
+    assert_int_equal(pass(L1_WATCH_AGAIN_MS), 0); /* nothing is lost */
+    fake_node_set_branch(b.l1, NEWEST, 0);
+    assert_int_not_equal(pass(L1_WATCH_PERIOD_MS), 0);
+    assert_int_not_equal(pass(L1_WATCH_AGAIN_MS), 0);
+    for (b.question.l1_number = HEAD; b.question.l1_number <= HEAD + 2; b.question.l1_number += 2) {
+        l1_watch_ask(b.watch, &b.question); /* it has the newest block, or it is stuck */
+        assert_int_equal(pass(L1_WATCH_AGAIN_MS), 0);
+    }
+}
+
 static void test_another_network_does_not_count(void **state)
 {
     (void)state;
@@ -289,6 +305,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         T(test_a_check_costs_two_requests),
         T(test_it_finds_the_first_lost_origin),
+        T(test_it_asks_again_if_only_the_newest_block_is_missing_for_a_proof),
         T(test_another_network_does_not_count),
         T(test_a_block_that_it_lacks_is_not_lost),
         T(test_without_origins_it_only_reads_the_head),
