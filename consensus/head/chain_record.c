@@ -143,6 +143,17 @@ enum rewind_reason chain_record_gave_up(const struct chain_record *r, const stru
     return REWIND_NONE;
 }
 
+enum rewind_reason chain_record_gave_up_unseen(const struct chain_record *r, const struct block_id *block)
+{
+    bool is_above_first = block->number > chain_record_first(r) && !chain_record_has(r, block);
+    for (size_t i = is_above_first ? r->given_up.count : 0; i-- > 0;) {
+        const struct given_up *g = series_at(&r->given_up, i);
+        if (!hash_is_known(g->block.hash) && block->number <= g->block.number)
+            return (enum rewind_reason)g->reason;
+    }
+    return REWIND_NONE;
+}
+
 /* ---- changes ---- */
 
 static void add_block(struct chain_record *r, const struct block_id *block, const struct l1_origin *origin)
@@ -178,6 +189,10 @@ static void note_given_up(struct chain_record *r, const struct proposal *p)
 {
     size_t count = r->hashes.count < RECORD_GIVEN_UP_MAX ? r->hashes.count : RECORD_GIVEN_UP_MAX;
     struct given_up g = {.reason = p->reason != REWIND_NONE ? p->reason : REWIND_MAJORITY}; /* level 1 names none */
+    if (p->block.number + 1 < chain_record_first(r)) { /* one note without a hash stands for those below the record */
+        g.block.number = chain_record_first(r) - 1;
+        series_push(&r->given_up, &g);
+    }
     for (size_t back = count; back-- > 0;) {
         g.block.number = r->head.number - back;
         memcpy(g.block.hash, chain_record_hash(r, g.block.number), HASH_SIZE);

@@ -46,6 +46,9 @@ const struct epoch *chain_record_epoch_back(const struct chain_record *r, size_t
 const struct epoch *chain_record_epoch_on(const struct chain_record *r, const struct block_id *origin);
 /* Why this block was given up. REWIND_NONE: it was not, or it has come back. */
 enum rewind_reason chain_record_gave_up(const struct chain_record *r, const struct block_id *block);
+/* The same for a block that may have gone with a move below the record. Only the heights of those are known, so this
+ * also fits a new block that this member has not heard of yet. */
+enum rewind_reason chain_record_gave_up_unseen(const struct chain_record *r, const struct block_id *block);
 
 /* The record as one part of a snapshot. NULL: out of memory. */
 struct entry *chain_record_save(const struct chain_record *r);

@@ -41,6 +41,8 @@ static struct block_id recorded(const struct chain_record *r, uint64_t number)
 static bool is_old_news(const struct head_case *c, const struct block_id *block)
 {
     enum rewind_reason gone = chain_record_gave_up(c->record, block);
+    if (gone == REWIND_NONE)
+        gone = chain_record_gave_up_unseen(c->record, block);
     for (const struct member_head *a = c->members->of; a < c->members->of + c->members->count; a++)
         if (gone != REWIND_NONE && a->counts && a->answers && chain_record_has(c->record, &a->head))
             return true;

@@ -80,8 +80,10 @@ void check_head_moved(struct host *h, uint64_t index, struct entry *e)
     if (!block_id_equal(id, &w->blocks[head].id))
         world_fail(w, "%s adopts a block that was never sealed", h->options.server_id);
     check_one_cluster(h);
-    if (p.kind == PROPOSAL_NAME_CHAIN && chain_id_is_known(&p.chain) && w->named_ms == 0)
+    if (p.kind == PROPOSAL_NAME_CHAIN && chain_id_is_known(&p.chain) && w->named_ms == 0) {
         w->named_ms = w->now_ms;
+        w->named_index = index;
+    }
     if (w->has_chain && head == before)
         return;
     bool is_commit = p.kind == PROPOSAL_EXTEND || p.kind == PROPOSAL_REPLACE;
@@ -101,6 +103,8 @@ void check_head_moved(struct host *h, uint64_t index, struct entry *e)
     for (uint32_t old = before; !block_is_ancestor(w, old, head); old = w->blocks[old].parent)
         check_given_up(h, &p, old, since_ms);
     w->chain_head = head;
+    if (!is_commit && id->number + 1 < w->first_number)
+        w->unseen_number = w->first_number - 1;
     if (!w->has_chain || (!is_commit && (!block_is_ancestor(w, head, before) || id->number < w->first_number)))
         w->first_number = id->number + !is_commit;
     w->has_chain = true;

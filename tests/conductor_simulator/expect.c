@@ -63,12 +63,16 @@ static const char *describe_head(const struct world *w)
 }
 
 /* A slow reset is a fault, and ends only by itself. An op-node on blocks that were given up counts as merely late for a
- * minute, so it takes that long to believe it when L1 has returned to them. */
+ * minute, so it takes that long to believe it when L1 has returned to them, or derives a block that may be one of them.
+ */
 static uint64_t find_end_of_faults(struct world *w, uint64_t begin)
 {
     for (unsigned i = 0; i < w->host_count; i++) {
         const struct host *h = &w->hosts[i];
-        if (h->cons.up && h->cons_page.body.placement == PLACED_DEAD && block_is_good(w, h->opnode.head))
+        uint32_t safe = h->opnode.safe;
+        bool looks_old = h->cons_page.body.placement == PLACED_DEAD ||
+                         (w->blocks[safe].id.number <= w->unseen_number && !block_is_ancestor(w, safe, w->chain_head));
+        if (h->cons.up && looks_old && block_is_good(w, h->opnode.head))
             w->l1.believed_ms = later(begin, w->last_acked_ms) + LATE_MS;
     }
     begin = later(begin, later(w->l1.believed_ms, w->operator.chose_ms));

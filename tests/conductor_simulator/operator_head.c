@@ -71,12 +71,22 @@ static bool is_unproven(const struct world *w, const struct block_id *named)
     return block_is_good(w, block) && !block_is_good(w, first) && !operator_is_needless(w);
 }
 
+/* No conductor ever had the head, and the only clients that had it have lost it. */
+static bool is_head_gone(const struct world *w)
+{
+    for (const struct host *h = w->hosts; h < w->hosts + w->host_count; h++)
+        if (block_is_ancestor(w, w->chain_head, h->opnode.client_head) && !h->witness)
+            return false;
+    return w->forced_heads > 0 && !block_is_ancestor(w, w->chain_head, w->l1.blocks[w->l1.head].batched) &&
+           w->acked_count == 0;
+}
+
 /* The leader names one op-node's head. If that is dead too, the operator looks at the others. If all are, it is a step
  * in the right direction. */
 static struct block_id find_unproven(const struct world *w, struct block_id named)
 {
     struct block_id best = {0};
-    if (!hash_is_known(named.hash) || is_unproven(w, &named))
+    if (!hash_is_known(named.hash) || is_unproven(w, &named) || is_head_gone(w))
         return named;
     for (const struct host *h = w->hosts; h < w->hosts + w->host_count; h++) {
         const struct block_id head = w->blocks[h->opnode.head].id;
@@ -111,7 +121,7 @@ static void finish_choice(struct world *w)
         STRANDED_MS || !block_is_good(w, w->chain_head))
         return;
     for (struct host *h = w->hosts; h < w->hosts + w->host_count; h++) {
-        if (!can_sequence(h) || !h->opnode.follows_source || block_is_good(w, h->opnode.head))
+        if (!can_sequence(h) || block_is_good(w, h->opnode.head))
             continue;
         world_log(w, h, "operator restarts op-node");
         opnode_kill(&h->opnode, 500, 0);
@@ -127,17 +137,22 @@ static bool has_majority_on(const struct world *w, uint32_t block)
     return count > world_count_voters(w) / 2;
 }
 
-/* L1 has returned to blocks that were given up, no majority stands on the same of them, and no other op-node can go on.
- * While the conductors still take the leader's op-node for late, they get their minute. */
+/* L1 has returned to blocks that were given up, and no other op-node can go on. The conductors take them back if a
+ * majority stands on the same one. While they take that for late, they need a minute, and no op-node on the chain. */
 static bool has_returned(const struct world *w, const struct host *leader)
 {
     uint32_t head = leader->opnode.head;
-    bool is_late = leader->cons_page.body.placement == PLACED_DEAD;
-    for (const struct host *h = w->hosts; !is_late && h < w->hosts + w->host_count; h++)
-        if (can_sequence(h) && block_is_ancestor(w, h->opnode.head, w->chain_head))
+    bool is_late = leader->cons_page.body.placement == PLACED_DEAD, is_contradicted = false;
+    for (const struct host *h = w->hosts; h < w->hosts + w->host_count; h++) {
+        bool is_on_chain = world_is_voter(h) && !h->lost && !h->witness && h->opnode.up &&
+                           h->opnode.hang_until_ms != NEVER && block_is_ancestor(w, h->opnode.head, w->chain_head);
+        if (is_on_chain && can_sequence(h))
             return false;
+        is_contradicted |= is_on_chain && is_late;
+    }
     return leader->opnode.up && has_stayed_behind(w, head) && block_is_ancestor(w, w->chain_head, head) &&
-           w->now_ms > w->last_acked_ms + (is_late ? RETURNED_MS : STRANDED_MS) && !has_majority_on(w, head);
+           w->now_ms > w->last_acked_ms + (is_late ? RETURNED_MS : STRANDED_MS) &&
+           (is_contradicted || !has_majority_on(w, head));
 }
 
 /* A new cluster does not begin below the newest block of all members. Only a standby has it, and cannot lead. */

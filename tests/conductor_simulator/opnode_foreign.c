@@ -15,6 +15,15 @@ static struct block_ref head_of(const struct opnode *o)
     return head;
 }
 
+/* A member applies its log only when a leader says how much of it is committed. */
+static bool must_be_known(const struct opnode *o)
+{
+    const struct host *h = o->host;
+    const struct world *w = h->world;
+    bool has_just_started = h->cons.up && h->last_applied < w->named_index && node_view(h->node).leader_id == 0;
+    return w->named_ms != 0 && later(o->foreign.known_ms, w->named_ms + UNDER_WAY_MS) <= w->now_ms && !has_just_started;
+}
+
 void opnode_answer_as_foreign(struct opnode *o, uint64_t id, const char *method)
 {
     struct world *w = o->host->world;
@@ -42,7 +51,7 @@ void opnode_answer_as_foreign(struct opnode *o, uint64_t id, const char *method)
         answer_block(w, id, &block);
     } else if (strncmp(method, "admin_", strlen("admin_")) != 0) {
         health_answer(w, id, "\"result\":null");
-    } else if (o->foreign.known_ms <= w->now_ms && w->named_ms != 0 && w->named_ms + UNDER_WAY_MS <= w->now_ms) {
+    } else if (must_be_known(o)) {
         world_fail(w, "the op-node of another chain gets %.*s", (int)strcspn(method, "\""), method);
     } else {
         answer_error(w, id, "block hash does not match: head H, received R");

@@ -183,6 +183,19 @@ static void a_safe_head_that_l1_has_lost_takes_no_new_blocks(void **state)
     assert_int_equal(judge().evidence.kind, EVIDENCE_NONE);
 }
 
+/* In follow mode, they keep it until the next batch is safe. */
+static void nor_does_one_that_the_record_never_had(void **state)
+{
+    (void)state;
+    history_move(record, make_block(FIRST_BLOCK - 10, 1), REWIND_OPERATOR);
+    history_extend(record, FIRST_BLOCK - 9, HEAD_BLOCK, 2);
+    members.of[0].head = make_block(HEAD_BLOCK, 2);
+    members.of[1].safe_head = members.of[2].safe_head = make_block(FIRST_BLOCK - 2, 1);
+    assert_int_equal(judge().evidence.kind, EVIDENCE_NONE);
+    members.of[1].safe_head = members.of[2].safe_head = make_block(FIRST_BLOCK + 1, 3); /* this one is news */
+    assert_int_equal(judge().evidence.kind, EVIDENCE_DERIVED);
+}
+
 static void they_come_back_only_if_nobody_can_go_on_without_them(void **state)
 {
     static const struct {
@@ -299,6 +312,7 @@ int main(void)
         MEMBERS_TEST(each_witness_must_know_the_ancestor),
         MEMBERS_TEST(the_first_head_is_not_adopted),
         MEMBERS_TEST(a_safe_head_that_l1_has_lost_takes_no_new_blocks),
+        MEMBERS_TEST(nor_does_one_that_the_record_never_had),
         MEMBERS_TEST(they_come_back_only_if_nobody_can_go_on_without_them),
         MEMBERS_TEST(an_operator_needs_force_unless_the_block_builds_on_the_head),
         MEMBERS_TEST(not_even_force_adopts_a_block_that_nobody_has),
