@@ -71,14 +71,15 @@ static bool is_unproven(const struct world *w, const struct block_id *named)
     return block_is_good(w, block) && !block_is_good(w, first) && !operator_is_needless(w);
 }
 
-/* No conductor ever had the head, and the only clients that had it have lost it. */
+/* The operator has chosen a head that the conductors do not keep, and no op-node that can sequence has it (any more).
+ */
 static bool is_head_gone(const struct world *w)
 {
     for (const struct host *h = w->hosts; h < w->hosts + w->host_count; h++)
-        if (block_is_ancestor(w, w->chain_head, h->opnode.client_head) && !h->witness)
+        if (can_sequence(h) && block_is_ancestor(w, w->chain_head, h->opnode.client_head))
             return false;
-    return w->forced_heads > 0 && !block_is_ancestor(w, w->chain_head, w->l1.blocks[w->l1.head].batched) &&
-           w->acked_count == 0;
+    return w->operator.chose_ms> w->last_acked_ms && w->acked_at[w->blocks[w->chain_head].id.number] ==
+        0 && !block_is_ancestor(w, w->chain_head, w->l1.blocks[w->l1.head].batched);
 }
 
 /* The leader names one op-node's head. If that is dead too, the operator looks at the others. If all are, it is a step
@@ -117,9 +118,11 @@ static bool is_stranded(const struct world *w, const struct host *leader)
 /* The last step of the guide: the chain has not gone on from the chosen head, and op-nodes stay on the lost blocks. */
 static void finish_choice(struct world *w)
 {
-    if (w->operator.chose_ms <= w->last_acked_ms || w->now_ms<w->operator.chose_ms +
-        STRANDED_MS || !block_is_good(w, w->chain_head))
+    const uint64_t chose_ms = w->operator.chose_ms, restarted_ms = w->operator.restarted_ms;
+    if (chose_ms <= later(w->last_acked_ms, restarted_ms) || w->now_ms < chose_ms + STRANDED_MS ||
+        !block_is_good(w, w->chain_head))
         return;
+    w->operator.restarted_ms = w->now_ms;
     for (struct host *h = w->hosts; h < w->hosts + w->host_count; h++) {
         if (!can_sequence(h) || block_is_good(w, h->opnode.head))
             continue;

@@ -227,6 +227,7 @@ struct operator
     struct host *asked; /* NULL: nobody at present */
     uint64_t request_id, give_up_ms, next_ms;
     uint64_t chose_ms;          /* a head; the time that a person takes is not the conductors' */
+    uint64_t restarted_ms;      /* the op-nodes that stayed on other blocks then */
     uint64_t look_ms;           /* when it next looks at the cluster */
     uint64_t moves[MOVE_COUNT]; /* done so far */
 };
