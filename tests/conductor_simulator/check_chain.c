@@ -50,11 +50,12 @@ static void check_given_up(struct host *h, const struct proposal *p, uint32_t bl
     struct sim_block *b = &w->blocks[block];
     bool is_acked = w->acked_at[b->id.number] == block;
     b->was_given_up = true;
-    if (b->was_fed && p->kind == PROPOSAL_REPLACE && block_was_always_good(w, block, since_ms))
+    b->was_always_good = block_was_always_good(w, block, since_ms);
+    if (b->was_fed && p->kind == PROPOSAL_REPLACE && b->was_always_good)
         world_fail(w, "%s replaces block %" PRIu64 ", which a follower was given", h->options.server_id, b->id.number);
     if (!is_acked)
         return;
-    if (block_was_always_good(w, block, since_ms))
+    if (b->was_always_good)
         world_fail(w, "%s gives up block %" PRIu64 ", which was acknowledged and is still good (%s)",
                    h->options.server_id, b->id.number, p->kind == PROPOSAL_REPLACE ? "by a commit" : "by a move");
     w->acked_at[b->id.number] = 0;

@@ -119,6 +119,13 @@ void check_acknowledged(struct host *h, uint32_t block, uint64_t index)
     if (!chain_record_has(window_record(h->node->window), &b->id))
         world_fail(w, "%s acknowledges block %" PRIu64 ", which its record does not have", h->options.server_id,
                    b->id.number);
+    /* It was committed, and the next leader gave it up before this one answered. That needs the same proof. */
+    if (b->was_given_up && !block_is_ancestor(w, block, w->chain_head)) {
+        if (b->was_always_good)
+            world_fail(w, "%s acknowledges block %" PRIu64 ", which was given up although it was good",
+                       h->options.server_id, b->id.number);
+        return;
+    }
     if (*at != 0 && *at != block)
         world_fail(w, "%s acknowledges another block %" PRIu64 " than was acknowledged before", h->options.server_id,
                    b->id.number);

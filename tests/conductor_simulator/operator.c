@@ -25,6 +25,15 @@ bool operator_is_busy(const struct world *w)
     return w->operator.move != MOVE_NONE;
 }
 
+uint64_t operator_count_moves(const struct world *w)
+{
+    const uint64_t *moves = w->operator.moves;
+    uint64_t count = 0;
+    for (unsigned i = 0; i < MOVE_COUNT; i++)
+        count += moves[i];
+    return count;
+}
+
 /* ---- which changes are allowed ---- */
 
 /* A configuration that is not committed may still become the valid one, so no other change is made meanwhile. */
@@ -253,15 +262,31 @@ static bool is_gone(struct world *w, uint64_t raft_id)
     return h == NULL || h->lost || h->raft_id != raft_id;
 }
 
-/* A node that lost the end of its log waits for the others. If those are gone for good, the operator accepts the loss.
- */
+/* The lost entries were never committed, and are left only on members from which they take the vote. */
+static bool is_end_stranded(const struct world *w, const struct host *h)
+{
+    uint64_t last = node_view(h->node).last_index;
+    bool is_left = false;
+    for (const struct host *other = w->hosts; other < w->hosts + w->host_count; other++) {
+        if (other->lost || other->storage.disk.log.last <= last)
+            continue;
+        if (!other->cons.up || configuration_has_voter(node_membership(other->node), other->raft_id))
+            return false;
+        is_left = true;
+    }
+    return is_left && w->cluster->committed_index <= last;
+}
+
+/* A node that lost the end of its log waits for the others. If those are gone for good, or can never lead, the operator
+ * accepts the loss. */
 static void accept_loss(struct world *w, struct host *h)
 {
-    bool waits = false;
     if (!h->cons.up || h->lost || h->node->driver == NULL || node_view(h->node).lost_index == 0)
         return;
     const struct membership *m = node_view(h->node).membership;
-    for (unsigned i = 0; i < m->count; i++) {
+    const bool is_stranded = is_end_stranded(w, h);
+    bool waits = is_stranded;
+    for (unsigned i = 0; i < m->count && !is_stranded; i++) {
         if (!driver_awaits_log_end_of(h->node->driver, m->members[i].id))
             continue;
         if (!is_gone(w, m->members[i].id))

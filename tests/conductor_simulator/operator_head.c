@@ -78,8 +78,9 @@ static bool is_head_gone(const struct world *w)
     for (const struct host *h = w->hosts; h < w->hosts + w->host_count; h++)
         if (can_sequence(h) && block_is_ancestor(w, w->chain_head, h->opnode.client_head))
             return false;
-    return w->operator.chose_ms> w->last_acked_ms && w->acked_at[w->blocks[w->chain_head].id.number] ==
-        0 && !block_is_ancestor(w, w->chain_head, w->l1.blocks[w->l1.head].batched);
+    const uint64_t chose_ms = w->operator.chose_ms;
+    return chose_ms > w->last_acked_ms && w->acked_at[w->blocks[w->chain_head].id.number] == 0 &&
+           !block_is_ancestor(w, w->chain_head, w->l1.blocks[w->l1.head].batched);
 }
 
 /* The leader names one op-node's head. If that is dead too, the operator looks at the others. If all are, it is a step

@@ -349,9 +349,12 @@ static void scenario_override(struct world *w)
 static void scenario_bootstrap(struct world *w)
 {
     for (unsigned i = 1; i < w->host_count; i++) {
-        uint64_t end = w->now_ms + JOIN_MS;
+        uint64_t end = w->now_ms + JOIN_MS, moves = operator_count_moves(w);
         operator_join(w, &w->hosts[i]);
         for (; operator_is_busy(w); run_ms(w, 20)) {
+            if (operator_count_moves(w) != moves) /* the operator has gone on to another change */
+                end = w->now_ms + JOIN_MS;
+            moves = operator_count_moves(w);
             if (dice_below(&w->dice, 200) == 0)
                 faults_power_off(&w->hosts[dice_below(&w->dice, i + 1)], dice_below(&w->dice, 500));
             if (w->now_ms > end)

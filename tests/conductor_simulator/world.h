@@ -63,7 +63,8 @@ struct sim_block {
     uint64_t acked_ms; /* answered with success; 0: never */
     bool was_fed;      /* to the op-node of a follower */
     bool was_given_up;
-    bool is_astray; /* its sequencer was started on another head than the consensus head */
+    bool was_always_good; /* until then */
+    bool is_astray;       /* its sequencer was started on another head than the consensus head */
 };
 
 /* ---- channels of one host ---- */
@@ -422,6 +423,7 @@ uint64_t operator_due_ms(const struct world *w);
 void operator_step(struct world *w);
 /* Consensus answers. */
 void operator_answer(struct host *h, uint64_t request_id, const struct msg_member_result *result);
+uint64_t operator_count_moves(const struct world *w); /* that are done */
 bool operator_is_busy(const struct world *w);
 
 /* ---- operator_head.c ---- */
