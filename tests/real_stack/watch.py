@@ -31,6 +31,7 @@ class Watch:
     def __init__(self):
         self.lock = threading.Lock()
         self.by_hash = {}
+        self.missing = {}  # hash of a parent that was not read yet: when its child was seen
         self.l1_heads = {n: [] for n in SEQUENCERS}  # (since when, hash)
         for n in SEQUENCERS:
             in_background(self.watch_client, n)
@@ -39,12 +40,24 @@ class Watch:
     def watch_client(self, n):
         while True:
             answer, seen = block("el", n, full=True), time.time()
-            while answer and answer["transactions"] and answer["hash"] not in self.by_hash:
-                with self.lock:
-                    self.by_hash.setdefault(answer["hash"], read_block(seen, answer))
-                parent = answer["parentHash"]
-                answer = parent not in self.by_hash and ask("el", n, "eth_getBlockByHash", parent, True)
+            self.note_branch(n, answer, seen)
+            with self.lock:
+                holes = list(self.missing.items())
+            for hash_, seen in holes:
+                self.note_branch(n, ask("el", n, "eth_getBlockByHash", hash_, True), seen)
             time.sleep(PAUSE_S)
+
+    def note_branch(self, n, answer, seen):
+        """If the client dies on the way down, another one must go on: all below a hole would count as replaced."""
+        while answer and answer["transactions"] and answer["hash"] not in self.by_hash:
+            new = read_block(seen, answer)
+            with self.lock:
+                self.by_hash.setdefault(new.hash, new)
+                self.missing.pop(new.hash, None)
+                if new.number <= 1 or new.parent in self.by_hash:
+                    return
+                self.missing.setdefault(new.parent, seen)
+            answer = ask("el", n, "eth_getBlockByHash", new.parent, True)
 
     def watch_l1_head(self, n):
         heads = self.l1_heads[n]
@@ -80,7 +93,7 @@ class Watch:
         """The blocks that are not on the branch of the newest one. Only meaningful while the nodes are in step."""
         blocks = self.blocks()
         left = {b.hash: b for b in blocks}
-        hash_ = blocks[-1].hash
+        hash_ = blocks[-1].hash if blocks else None
         while hash_ in left:
             hash_ = left.pop(hash_).parent
         return set(left.values())
