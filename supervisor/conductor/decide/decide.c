@@ -168,7 +168,7 @@ static struct decide_output decide_idle(const struct decide_input *in)
         return act(DECIDE_TRANSFER, "not ready, but another voter is");
     if (in->start_failures > 0 && in->now_ns >= in->standing_since_ns + DECIDE_START_BUDGET_NS && can_pass_on(in))
         return act(DECIDE_TRANSFER, "the sequencer does not start, and another voter is ready");
-    if (in->is_ahead && is_stranded(in) && can_pass_on(in))
+    if (in->is_ahead && is_stranded(in) && can_fall_back(in) && !in->is_target_ahead)
         return act(DECIDE_TRANSFER, "op-node is ahead of the consensus head, and another voter is not");
     if (in->start_failures >= DECIDE_START_FAILURES && can_fall_back(in))
         return act(DECIDE_TRANSFER, "the sequencer does not start");

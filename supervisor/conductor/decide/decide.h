@@ -107,6 +107,7 @@ struct decide_input {
     uint64_t head_moved_ns; /* the first of these alone */
     uint64_t node_moved_ns; /* when op-node's own head last rose */
     enum choose_class target;
+    bool is_target_ahead; /* of the consensus head */
 };
 
 struct decide_output {

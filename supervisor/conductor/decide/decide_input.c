@@ -113,6 +113,8 @@ void decide_gather_input(const struct conductor *c, struct decide_input *ret, st
         .node_moved_ns = c->node.moved_ns,
         .target = decide_choose_target(c, ret_target),
     };
+    const struct page_server *target = conductor_find_member(c, ret_target->target_id);
+    ret->is_target_ahead = target != NULL && target->record.unsafe_head.number > c->view.head.number;
     ret->remedy = find_remedy(c, ret->reason);
     ret->not_before_ns[DECIDE_START] = ret->not_before_ns[DECIDE_ADOPT] = ret->not_before_ns[DECIDE_RESTART] =
         max_ns(c->start.not_before_ns, rival_start_waits_ns(c));

@@ -53,6 +53,7 @@ static uint64_t make_input(uint64_t code, struct decide_input *in)
     in->node_moved_ns =
         in->healthd_up ? NOW - 1 : 0; /* tied to healthd_up to save combinations: no decision uses both */
     in->grace_until_ns = take(&code, 2) * FUTURE;
+    in->is_target_ahead = in->grace_until_ns != 0; /* tied likewise */
     in->not_before_ns[DECIDE_START] = in->not_before_ns[DECIDE_ADOPT] = take(&code, 2) * FUTURE;
     in->not_before_ns[DECIDE_STOP] = in->not_before_ns[DECIDE_PERMIT] = take(&code, 2) * FUTURE;
     in->not_before_ns[DECIDE_TRANSFER] = take(&code, 2) * FUTURE;
@@ -114,7 +115,7 @@ static const char *check(const struct decide_input *in, const struct decide_outp
     if (a == DECIDE_TRANSFER && in->target == CHOOSE_LAST && NOW < in->head_moved_ns + DECIDE_PROGRESS_NS)
         return "gives leadership to a node on another branch without need";
     if (a == DECIDE_TRANSFER && in->target <= CHOOSE_FALLBACK && node_up && !paused && in->reason == READY_OK &&
-        in->start_failures == 0)
+        in->start_failures == 0 && (!in->is_ahead || in->is_target_ahead))
         return "gives leadership to a node that is not ready although this one is";
     if (a == DECIDE_TRANSFER && in->standing == STANDING_NAMED &&
         NOW < in->standing_since_ns + DECIDE_START_BUDGET_NS && !witness && is_idle && in->start_failures == 0 &&
@@ -368,8 +369,11 @@ static void test_a_stranded_leader(void **state)
         assert_int_equal(decide(&in), active ? DECIDE_ADOPT : DECIDE_START);
         in.progress_ns--;
         assert_int_equal(decide(&in), DECIDE_TRANSFER);
-        in.target = CHOOSE_FALLBACK; /* the others are ahead, too, and would do no better */
+        in.target = CHOOSE_FALLBACK; /* not ready, but it can at least try */
+        assert_int_equal(decide(&in), active ? DECIDE_ADOPT : DECIDE_TRANSFER);
+        in.is_target_ahead = true; /* the others are ahead, too, and would do no better */
         assert_int_equal(decide(&in), active ? DECIDE_ADOPT : DECIDE_START);
+        in.is_target_ahead = false;
         in.target = CHOOSE_READY;
         in.permit = active ? PERMIT_GIVEN : NO_PERMIT;
         assert_int_equal(decide(&in), active ? DECIDE_NOTHING : DECIDE_TRANSFER);
