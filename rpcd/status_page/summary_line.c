@@ -78,6 +78,10 @@ static void judge_leader(const struct page_consensus *c, struct verdict *ret)
         ret->level = VERDICT_WARN;
         snprintf(ret->text, sizeof ret->text, "%s leads, but its sequencer is not running (%s).", c->leader_id,
                  leader != NULL ? summary_member_state(leader) : "not a member");
+    } else if (leader->record.reason == READY_OTHER_BRANCH) {
+        ret->level = VERDICT_BAD;
+        snprintf(ret->text, sizeof ret->text, "%s leads, but its op-node is on another branch, and builds no blocks.",
+                 c->leader_id);
     } else if (is_uncommitted(c, leader)) {
         ret->level = VERDICT_BAD;
         snprintf(ret->text, sizeof ret->text,

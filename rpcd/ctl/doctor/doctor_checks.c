@@ -345,12 +345,14 @@ static void judge_member(struct doctor_report *r, const struct cluster_counts *c
                    "%s is %" PRIu64 " blocks behind", id, c->highest - member_head(server));
 }
 
-/* After admin_overrideLeader, op-node commits no blocks to the cluster until it is restarted. */
+/* After admin_overrideLeader, op-node commits no blocks to the cluster until it is restarted. On another branch,
+ * the conductor has started it, and it builds none. */
 static void judge_leader(struct doctor_report *r, const cJSON *status, const char *id)
 {
     const cJSON *leader = member_find(status, id), *committed = field_get(status, "unsafe_head");
     doctor_add(r, DOCTOR_OK, "leader", "", "%s leads", id);
     if (field_is(field_get(leader, "record"), "sequencing") && cJSON_IsObject(committed) &&
+        strcmp(member_reason(leader), "other_branch") != 0 &&
         member_head(leader) > field_number(committed, "number") + LAG_BLOCKS)
         doctor_add(r, DOCTOR_ERROR, "uncommitted",
                    "restart op-node there with --sequencer.stopped, then run conductorctl resume on every paused node",

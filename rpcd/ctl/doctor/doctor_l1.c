@@ -1,6 +1,7 @@
 /* The checks of conductorctl doctor that concern L1: whether batches arrive there, and what the op-nodes see of it. */
 #include "rpcd/ctl/doctor/doctor.h"
 #include "rpcd/ctl/json_field.h"
+#include "rpcd/ctl/member.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -37,6 +38,8 @@ void doctor_judge_l1(struct doctor_report *r, const cJSON *status)
     cJSON_ArrayForEach(server, field_get(status, "servers"))
     {
         const bool leads = strcmp(field_text(server, "id"), field_text(field_get(status, "leader"), "id")) == 0;
+        if (strcmp(member_reason(server), "other_chain") == 0) /* that has its own finding, and L1 is not to blame */
+            continue;
         if (field_is(server, "forked") && leads)
             doctor_add(r, DOCTOR_ERROR, "branch",
                        "if this lasts, compare the L1 endpoints of the op-nodes: L1 may have had a reorg",

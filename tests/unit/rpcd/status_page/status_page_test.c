@@ -41,7 +41,7 @@ static void test_verdict(void **state)
         struct {
             const char *leader; /* NULL: "a" */
             bool no_consensus, no_cluster, transferring, idle_leader, witness_c, standby_b;
-            uint32_t reason_b, reason_c;
+            uint32_t reason_a, reason_b, reason_c;
             uint64_t contact_b, contact_c;
             uint32_t stopped, overridden;
             unsigned servers;
@@ -63,6 +63,7 @@ static void test_verdict(void **state)
         {"d leads, but its sequencer is not running (not a member)", VERDICT_WARN, {.leader = "d"}},
         {"2 others could take over.", VERDICT_GOOD, {.leader_head = 105}},
         {"a sequences without the cluster", VERDICT_BAD, {.leader_head = 106}},
+        {"on another branch", VERDICT_BAD, {.leader_head = 106, .reason_a = READY_OTHER_BRANCH}},
         {"This node knows no leader", VERDICT_BAD, {.leader = ""}},
         {"being handed over", VERDICT_WARN, {.transferring = true}},
         {"consensus process does not answer", VERDICT_BAD, {.no_consensus = true}},
@@ -82,6 +83,7 @@ static void test_verdict(void **state)
         if (rows[i].in.leader_head != 0)
             c.servers[0].record.unsafe_head.number = rows[i].in.leader_head;
         c.servers[0].record.sequencing = !rows[i].in.idle_leader;
+        c.servers[0].record.reason = rows[i].in.reason_a;
         c.servers[1].record.reason = rows[i].in.reason_b;
         c.servers[2].record.reason = rows[i].in.reason_c;
         c.servers[1].contact_age_ms = rows[i].in.contact_b;
