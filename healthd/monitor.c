@@ -44,6 +44,13 @@ struct monitor {
     unsigned round_generation;  /* active_generation when the round began */
 };
 
+/* Another process may answer now. */
+static void doubt_identity(struct monitor *m)
+{
+    m->next_identity_ns = 0;
+    m->page.last.is_identified = 0;
+}
+
 static void emit(struct monitor *m, bool full, uint64_t now_ns)
 {
     struct msg_health *h = &m->page.last;
@@ -117,7 +124,7 @@ void monitor_note_loss(struct monitor *m, uint64_t now_ns)
     if (m->node_down || now_ns < m->next_loss_ns)
         return;
     m->next_loss_ns = now_ns + MONITOR_LOSS_EVERY_MS * MS_NS;
-    m->next_identity_ns = 0; /* another process may answer now */
+    doubt_identity(m);
     m->full_wanted = true;
 }
 
@@ -196,7 +203,7 @@ static bool el_has_lost_blocks(struct monitor *m, const struct round_facts *f)
 
 static void take_identity(struct monitor *m, const struct round_facts *f, uint64_t now_ns)
 {
-    if (f->identity_answers < 2)
+    if (f->identity_answers < 2 || !f->check.sync.ok)
         return;
     m->page.last.is_identified = 1;
     m->page.last.facts.chain = f->chain;
@@ -254,7 +261,7 @@ static void on_round(void *ctx, enum round_kind kind, const struct round_facts *
             h->facts.ancestor = f->ancestor;
     } else { /* it may be another process now, whose client lost blocks */
         m->facts.may_have_lost = true;
-        m->next_identity_ns = 0;
+        doubt_identity(m);
     }
     if (kind != ROUND_PROBE)
         take_active(m, f->active);
@@ -377,7 +384,7 @@ void monitor_node_event(struct monitor *m, bool up, uint32_t incarnation, uint64
     m->full_wanted = false;
     m->light_wanted = false;
     m->facts.may_have_lost = true;
-    m->next_identity_ns = 0;
+    doubt_identity(m);
     h->node_incarnation = incarnation;
     h->node_reachable = 0;
     h->node_gone = !up;

@@ -143,32 +143,19 @@ static void log_unproven(struct node *n, uint64_t now_ms)
               LOG_U("number", w->unproven.number), LOG_HASH("hash", w->unproven.hash));
 }
 
-/* A name stays for good, and one report can be wrong: just after another op-node has taken the place of its own, a
- * member reports the new head with the old chain. So it takes two members that say so, and fewer that differ. */
-static struct chain_id find_name(const struct leader_view *v)
-{
-    const struct member_heads *m = &v->members;
-    unsigned same = 0, other = 0;
-    for (const struct member_head *a = m->of; a < m->of + m->count; a++) {
-        same += a->is_heard && chain_id_is_known(&a->facts.chain) && !a->is_foreign;
-        other += a->is_heard && a->is_foreign;
-    }
-    return same > other && (same > 1 || m->count == 1) ? m->chain : *chain_record_id(v->chain.record);
-}
-
 /* This is also the first entry of level 3, so it is written even if no op-node says which chain it follows. */
-static bool must_name_chain(const struct node *n, const struct leader_view *v, const struct chain_id *name)
+static bool must_name_chain(const struct node *n, const struct leader_view *v)
 {
     unsigned level = proposal_kind_level(PROPOSAL_NAME_CHAIN);
     return v->chain.has_head && node_level(n) >= level &&
            (chain_record_level(v->chain.record) < level ||
-            memcmp(name, chain_record_id(v->chain.record), sizeof *name) != 0);
+            memcmp(&v->members.chain, chain_record_id(v->chain.record), sizeof v->members.chain) != 0);
 }
 
 static void lead(struct node *n, const struct leader_view *v, bool is_sequencing, uint64_t now_ms)
 {
     const struct head_verdict *verdict = &n->head_watch.verdict;
-    struct proposal name = {.kind = PROPOSAL_NAME_CHAIN, .block = v->chain.head, .chain = find_name(v)};
+    struct proposal name = {.kind = PROPOSAL_NAME_CHAIN, .block = v->chain.head, .chain = v->members.chain};
     uint64_t index, term;
     if (node_check_leader(n) != 0 || !node_view(n).leader_ready || v->chain.is_moving)
         return;
@@ -177,7 +164,7 @@ static void lead(struct node *n, const struct leader_view *v, bool is_sequencing
         const struct head_verdict copy = *verdict; /* a cluster of one may apply the entry, and judge again, at once */
         if (move_head_propose(n, v, &copy, &index, &term) == 0 && copy.evidence.kind == EVIDENCE_DESCENDS)
             report_move_adoption(n, &v->chain.head, &copy);
-    } else if (must_name_chain(n, v, &name.chain)) {
+    } else if (must_name_chain(n, v)) {
         (void)propose(n, v, &name, &index, &term);
     }
 }

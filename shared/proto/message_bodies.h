@@ -259,7 +259,7 @@ struct msg_health {
     uint64_t l1_timestamp;  /* of l1_head, in seconds */
     uint64_t l1_breaks;     /* how often one of op-node's L1 heads has contradicted an earlier one … */
     uint64_t l1_jumps;      /* … or has done that or skipped some */
-    uint64_t is_identified; /* op-node was asked who it is, and has answered */
+    uint64_t is_identified; /* op-node has said who it is, and no other process can have taken its place since */
     uint64_t derived_l1;    /* the number of the L1 block that op-node has read the batches up to */
     struct block_id el_head;
     uint64_t peer_count;

@@ -104,7 +104,7 @@ void op_node_on_health(struct conductor *c, const struct msg_health *h)
         n->moved_ns = c->now_ns;
     const struct chain_facts known = n->health.facts;
     n->health = *h;
-    if (h->is_identified == 0) { /* a new healthd has not asked yet */
+    if (h->is_identified == 0) { /* until healthd has asked again */
         n->health.facts.chain = known.chain;
         n->health.facts.node_id = known.node_id;
     }

@@ -47,6 +47,9 @@ void place_report(const struct place *p, const struct msg_health *h, struct msg_
         r->facts.ancestor = (struct block_id){0};
         return;
     }
+    /* A new process's head must not vouch for the old one's chain: the cluster would take that name for good. */
+    if (h->is_identified == 0 && r->reason != READY_OTHER_CHAIN)
+        r->facts.chain = (struct chain_id){0};
     r->went_back = p->went_back;
     r->went_back_from = p->went_back_from;
     r->went_back_ns = hash_is_known(p->went_back.hash) && h->l1_jumps == p->l1_jumps ? p->went_back_ns : 0;

@@ -297,22 +297,6 @@ static void an_operator_is_told_the_highest_head_below_the_record(void **state)
     assert_block(node.head_watch.unproven, make_block(87, 1));
 }
 
-/* The report of one member may still have the chain of an op-node that it has just been rid of. */
-static void one_report_does_not_name_the_chain(void **state)
-{
-    (void)state;
-    history_name(record, &(struct chain_id){0});
-    SELF->facts.chain = OTHER_CHAIN;
-    members.of[1].head = members.of[2].head = (struct block_id){0};
-    assert_int_equal(look(0), 0);
-    members.of[1].is_heard = members.of[2].is_heard = false;
-    assert_int_equal(look(0), 0);
-    SELF->facts.chain = OUR_CHAIN;
-    members.of[1].is_heard = true;
-    assert_int_equal(look(0), 1);
-    assert_memory_equal(&played.proposal.chain, &OUR_CHAIN, sizeof OUR_CHAIN);
-}
-
 /* L1 may have returned to them, and no op-node on the chain is left to show that. */
 static void op_nodes_that_stay_on_given_up_blocks_are_named_after_a_minute(void **state)
 {
@@ -493,7 +477,7 @@ static void the_chain_is_named_when_all_members_can_read_that(void **state)
     assert_int_equal(look(0), 1);
     apply_pending();
     assert_int_equal(look(0), 1);
-    SELF->facts.chain = members.of[1].facts.chain = OUR_CHAIN;
+    SELF->facts.chain = OUR_CHAIN;
     assert_int_equal(look(0), 2);
     apply_pending();
     for (unsigned i = 0; i < 3; i++)
@@ -549,7 +533,6 @@ int main(void)
         T(the_rewind_does_not_wait_for_a_leader_on_another_branch),
         T(an_operator_is_told_of_a_block_that_only_one_has_derived),
         T(an_operator_is_told_the_highest_head_below_the_record),
-        T(one_report_does_not_name_the_chain),
         T(op_nodes_that_stay_on_given_up_blocks_are_named_after_a_minute),
         T(a_lagging_op_node_is_named_only_if_nobody_confirms_the_heads_origin),
         T(an_op_node_that_went_back_is_named_although_another_confirms),

@@ -91,6 +91,18 @@ static void test_a_silent_op_node_is_no_evidence(void **state)
     assert_int_equal(report().facts.endpoint.head.number, 51); /* --l1.rpc does not need it */
 }
 
+static void test_a_head_is_not_reported_with_the_chain_of_an_earlier_op_node(void **state)
+{
+    (void)state;
+    health.facts.chain.l2_id = 7;
+    health.is_identified = 1;
+    assert_int_equal(report().facts.chain.l2_id, 7);
+    health.is_identified = health.node_reachable = 0; /* its head is the old one, too */
+    assert_int_equal(report().facts.chain.l2_id, 7);
+    health.node_reachable = 1;
+    assert_int_equal(report().facts.chain.l2_id, 0);
+}
+
 static void test_a_skip_ends_the_word_of_its_block_and_a_break_ends_all(void **state)
 {
     (void)state;
@@ -162,6 +174,7 @@ int main(void)
         T(test_a_placement_is_about_one_head),
         T(test_that_it_went_back_expires),
         T(test_a_silent_op_node_is_no_evidence),
+        T(test_a_head_is_not_reported_with_the_chain_of_an_earlier_op_node),
         T(test_a_skip_ends_the_word_of_its_block_and_a_break_ends_all),
         T(test_a_repeat_is_the_same_block_on_a_later_head_of_one_branch),
         T(test_when_going_back_once_more_would_prove_more),
