@@ -67,9 +67,13 @@ void conductor_refresh_view(struct conductor *c)
 {
     bool had_head = c->view.head_valid;
     struct block_id before = c->view.head;
+    const struct chain_id chain = c->view.chain;
     c->view_valid = c->page != NULL && page_read(c->page, &c->view, sizeof c->view) == 0;
     if (!c->view_valid)
         memset(&c->view, 0, sizeof c->view);
+    /* A foreign op-node stays so while consensus is down, or has not applied its log again. */
+    if (c->head_moved_ns != 0 && !c->view.head_valid && !chain_id_is_known(&c->view.chain))
+        c->view.chain = chain;
     /* Shared memory may hold garbage if consensus crashed: cap the count and terminate every string. */
     if (c->view.server_count > CLUSTER_SERVERS_MAX)
         c->view.server_count = CLUSTER_SERVERS_MAX;

@@ -392,6 +392,20 @@ static void test_op_node_stays_foreign_until_healthd_has_asked_again(void **stat
     assert_int_equal(f->record.facts.chain.l2_id, 0);
 }
 
+static void test_op_node_stays_foreign_while_consensus_restarts(void **state)
+{
+    (void)state;
+    f->consensus.chain.l2_id = 10;
+    f->more.facts.chain.l2_id = 11;
+    stay(500, 10, NODE_NO);
+    f->consensus.chain.l2_id = f->consensus.head_valid = 0;
+    stay(500, 10, NODE_NO);
+    assert_int_equal(f->record.reason, READY_OTHER_CHAIN);
+    f->consensus.head_valid = 1; /* an operator has begun another chain */
+    stay(500, 10, NODE_NO);
+    assert_int_not_equal(f->record.reason, READY_OTHER_CHAIN);
+}
+
 static void test_a_new_healthd_gets_the_last_question(void **state)
 {
     (void)state;
@@ -464,6 +478,7 @@ int main(void)
         TL(test_a_skip_of_l1_brings_the_blocks_back_early),
         TF(test_a_start_says_how_often_op_node_had_gone_back),
         TF(test_op_node_stays_foreign_until_healthd_has_asked_again),
+        TF(test_op_node_stays_foreign_while_consensus_restarts),
         TF(test_bad_leaders_are_forgotten_when_the_head_goes_back),
         TF(test_that_op_node_went_back_is_forgotten_when_healthd_ends),
     };
