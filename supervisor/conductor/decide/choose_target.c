@@ -107,7 +107,8 @@ enum choose_class choose_target(const struct page_consensus *page, const char *s
     unsigned n = page->server_count < CLUSTER_SERVERS_MAX ? (unsigned)page->server_count : CLUSTER_SERVERS_MAX;
     for (unsigned i = 0; i < n; i++) {
         enum choose_class class = classify(page, &page->servers[i], self_id);
-        bool has_failed = is_idle && bad_leader_ns(h, page->servers[i].id, now_ns) != 0;
+        bool is_excused = class == CHOOSE_READY && find_note_ns(&h->astray, page->servers[i].id) != 0;
+        bool has_failed = is_idle && !is_excused && bad_leader_ns(h, page->servers[i].id, now_ns) != 0;
         if (class == CHOOSE_READY && has_failed)
             class = CHOOSE_FALLBACK;
         /* Else two voters that cannot start would take turns for ever, and one on another branch would never try. */

@@ -43,6 +43,13 @@ static bool was_unfit(const struct conductor *c, const char *id)
            s->record.reason != READY_STOPPED;
 }
 
+static bool was_astray(const struct conductor *c, const char *id)
+{
+    const struct page_server *s = conductor_find_member(c, id);
+    return s != NULL && c->view.head_valid &&
+           (s->record.reason == READY_OTHER_BRANCH || s->record.unsafe_head.number > c->view.head.number);
+}
+
 /* When the leader has changed, notes whether the old one did badly: the head did not move, or the leader was unfit at
  * the end. Some leaders build one block after each start and then no more. */
 static void judge_last_leader(struct conductor *c)
@@ -55,6 +62,9 @@ static void judge_last_leader(struct conductor *c)
         choose_forget(&c->choices.bad_leaders, l->leader_id);
     else if (*l->leader_id != '\0')
         choose_note(&c->choices.bad_leaders, l->leader_id, c->now_ns);
+    choose_forget(&c->choices.astray, l->leader_id);
+    if (was_astray(c, l->leader_id))
+        choose_note(&c->choices.astray, l->leader_id, c->now_ns);
     memcpy(l->leader_id, l->last.leader_id, sizeof l->leader_id);
     l->begin_number = head;
 }

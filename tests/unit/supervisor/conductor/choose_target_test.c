@@ -334,6 +334,18 @@ static void test_a_voter_on_another_branch_gets_its_turn(void **state)
     expect(CHOOSE_FALLBACK, "c"); /* a leader that sequences goes by the class alone */
 }
 
+static void test_a_failure_on_other_blocks_is_excused_once_it_has_left_them(void **state)
+{
+    (void)state;
+    add("a", READY_OTHER_BRANCH, 100);
+    add("b", READY_OTHER_BRANCH, 90);
+    choose_note(&history.bad_leaders, "a", 500);
+    choose_note(&history.astray, "a", 500);
+    expect_when_idle(CHOOSE_LAST, "b");
+    page->servers[0].record.reason = READY_OK;
+    expect_when_idle(CHOOSE_READY, "a");
+}
+
 static void test_priority_counts_until_it_fails(void **state)
 {
     (void)state;
@@ -356,6 +368,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_classes, setup, teardown),
         cmocka_unit_test_setup_teardown(test_an_idle_leader_does_not_go_by_words, setup, teardown),
         cmocka_unit_test_setup_teardown(test_a_voter_on_another_branch_gets_its_turn, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_a_failure_on_other_blocks_is_excused_once_it_has_left_them, setup,
+                                        teardown),
         cmocka_unit_test_setup_teardown(test_held_down_is_between, setup, teardown),
         cmocka_unit_test_setup_teardown(test_order, setup, teardown),
         cmocka_unit_test_setup_teardown(test_the_first_head, setup, teardown),
