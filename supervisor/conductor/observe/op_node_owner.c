@@ -23,7 +23,10 @@ struct ownership op_node_owner_find(const struct chain_facts *own, const struct 
         is_doubted |= chain_id_differs(&theirs->chain, &own->chain);
         is_backed |= chain_id_is_known(&theirs->chain) && !chain_id_differs(&theirs->chain, &own->chain);
     }
-    if (!chain_id_is_known(&page->chain) && is_doubted && !is_backed)
+    /* Its own log will name the chain, as soon as the leader has said that it is committed. */
+    bool is_about_to_know = *leader_id != '\0' && !page->head_valid && page->applied_index < page->last_index &&
+                            chain_id_is_known(&own->chain);
+    if (!chain_id_is_known(&page->chain) && (is_doubted || is_about_to_know) && !is_backed)
         o.may_command = false;
     return o;
 }

@@ -48,8 +48,21 @@ static void test_the_table(void **state)
     }
 }
 
+/* The leader is a witness, so no report names a chain. */
+static void test_a_follower_waits_for_its_own_log(void **state)
+{
+    static struct page_consensus page = {.server_count = 2, .servers = {{.id = "a"}, {.id = "b"}}, .last_index = 9};
+    const struct chain_facts own = {.chain.l2_id = 11, .node_id = 1};
+    (void)state;
+    assert_false(op_node_owner_find(&own, &page, "a", "b").may_command);
+    assert_true(op_node_owner_find(&own, &page, "a", "").may_command); /* that could take for ever */
+    page.applied_index = 9;
+    assert_true(op_node_owner_find(&own, &page, "a", "b").may_command);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_the_table)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_the_table),
+                                       cmocka_unit_test(test_a_follower_waits_for_its_own_log)};
     return cmocka_run_group_tests_name("op-node's owner", tests, NULL, NULL);
 }
