@@ -248,22 +248,6 @@ static void doctor_finds(void **state)
     }
 }
 
-static void a_known_cause_gets_no_advice_for_another(void **state)
-{
-    struct doctor_report *r = calloc(1, sizeof *r);
-    cJSON *status = parse("{" WELL ",\"unsafe_head\":{\"number\":14},\"servers\":[{\"id\":\"a\",\"record\":{"
-                          "\"sequencing\":true,\"ready_reason\":\"other_branch\",\"unsafe_head\":{\"number\":24}}},"
-                          "{\"id\":\"b\",\"forked\":true,\"record\":{\"ready_reason\":\"other_chain\"}}]}");
-    (void)state;
-    doctor_judge_cluster(r, status);
-    doctor_judge_l1(r, status);
-    assert_non_null(find(r, "leader", DOCTOR_OK));
-    assert_null(find(r, "uncommitted", DOCTOR_ERROR));
-    assert_null(find(r, "branch", DOCTOR_ERROR));
-    cJSON_Delete(status);
-    free(r);
-}
-
 /* ---- what others wrote ---- */
 
 #define HOSTILE "\\u001b]0;x\\u0007\\u009b31m\\u007f\\n2026-01-01 forged"
@@ -590,7 +574,6 @@ static void where_to_ask(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_known_cause_gets_no_advice_for_another),
         cmocka_unit_test(before_something_dangerous),
         cmocka_unit_test(a_higher_head_of_a_fork),
         cmocka_unit_test(doctor_finds),

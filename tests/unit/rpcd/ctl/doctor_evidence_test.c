@@ -251,6 +251,27 @@ static void an_unproven_reorg_gets_its_check_and_its_command(void **state)
     cJSON_Delete(payload);
 }
 
+static void a_known_cause_gets_no_advice_for_another(void **state)
+{
+    cJSON *status = cJSON_Parse("{\"node\":\"a\",\"role\":\"leader\",\"term\":1,\"leader\":{\"id\":\"a\"},\"unsafe_"
+                                "head\":{\"number\":14},\"servers\":["
+                                "{\"id\":\"a\",\"record\":{\"sequencing\":true,\"ready_reason\":\"other_branch\","
+                                "\"unsafe_head\":{\"number\":24}}},"
+                                "{\"id\":\"b\",\"forked\":true,\"record\":{\"ready_reason\":\"other_chain\"}}]}");
+    bool has_leader = false;
+    (void)state;
+    report.count = 0;
+    doctor_judge_cluster(&report, status);
+    doctor_judge_l1(&report, status);
+    for (unsigned i = 0; i < report.count; i++) {
+        has_leader |= strcmp(report.findings[i].check, "leader") == 0 && report.findings[i].severity == DOCTOR_OK;
+        assert_string_not_equal(report.findings[i].check, "uncommitted");
+        assert_string_not_equal(report.findings[i].check, "branch");
+    }
+    assert_true(has_leader);
+    cJSON_Delete(status);
+}
+
 #define CASE(name) cmocka_unit_test_setup_teardown(name, make_cluster, free_texts)
 
 int main(void)
@@ -263,6 +284,7 @@ int main(void)
         CASE(a_foreign_op_node_is_named),
         CASE(a_shared_op_node_is_named_once),
         CASE(a_blind_witness_leaves_no_majority_after_a_failure),
+        CASE(a_known_cause_gets_no_advice_for_another),
         CASE(a_reached_cap_is_named),
         CASE(an_unproven_reorg_gets_its_check_and_its_command),
     };
