@@ -141,8 +141,9 @@ static bool has_majority_on(const struct world *w, uint32_t block)
     return count > world_count_voters(w) / 2;
 }
 
-/* L1 has returned to blocks that were given up, and no other op-node can go on. The conductors take them back if a
- * majority stands on the same one. While they take that for late, they need a minute, and no op-node on the chain. */
+/* L1 has returned to blocks that were given up, or has derived further ones, and no other op-node can go on. The
+ * conductors take them if a majority stands on the same one. While they take that for late, they need a minute, and no
+ * op-node on the chain. */
 static bool has_returned(const struct world *w, const struct host *leader)
 {
     uint32_t head = leader->opnode.head;
@@ -154,7 +155,9 @@ static bool has_returned(const struct world *w, const struct host *leader)
             return false;
         is_contradicted |= is_on_chain && is_late;
     }
-    return leader->opnode.up && has_stayed_behind(w, head) && block_is_ancestor(w, w->chain_head, head) &&
+    bool is_derived = head != w->chain_head && block_is_ancestor(w, head, w->l1.blocks[w->l1.head].batched);
+    return leader->opnode.up && (has_stayed_behind(w, head) || is_derived) &&
+           block_is_ancestor(w, w->chain_head, head) &&
            w->now_ms > w->last_acked_ms + (is_late ? RETURNED_MS : STRANDED_MS) &&
            (is_contradicted || !has_majority_on(w, head));
 }
