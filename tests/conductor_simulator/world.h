@@ -264,8 +264,8 @@ struct world {
     uint32_t chain_head; /* of consensus, after the newest entry that was applied anywhere */
     bool has_chain;
     uint64_t unseen_number; /* blocks up to this height were given up, and no conductor knows their hashes */
-    uint64_t named_index,
-        named_ms; /* since when the log says which chain it is. Until then, no op-node is known to be foreign */
+    /* Since when the log says which chain it is. Until then, no op-node is known to be foreign. */
+    uint64_t named_index, named_ms;
     uint64_t first_number; /* of the oldest block since which consensus has got all blocks by commits */
     uint32_t last_sent;    /* to the batcher: acknowledged, or built under an override */
     uint64_t fed_count, starts, rewinds, adoptions, forced_heads, longest_resume_ms;

@@ -32,8 +32,8 @@ struct choose_history {
     /* Leaders that did not move the head, or were unfit at the end, and when their leadership ended. All nodes see the
      * same leaders. So when none can sequence, they agree on who tries next. */
     struct choose_notes bad_leaders;
-    struct choose_notes
-        astray; /* those of them that stood on other blocks then. They are excused once they are ready */
+    /* Former leaders that stood on other blocks at the end. They are excused once they are ready. */
+    struct choose_notes astray;
 };
 
 /* Replaces the member's older note. When all places are taken, the oldest note is dropped. */

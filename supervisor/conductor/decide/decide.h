@@ -104,7 +104,7 @@ struct decide_input {
     bool is_ahead;                               /* at the last start, op-node was above the consensus head */
     uint64_t grace_until_ns;                     /* see DECIDE_GRACE_NS */
     uint64_t progress_ns;   /* when the consensus head last moved, leadership was won or the sequencer started */
-    uint64_t head_moved_ns; /* the first of these alone */
+    uint64_t head_moved_ns; /* when the consensus head last moved */
     uint64_t node_moved_ns; /* when op-node's own head last rose */
     enum choose_class target;
     bool is_target_ahead; /* of the consensus head */
