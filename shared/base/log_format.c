@@ -50,7 +50,7 @@ static void put_time(struct line *l, const struct log_options *options, uint64_t
         /* As in Go's RFC3339Nano, the fraction has no trailing zeros. */
         if (nanos > 0) {
             size_t len = (size_t)snprintf(fraction, sizeof fraction, ".%09u", nanos);
-            while (fraction[len - 1] == '0')
+            while (len > 1 && fraction[len - 1] == '0')
                 fraction[--len] = '\0';
         }
         if (offset_min == 0)
