@@ -31,6 +31,23 @@ static const struct epoch *epoch_above(const struct chain_record *r, const struc
     return e != NULL && e->is_whole != 0 && e->first == block->number + 1 ? e : NULL;
 }
 
+/* Only from blocks that the chain still has: else it has merely followed an earlier verdict. */
+static bool went_back_to(const struct chain_record *r, const struct member_head *m, const struct block_id *block)
+{
+    return hash_is_known(block->hash) && block_id_equal(&m->went_back, block) &&
+           (chain_record_has(r, &m->went_back_from) || m->went_back_from.number < chain_record_first(r));
+}
+
+/* Whether this node's op-node has left that epoch and has built a block in its place, on an L1 head that is current. */
+static bool has_rebuilt(const struct head_case *c, const struct member_head *m, const struct epoch *e)
+{
+    const struct rebuilt_block *block = &c->rebuilt;
+    return m->is_self && e != NULL && e == epoch_above(c->record, &block->parent) &&
+           hash_is_known(block->origin.hash) && !block_id_equal(&block->origin, &e->origin) &&
+           went_back_to(c->record, m, &block->parent) && !view_confirms(c->record, view_of(c, m, e), e) &&
+           !is_stuck(c, &m->facts.node_l1);
+}
+
 /* ---- by hash ---- */
 
 static void find_by_hash(const struct head_case *c, const struct l1_view *claim, struct head_verdict *v)
@@ -47,6 +64,8 @@ static void find_by_hash(const struct head_case *c, const struct l1_view *claim,
     memcpy(v->evidence.found.hash, claim->instead, HASH_SIZE);
     for (unsigned i = 0; i < c->members->count; i++) {
         const struct l1_view *view = view_of(c, &c->members->of[i], e);
+        if (has_rebuilt(c, &c->members->of[i], e) && block_id_equal(&c->rebuilt.origin, &v->evidence.found))
+            v->witnesses |= 1u << i;
         if (!block_id_equal(&view->lost, &e->origin) || memcmp(view->instead, claim->instead, HASH_SIZE) != 0 ||
             view->confirmed.number + 1 != e->origin.number ||
             chain_record_epoch_on(c->record, &view->confirmed) == NULL || is_stuck(c, view))
@@ -94,21 +113,12 @@ static bool share_head(const struct l1_view *a, const struct l1_view *b, uint64_
            (is_parent || block_id_equal(&a->head, &b->head));
 }
 
-/* Only from blocks that the chain still has: else it has merely followed an earlier verdict. */
-static bool went_back_to(const struct chain_record *r, const struct member_head *m, const struct block_id *block)
-{
-    return hash_is_known(block->hash) && block_id_equal(&m->went_back, block) &&
-           (chain_record_has(r, &m->went_back_from) || m->went_back_from.number < chain_record_first(r));
-}
-
 void l1_evidence_by_sequencer(const struct head_case *c, const struct member_head *claimant, struct head_verdict *v)
 {
     const struct rebuilt_block *block = &c->rebuilt;
     const struct l1_view *own = &claimant->facts.node_l1;
-    const struct epoch *e = claimant->is_self ? epoch_above(c->record, &block->parent) : NULL;
-    if (e == NULL || !hash_is_known(block->origin.hash) || block_id_equal(&block->origin, &e->origin) ||
-        !went_back_to(c->record, claimant, &block->parent) || view_confirms(c->record, view_of(c, claimant, e), e) ||
-        is_stuck(c, own))
+    const struct epoch *e = epoch_above(c->record, &block->parent);
+    if (!has_rebuilt(c, claimant, e))
         return;
     bool has_other = block->origin.number == e->origin.number;
     /* Else op-node may have its head from one branch, and have met another one since. */

@@ -3,6 +3,7 @@
  *
  * By hash: the members have asked L1, and name another block in place of that origin. Each confirms the origin before
  * it, and none is stuck behind the others. op-node's own L1 heads count too, if they happen to cover both origins.
+ * So does a block that the leader's op-node builds on that other hash after it has gone back.
  *
  * By the sequencer, for members that cannot ask: an L1 head stands for all blocks below it. The leader's op-node has
  * gone back, and has built a block that does not use the origin. The witnesses share its L1 head, and have not seen the

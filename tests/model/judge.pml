@@ -96,6 +96,8 @@ bool is_repeated;  /* it had gone back there on an earlier L1 head, too, with no
 #define is_named (leader_broke || is_repeated)
 #endif
 #define has_other (leader_left && built == OTHER_HASH)
+#define names_or_builds(i) (names_other(i) || (i == LEADER && has_other))
+#define L1_HASH_BUILT (majority(names_or_builds) && count(names_other_now) > 0)
 #define NEW_ORIGIN (has_other && is_named && majority(shares))
 #define WENT_BACK_UNNAMED (has_other && !is_named && majority(shares_and_went_back))
 #define WENT_BACK (leader_left && built == EARLIER_ORIGIN && majority(shares_and_left))
@@ -174,6 +176,7 @@ inline judge()
     build();
     if
     :: L1_HASH -> assert(ago[k] <= RECENT)
+    :: L1_HASH_BUILT && !L1_HASH -> assert(ago[k] <= RECENT)
     :: NEW_ORIGIN && !is_repeated -> assert(ago[k] <= RECENT)
     :: NEW_ORIGIN && is_repeated -> assert(ago[k] <= RECENT) /* apart, so that the search must reach both */
     :: WENT_BACK_UNNAMED -> assert(ago[k] <= RECENT)

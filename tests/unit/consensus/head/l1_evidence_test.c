@@ -264,6 +264,30 @@ static void the_leader_builds_another_block(void **state)
     }
 }
 
+/* The leader cannot ask L1, and its op-node has seen no break. */
+static void the_leaders_block_names_the_same_hash_as_an_endpoint(void **state)
+{
+    static const struct {
+        char endpoint;
+        uint64_t fork;
+        enum evidence_kind want;
+        bool must_wait;
+    } rows[] = {
+        {'R', 2, EVIDENCE_L1_HASH, false}, {'1', 2, EVIDENCE_L1_HASH, true}, {'R', 3, EVIDENCE_NONE, false},
+        {'R', 1, EVIDENCE_NONE, false},    {'2', 2, EVIDENCE_NONE, false},   {'.', 2, EVIDENCE_NONE, false},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        report_op_nodes("Bbs");
+        members.of[0].facts.l1_broke_at = 0;
+        members.of[1].facts.node_l1 = (struct l1_view){0};
+        report_l1(&members.of[1], rows[i].endpoint);
+        const struct head_verdict v = judge_rebuilt(LAST_GOOD, make_l1_block(LOST, rows[i].fork));
+        if (v.evidence.kind != rows[i].want || v.must_wait != rows[i].must_wait)
+            fail_msg("row %zu", i);
+    }
+}
+
 /* A block on the earlier origin may only show a slow endpoint. */
 static void without_another_origin_a_majority_must_have_seen_a_break(void **state)
 {
@@ -487,6 +511,7 @@ int main(void)
         MEMBERS_TEST(a_reorg_that_touches_no_origin_costs_nothing),
         MEMBERS_TEST(the_oldest_origin_cannot_be_proven_lost),
         MEMBERS_TEST(the_leader_builds_another_block),
+        MEMBERS_TEST(the_leaders_block_names_the_same_hash_as_an_endpoint),
         MEMBERS_TEST(without_another_origin_a_majority_must_have_seen_a_break),
         MEMBERS_TEST(a_new_origin_needs_the_leaders_own_break_or_a_repeat),
         MEMBERS_TEST(a_longer_branch_with_the_origin_makes_them_wait),
