@@ -53,6 +53,7 @@ void publish_page(struct node *n)
     const struct driver_view view = node_view(n);
     const struct block_id *head = window_head(n->window);
     const struct head_watch *watch = &n->head_watch;
+    const struct chain_id *named = chain_record_id(window_record(n->window)); /* known before the first verdict */
     struct page_consensus page = {
         .state = view.state,
         .leader_ready = view.leader_ready,
@@ -71,7 +72,7 @@ void publish_page(struct node *n)
         .rewound_blocks_total = n->rewound_blocks_total,
         .refused = n->refused.block,
         .majority_head = n->refused.parent,
-        .chain = watch->chain,
+        .chain = *(chain_id_is_known(named) ? named : &watch->chain),
         .placement = watch->placement,
         .placed_head = watch->placed_head,
         .unproven = watch->unproven,
