@@ -140,8 +140,10 @@ static void on_head(void *ctx, const struct rpc_answer *a)
     uint64_t newest = w->asked.first_origin + w->asked.origin_count - 1;
     w->low = w->asked.first_origin;
     w->high = newest < w->found.head.number ? newest : w->found.head.number;
+    /* A bisection takes long, and a rewind needs the head to be current when it ends. */
+    bool was_lost = hash_is_known(w->view.instead) && w->view.lost.number >= w->low && w->view.lost.number <= w->high;
     if (question_origin(&w->asked, w->high) != NULL)
-        ask_origin(w, w->high);
+        ask_origin(w, was_lost ? w->view.lost.number : w->high);
     else
         finish(w, L1_ENDPOINT_ANSWERS);
 }

@@ -1,5 +1,6 @@
 /* Asks --l1.rpc whether L1 still has the chain's origins. A check costs two requests: the newest block, and the block
- * at the newest origin's number. Only if that is another one, a bisection finds the first origin that is lost. */
+ * at the newest origin's number. Only if that is another one, a bisection finds the first origin that is lost.
+ * The next check begins there. */
 #ifndef OC_HEALTHD_L1_WATCH_H
 #define OC_HEALTHD_L1_WATCH_H
 

@@ -176,6 +176,8 @@ static void test_it_finds_the_first_lost_origin(void **state)
         fake_node_set_branch(b.l1, FORKS[i], 0);
         assert_in_range(pass(L1_WATCH_PERIOD_MS), 3, FORKS[i] == NEWEST ? 3 : 10);
         expect_view(FORKS[i] - 1, FORKS[i]);
+        assert_int_equal(pass(L1_WATCH_PERIOD_MS), 3); /* no second bisection */
+        expect_view(FORKS[i] - 1, FORKS[i]);
     }
     fake_node_set_branch(b.l1, NEWEST + 1, 0); /* L1 returns, and this reorg touches no origin */
     (void)pass(L1_WATCH_PERIOD_MS);
