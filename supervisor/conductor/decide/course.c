@@ -12,9 +12,11 @@ struct course course_choose(const struct course_input *in)
         if (in->now_ns >= in->went_back_ns + COURSE_NOTICE_NS)
             break;
         /* If the blocks are dead, the sequencer leaves them again, and then its block is news. That takes time, so a
-         * voter that is ready goes first. */
-        return (struct course){.way = !holds && in->is_outdated ? WAY_JOIN : astray,
-                               .reason = holds ? READY_COMPARING : READY_OTHER_BRANCH};
+         * voter that is ready goes first. A running sequencer would drop each block before its status shows it. So it
+         * is stopped first, as for a start on its own head. */
+        if (!holds && in->is_outdated)
+            astray = in->sequences ? WAY_OWN_HEAD : WAY_JOIN;
+        return (struct course){.way = astray, .reason = holds ? READY_COMPARING : READY_OTHER_BRANCH};
     case PLACED_LEFT:
         return (struct course){.way = WAY_WAIT};
     case PLACED_DOOMED: /* a leader goes on, because its sequencer notices the reorg when it begins a block */

@@ -82,9 +82,9 @@ static void test_what_a_new_l1_head_changes(void **state)
         bool leads;
         enum course_way if_outdated, if_new_l1_head;
     } rows[] = {
-        {PLACED_IN_DOUBT, true, WAY_JOIN, WAY_WAIT}, /* only a reset makes it forget its next origin */
-        {PLACED_IN_DOUBT, false, WAY_WAIT, WAY_WAIT}, {PLACED_DEAD, true, WAY_WAIT, WAY_OWN_HEAD},
-        {PLACED_DEAD, false, WAY_WAIT, WAY_WAIT},     {PLACED_LEFT, true, WAY_WAIT, WAY_WAIT},
+        {PLACED_IN_DOUBT, true, WAY_OWN_HEAD, WAY_WAIT}, {PLACED_IN_DOUBT, false, WAY_WAIT, WAY_WAIT},
+        {PLACED_DEAD, true, WAY_WAIT, WAY_OWN_HEAD},     {PLACED_DEAD, false, WAY_WAIT, WAY_WAIT},
+        {PLACED_LEFT, true, WAY_WAIT, WAY_WAIT},
     };
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
@@ -103,12 +103,28 @@ static void test_what_a_new_l1_head_changes(void **state)
     }
 }
 
+/* Only a reset makes op-node forget its next origin. A running sequencer would reset at each block, unseen. */
+static void test_blocks_come_back_once_the_sequencer_is_stopped(void **state)
+{
+    struct course_input in = {.now_ns = THEN + COURSE_HOLD_NS,
+                              .placement = PLACED_IN_DOUBT,
+                              .went_back_ns = THEN,
+                              .leads = true,
+                              .sequences = true,
+                              .is_outdated = true};
+    (void)state;
+    assert_int_equal(course_choose(&in).way, WAY_OWN_HEAD);
+    in.sequences = false;
+    assert_int_equal(course_choose(&in).way, WAY_JOIN);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_the_table),
         cmocka_unit_test(test_only_proof_resets_and_only_a_leader_sequences),
         cmocka_unit_test(test_what_a_new_l1_head_changes),
+        cmocka_unit_test(test_blocks_come_back_once_the_sequencer_is_stopped),
     };
     return cmocka_run_group_tests_name("course", tests, NULL, NULL);
 }
