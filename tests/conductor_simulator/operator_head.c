@@ -15,10 +15,12 @@ static bool can_sequence(const struct host *h)
     return world_is_voter(h) && !h->lost && o->up && o->hang_until_ms != NEVER && o->refuse_until_ms != NEVER;
 }
 
-/* L1 has returned to that block before op-node left it. */
+/* L1 has returned to that block before op-node left it, or to the one that op-node would go back to. */
 static bool has_stayed_behind(const struct world *w, uint32_t block)
 {
-    return w->blocks[block].was_given_up && block_is_good(w, block) && !block_is_ancestor(w, block, w->chain_head);
+    while (block != 0 && !block_is_good(w, block))
+        block = w->blocks[block].parent;
+    return w->blocks[block].was_given_up && !block_is_ancestor(w, block, w->chain_head);
 }
 
 /* Most op-nodes never saw that fork, so their L1 did not break. And the canonical block came too late to be the origin
@@ -71,16 +73,27 @@ static bool is_unproven(const struct world *w, const struct block_id *named)
     return block_is_good(w, block) && !block_is_good(w, first) && !operator_is_needless(w);
 }
 
-/* The operator has chosen a head that the conductors do not keep, and no op-node that can sequence has it (any more).
- */
+/* The head is the operator's choice, and the conductors cannot give that block to an op-node. */
+static bool is_choice_unkept(const struct world *w)
+{
+    const uint64_t chose_ms = w->operator.chose_ms;
+    return chose_ms > w->last_acked_ms && w->acked_at[w->blocks[w->chain_head].id.number] == 0 &&
+           !block_is_ancestor(w, w->chain_head, w->l1.blocks[w->l1.head].batched);
+}
+
+/* No op-node that can sequence has such a choice (any more). */
 static bool is_head_gone(const struct world *w)
 {
     for (const struct host *h = w->hosts; h < w->hosts + w->host_count; h++)
         if (can_sequence(h) && block_is_ancestor(w, w->chain_head, h->opnode.client_head))
             return false;
-    const uint64_t chose_ms = w->operator.chose_ms;
-    return chose_ms > w->last_acked_ms && w->acked_at[w->blocks[w->chain_head].id.number] == 0 &&
-           !block_is_ancestor(w, w->chain_head, w->l1.blocks[w->l1.head].batched);
+    return is_choice_unkept(w);
+}
+
+/* The leader takes only a head that it hears of. */
+static bool is_in_status(const struct host *h)
+{
+    return world_member(h) != NULL && !h->lost && h->opnode.up && h->opnode.hang_until_ms != NEVER;
 }
 
 /* The leader names one op-node's head. If that is dead too, the operator looks at the others. If all are, it is a step
@@ -92,8 +105,7 @@ static struct block_id find_unproven(const struct world *w, struct block_id name
         return named;
     for (const struct host *h = w->hosts; h < w->hosts + w->host_count; h++) {
         const struct block_id head = w->blocks[h->opnode.head].id;
-        if (h->opnode.up && !h->lost && is_unproven(w, &head) &&
-            (!hash_is_known(best.hash) || head.number > best.number))
+        if (is_in_status(h) && is_unproven(w, &head) && (!hash_is_known(best.hash) || head.number > best.number))
             best = head;
     }
     if (!hash_is_known(best.hash) && !block_is_good(w, block_find(w, named.hash)) && !operator_is_needless(w))
@@ -156,10 +168,21 @@ static bool has_returned(const struct world *w, const struct host *leader)
         is_contradicted |= is_on_chain && is_late;
     }
     bool is_derived = head != w->chain_head && block_is_ancestor(w, head, w->l1.blocks[w->l1.head].batched);
-    return leader->opnode.up && (has_stayed_behind(w, head) || is_derived) &&
+    return leader->opnode.up && ((has_stayed_behind(w, head) && block_is_good(w, head)) || is_derived) &&
            block_is_ancestor(w, w->chain_head, head) &&
            w->now_ms > w->last_acked_ms + (is_late ? RETURNED_MS : STRANDED_MS) &&
            (is_contradicted || !has_majority_on(w, head));
+}
+
+/* The op-nodes that can sequence are only above or below the operator's choice. The leader asks for adopt-head. */
+static bool is_beyond_choice(const struct world *w, const struct host *leader)
+{
+    uint32_t head = leader->opnode.head;
+    for (const struct host *h = w->hosts; h < w->hosts + w->host_count; h++)
+        if (can_sequence(h) && h->opnode.head == w->chain_head)
+            return false;
+    return is_choice_unkept(w) && w->now_ms > w->operator.chose_ms + STRANDED_MS && can_sequence(leader) &&
+           block_is_ancestor(w, w->chain_head, head) && !has_majority_on(w, head);
 }
 
 /* A new cluster does not begin below the newest block of all members. Only a standby has it, and cannot lead. */
@@ -190,7 +213,8 @@ void operator_choose_head(struct world *w)
     const struct block_id unproven = find_unproven(w, leader->cons_page.body.unproven);
     if (hash_is_known(unproven.hash))
         m.head = unproven;
-    else if (has_returned(w, leader) || (!w->has_chain && leader->opnode.up && is_standby_ahead(w)))
+    else if (has_returned(w, leader) || is_beyond_choice(w, leader) ||
+             (!w->has_chain && leader->opnode.up && is_standby_ahead(w)))
         m.head = w->blocks[leader->opnode.head].id;
     else
         return;
