@@ -213,6 +213,8 @@ void operator_choose_head(struct world *w)
     const struct block_id unproven = find_unproven(w, leader->cons_page.body.unproven);
     if (hash_is_known(unproven.hash))
         m.head = unproven;
+    else if (is_unproven(w, &leader->cons_page.body.majority_head)) /* "No op-node has the newest blocks" */
+        m.head = leader->cons_page.body.majority_head;
     else if (has_returned(w, leader) || is_beyond_choice(w, leader) ||
              (!w->has_chain && leader->opnode.up && is_standby_ahead(w)))
         m.head = w->blocks[leader->opnode.head].id;
