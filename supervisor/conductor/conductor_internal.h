@@ -32,6 +32,7 @@ struct leadership {
     enum decide_standing standing;  /* OUTSIDER, DEPOSED, CUT_OFF or LEADER; decide_input.c derives the others */
     uint64_t since_ns;              /* when this node last won or lost leadership */
     uint64_t leaderless_ns;         /* since when no leader is known; 0: a leader is known */
+    bool is_told;                   /* consensus has run since this process started */
     bool others_led;                /* another node has led since this process started */
     char leader_id[SERVER_ID_SIZE]; /* the last known leader, which may be this node */
     uint64_t begin_number;          /* the consensus head when leader_id became leader */

@@ -1,5 +1,6 @@
 """Accidents that look like a reorg of L1, and are none. No acknowledged block may go."""
 import shutil
+import socket
 import subprocess
 import time
 
@@ -122,6 +123,13 @@ def op_node_of_another_chain(s):
         s.cost("an operator makes it leader", lambda: s.transfer(lead, wrong),
                lambda: (time.sleep(1), s.c.wait_sequencer(20, not_this=wrong)), 10)
         assert cl.rpc(node_port, "admin_sequencerActive"), "the other chain's sequencer was stopped"
+        wrong.stop()
+        with socket.create_server(("127.0.0.1", wrong.consensus_port)):
+            s.start(wrong)
+            assert wrong.process.wait(60) != 0
+        assert cl.rpc(node_port, "admin_sequencerActive"), "a conductor that could not start stopped that sequencer"
+        s.start(wrong)
+        s.wait_reason(wrong, "other_chain")
     finally:
         other.kill()
         other.wait()

@@ -72,6 +72,7 @@ static void judge_last_leader(struct conductor *c)
 void leadership_on_message(struct conductor *c, const struct msg_leadership *m)
 {
     bool is_new_term = m->term != c->lead.last.term;
+    c->lead.is_told = true;
     c->lead.last = *m;
     c->lead.last.leader_id[SERVER_ID_SIZE - 1] = '\0';
     if (*c->lead.last.leader_id != '\0')

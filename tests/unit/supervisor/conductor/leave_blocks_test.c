@@ -240,6 +240,9 @@ static void test_a_skip_of_l1_brings_the_blocks_back_early(void **state)
     f->more.l1_jumps++;
     set_l1_head(53);
     stay(250, 7, NODE_YES);
+    fake_expect_none(f, MSG_EXPORT);
+    struct fake_sent stop = expect_command(NODE_CMD_STOP);
+    fake_node_result(f, &stop, NODE_OK, NODE_NO);
     assert_int_equal(fake_take(f, MSG_EXPORT).body.export.above_number, 7);
 }
 
