@@ -1,5 +1,6 @@
 """What it costs to keep blocks: memory under load, growth with the number of blocks, and commits while a follower gets
 old blocks. No block becomes safe in these clusters, so all are kept."""
+import os
 import time
 
 from commits import add_latency
@@ -9,8 +10,10 @@ from tools import QuietCluster, cl, processes, pss_mb
 LOADS = (("2 MB every 200 ms", 2_000_000, 60, 200), ("1 MB back to back", 1_000_000, 400, 0))
 COUNTS = (1_000, 10_000)
 RESTARTS = 7
+ROUNDS = 5  # with old blocks: single ones differ by a fifth
 BACKLOG, BACKLOG_BYTES = 1500, 100_000
 PROBE_BYTES, PROBES = 100_000, 25
+CPUS = sorted(os.sched_getaffinity(0))
 
 # What, figure, limit. A pair of figures is their ratio.
 BUDGETS = [
@@ -79,20 +82,35 @@ def commit_during(figures, quiet, what, progress, goal):
     figures.add(f"kept: blocks a second while {what}", (now - start) / (time.monotonic() - since), "/s")
 
 
+def keep_apart(quiet, victim):
+    """Gives that node one processor, and the others and the commits' sender the rest. On real machines, its work takes
+    none from them."""
+    others = CPUS[:-1] or CPUS
+    os.sched_setaffinity(0, others)
+    for node in quiet.cluster.nodes:
+        for pid in (node.process.pid, *cl.descendants(node.process.pid)):
+            for thread in os.listdir(f"/proc/{pid}/task"):
+                os.sched_setaffinity(int(thread), CPUS[-1:] if node is victim else others)
+
+
 def old_blocks(figures, bench, directory):
     """A follower was down during the backlog. It fetches the blocks while it is paused, and is then fed with them."""
     with QuietCluster(bench, directory, 3) as quiet:
         victim = follower(quiet)
 
         def commit_otherwise():
+            """In the same short bursts as during the work: one long burst is faster."""
             time.sleep(0.5)
-            add_latency(figures, "kept: commit otherwise", quiet.commit(PROBE_BYTES, "json", 8 * PROBES, gap_ms=2))
+            samples = [sample for _ in range(8) for sample in quiet.commit(PROBE_BYTES, "json", PROBES, gap_ms=2)]
+            add_latency(figures, "kept: commit otherwise", samples)
 
+        keep_apart(quiet, victim)
         commit_otherwise()
         victim.stop()
         quiet.commit(BACKLOG_BYTES, "ssz", BACKLOG)
         victim.start(extra=["--paused"])
         cl.wait_for(lambda: quiet.caught_up(victim), 30, f"{victim.name} to catch up")
+        keep_apart(quiet, victim)
         commit_during(figures, quiet, "a member fetches", lambda: kept_blocks(victim),
                       lambda: kept_blocks(quiet.leader) - PROBES)
         commit_otherwise()
@@ -104,7 +122,10 @@ def old_blocks(figures, bench, directory):
 def measure(figures, steps, bench, data):
     steps.run("memory with large blocks", lambda: memory(figures, bench, data / "kept-memory"))
     steps.run("1,000 and 10,000 kept blocks", lambda: growth(figures, bench, data / "kept-growth"))
-    steps.run("commits while a follower gets old blocks", lambda: old_blocks(figures, bench, data / "kept-old"))
+    for turn in range(ROUNDS):
+        steps.run("commits while a follower gets old blocks",
+                  lambda turn=turn: old_blocks(figures, bench, data / f"kept-old-{turn}"))
+    os.sched_setaffinity(0, CPUS)
 
 
 def verdicts(figures):

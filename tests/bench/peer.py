@@ -134,10 +134,11 @@ def commit_rounds(figures, bench, directory, executables, quick, only_commits):
     try:
         for name in SIDES:
             sides.append(Paused(name, executables[name], bench, directory / f"{name}-paused"))
-        for _ in range(2 if quick else 5):
+        for turn in range(2 if quick else 6):
             for label, count in counts(quick).items():
                 is_wanted = label in TIMES_GO if only_commits else SIZES[label] <= SIZE_MAX
-                for side in sides if is_wanted else ():
+                # They take turns: small commits right after large ones are a tenth slower.
+                for side in sides[::-1 if turn % 2 else 1] if is_wanted else ():
                     before, _ = side.cost()
                     add_latency(figures, f"{side.name}: commit json {label}", side.commit(SIZES[label], count))
                     figures.add(f"{side.name}: CPU of three per commit json {label}", 1000 * (side.cost()[0] - before) / count, "ms")
