@@ -321,8 +321,7 @@ void conductor_begin_shutdown(struct conductor *c, uint64_t now_ns)
     LOG_INFO("stopping OpConductor", LOG_S("server", c->opts->server_id), LOG_B("leader", leadership_is_ours(c)));
     c->is_shutting_down = true;
     report_page(c); /* before op-node is told to stop: see status_answers_leader() */
-    /* Before consensus has run, nothing says that op-node is this node's: it may be of another chain, or the leader's.
-     */
+    /* Until consensus has run, op-node may as well be of another chain, or the leader's. */
     if (c->operators.pause != PAUSE_NONE || c->operators.stopped || !c->lead.is_told) {
         work_on_event(c, EVENT_CANCEL);
         c->io.stop_finished(c->io.ctx);
