@@ -172,6 +172,9 @@ static int on_supervisor_message(void *ctx, struct chan_msg *msg)
     case MSG_TRANSFER:
         transfer_request(n, msg);
         return 0;
+    case MSG_LAST_BLOCK:
+        last_block_request(n, msg->body);
+        return 0;
     case MSG_EXPORT:
         export_request(n, msg);
         return 0;

@@ -13,6 +13,7 @@
 #include "consensus/raft/driver.h"
 #include "consensus/requests/commit_payload.h"
 #include "consensus/requests/export.h"
+#include "consensus/requests/last_block.h"
 #include "consensus/requests/members.h"
 #include "consensus/requests/move_head.h"
 #include "consensus/requests/refused_block.h"
@@ -47,6 +48,7 @@ struct node {
     struct log_wait adoption; /* of a head, requested by an operator */
     struct members members;
     struct formation formation;
+    struct last_block last_block;
     struct transfer transfer;
     uint64_t safe_number;   /* the blocks up to this one are safe on L1, with a margin: their payloads may go */
     struct log_wait *waits; /* all requests that wait for a log entry */

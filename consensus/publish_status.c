@@ -60,6 +60,8 @@ void publish_page(struct node *n)
         .term = view.term,
         .lease_end_ms = driver_lease_end_ms(n->driver),
         .transferring = view.transferring,
+        .relay_opens_ms = last_block_relay_opens_ms(&n->last_block, view.term),
+        .head_changed_ms = n->head_changed_ms,
         .commit_index = view.commit_index,
         .applied_index = view.applied_index,
         .last_index = view.last_index,

@@ -9,7 +9,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define MS_NS UINT64_C(1000000)
 #define CALL_TIMEOUT_MS 4000
 
 struct l1_watch {

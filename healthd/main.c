@@ -11,7 +11,6 @@
 #include <errno.h>
 #include <limits.h>
 
-#define MS_NS UINT64_C(1000000)
 /* How long op-node may take to stop its sequencer after the supervisor has died. */
 #define LAST_STOP_MS 2000
 

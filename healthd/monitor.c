@@ -9,7 +9,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define MS_NS UINT64_C(1000000)
 #define PROBE_TIMEOUT_MS 1000
 /* The execution client counts as gone after this many failed checks in a row. */
 #define EL_SILENT_CHECKS 2

@@ -6,8 +6,6 @@
 #include "healthd/op_node_commands.h"
 #include "healthd/payloads.h"
 
-#define MS_NS UINT64_C(1000000)
-
 enum stage { STAGE_READ, STAGE_POST, STAGE_RESET, STAGE_START, STAGE_STOP };
 
 struct job {

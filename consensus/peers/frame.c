@@ -177,6 +177,16 @@ static void facts_fields(struct layout *l, struct chain_facts *f)
     l1_view_fields(l, &f->endpoint);
 }
 
+static void fitness_fields(struct layout *l, struct msg_self_record *r)
+{
+    u32(l, &r->fitness.ability);
+    u32(l, &r->fitness.failures);
+    u32(l, &r->fitness.failing);
+    u32(l, &r->fitness.is_behind);
+    u64(l, &r->fitness.l1_timestamp);
+    u64(l, &r->disk_ms);
+}
+
 static void member_fields(struct layout *l, struct member *m)
 {
     uint32_t role = m->role;
@@ -335,6 +345,7 @@ void frame_put_record(struct frame_out *out, const struct frame_record *record)
     u64(&l, &r.record.priority);
     block_fields(&l, &r.record.acknowledged);
     facts_fields(&l, &r.record.facts);
+    fitness_fields(&l, &r.record);
     finish_small(out, (struct frame_fields){.kind = FRAME_RECORD}, &l);
 }
 
@@ -417,13 +428,20 @@ int frame_get_record(const uint8_t *data, size_t len, struct frame_record *ret)
         record_origin_fields(&l, &ret->record);
     if (len >= RECORD_BYTES + REACHED_BYTES)
         reached_fields(&l, ret);
-    if (len >= RECORD_BYTES + REACHED_BYTES + sizeof ret->record.priority)
+    size_t end = RECORD_BYTES + REACHED_BYTES + sizeof ret->record.priority;
+    if (len >= end)
         u64(&l, &ret->record.priority);
-    if (len >= RECORD_BYTES + REACHED_BYTES + sizeof ret->record.priority + sizeof ret->record.acknowledged)
+    end += sizeof ret->record.acknowledged;
+    if (len >= end)
         block_fields(&l, &ret->record.acknowledged);
-    if (len >= RECORD_BYTES + REACHED_BYTES + sizeof ret->record.priority + sizeof ret->record.acknowledged +
-                   sizeof ret->record.facts)
+    end += sizeof ret->record.facts;
+    if (len >= end)
         facts_fields(&l, &ret->record.facts);
+    end += sizeof ret->record.fitness + sizeof ret->record.disk_ms;
+    if (len >= end)
+        fitness_fields(&l, &ret->record);
+    if (ret->record.fitness.ability >= ABILITY_COUNT)
+        ret->record.fitness.ability = ABILITY_UNTOLD; /* from a later version */
     if (ret->record.facts.endpoint_state >= L1_ENDPOINT_COUNT)
         ret->record.facts.endpoint_state = L1_ENDPOINT_SILENT; /* from a later version */
     ret->valid = valid == 1;

@@ -44,6 +44,8 @@ static void finish(void *ctx, struct log_wait *w, int rc)
         text = "the unsafe head moved before the payload was applied";
     }
     acknowledgements_answer(&n->commits.acknowledgements, w->term, p->block.hash, rc == 0);
+    if (rc == 0)
+        last_block_on_commit(n, w->term);
     send_result(n, p, rc, text);
 }
 

@@ -154,7 +154,9 @@ uint64_t status_leading_term(const struct status *s, uint64_t previous)
         return STATUS_OVERRIDDEN;
     if (!status_read_leadership(s, &consensus))
         return fresh_consensus(s) != NULL ? previous : 0;
-    return consensus.leader_ready != 0 && clock_mono_ms() < consensus.lease_end_ms ? consensus.term : 0;
+    const uint64_t now_ms = clock_mono_ms();
+    bool forwards = now_ms < consensus.lease_end_ms && now_ms >= consensus.relay_opens_ms;
+    return consensus.leader_ready != 0 && forwards ? consensus.term : 0;
 }
 
 bool status_answers_leader(const struct status *s)

@@ -3,6 +3,7 @@
 #ifndef OC_SHARED_PROTO_MESSAGE_BODIES_H
 #define OC_SHARED_PROTO_MESSAGE_BODIES_H
 
+#include "shared/base/time_limits.h"
 #include "shared/proto/chain_facts.h"
 
 #include <stdbool.h>
@@ -91,6 +92,16 @@ struct msg_transfer {
     char target_addr[SERVER_ADDR_SIZE];
     uint32_t timeout_ms;
     uint32_t asked; /* an operator chose the target */
+    uint32_t
+        steps_down; /* this leader commits nothing: if the transfer cannot succeed, it ends its term all the same */
+    uint32_t reserved;
+};
+
+/* A planned handover is due. The next block that consensus commits is this leader's last: the relay closes with it. */
+struct msg_last_block {
+    uint64_t term;
+    uint32_t is_wanted; /* 0: the handover is over. If this node still leads, the relay opens again */
+    uint32_t reserved;
 };
 
 struct msg_transfer_result {
@@ -189,8 +200,51 @@ enum ready_reason {
     READY_REASON_COUNT
 };
 
-/* A supervisor reports five times a second. If its last record is older than this, it counts as silent. */
-#define RECORD_MAX_AGE_MS 1500
+/* What a node waits for before it acts. Texts: wait_reason.h. */
+enum wait_reason {
+    WAIT_NONE, /* it follows, or it leads and commits blocks */
+    WAIT_START,
+    WAIT_STOP,
+    WAIT_BLOCK_END,
+    WAIT_HANDOVER,
+    WAIT_OPERATOR,
+    WAIT_LEADER,
+    WAIT_HEALTH_CHECK,
+    WAIT_OP_NODE,
+    WAIT_RETRY,
+    WAIT_EVIDENCE,
+    WAIT_ADOPTION,
+    WAIT_CLIENT_HEAD,
+    WAIT_QUIET,
+    WAIT_OTHER_SEQUENCER,
+    WAIT_TURN,
+    WAIT_SAFE_HEAD,
+    WAIT_BLOCK,
+    WAIT_BETTER_VOTER,
+    WAIT_LASTING_FAULT,
+    WAIT_REASON_COUNT
+};
+
+/* Whether a node can build blocks, from worst to best. These numbers are sent to peers. */
+enum ability {
+    ABILITY_UNTOLD,  /* an earlier release */
+    ABILITY_NONE,    /* it cannot, or must not */
+    ABILITY_TRIED,   /* it has led in this standstill, and committed nothing */
+    ABILITY_MAYBE,   /* it may be able to, but not at once */
+    ABILITY_DOUBTED, /* nothing is wrong now, but it had to give way a short time ago */
+    ABILITY_SHAKY,   /* it leads and commits blocks, although it does not look able to */
+    ABILITY_FULL,
+    ABILITY_COUNT
+};
+
+/* What a node says of itself for the ranking: see supervisor/conductor/decide/ranking.h. */
+struct fitness {
+    uint32_t ability;      /* enum ability */
+    uint32_t failures;     /* how often in a row it had to give way */
+    uint32_t failing;      /* the health checks that fail: a bit for each enum health_reason */
+    uint32_t is_behind;    /* its head is old, and neither that of consensus nor catching up */
+    uint64_t l1_timestamp; /* of op-node's L1 head, in seconds */
+};
 
 struct msg_self_record {
     uint32_t reason; /* enum ready_reason */
@@ -207,7 +261,10 @@ struct msg_self_record {
     uint64_t priority;            /* --raft.priority while it can take over at once, else 0 */
     struct block_id acknowledged; /* consensus fills it in on a leader: see leader_view_find_acknowledged() */
     struct chain_facts facts;
+    struct fitness fitness;
+    uint64_t disk_ms; /* consensus fills it in: how long a durable write takes lately */
     /* Not for peers: */
+    uint64_t goes_later;      /* in an election, better voters go first */
     uint64_t went_back_ns;    /* 0: op-node's L1 heads have broken or skipped since */
     uint64_t went_back_again; /* it had done the same on an earlier L1 head */
 };
@@ -246,7 +303,7 @@ struct msg_health {
     uint32_t only_old_head;     /* HEALTH_UNSAFE_LAG is the only problem */
     uint32_t node_gone;         /* op-node refused or closed the connections of the last full check */
     uint32_t el_useless;        /* while op-node sequences: its client does not answer, or has lost blocks */
-    uint32_t reserved;
+    uint32_t failing;           /* all rules that fail, not only the first: a bit for each enum health_reason */
     uint64_t sequence;
     uint64_t checked_mono_ns;
     struct block_id unsafe_head; /* op-node's unsafe_l2 */

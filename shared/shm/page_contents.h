@@ -40,6 +40,7 @@ struct page_consensus {
     struct block_id head;
     uint64_t lease_end_ms; /* CLOCK_MONOTONIC; from then on, another node may lead */
     uint64_t transferring;
+    uint64_t relay_opens_ms; /* this leader has committed its last block: forward no flashblock before then */
     /* ---- read less often ---- */
     uint64_t commit_index;
     uint64_t applied_index;
@@ -50,6 +51,7 @@ struct page_consensus {
     uint64_t snapshot_index;
     uint64_t window_count;
     uint64_t window_bytes;
+    uint64_t head_changed_ms; /* CLOCK_MONOTONIC */
     uint64_t commits_total;
     uint64_t commits_failed_total;
     uint64_t last_commit_us; /* from taken to applied (struct commit_stamps) */
@@ -138,6 +140,7 @@ struct page_supervisor {
     uint32_t healthy;
     uint32_t active;               /* enum node_tristate */
     uint32_t ready_reason;         /* enum ready_reason of this node */
+    uint64_t wait_reason;          /* enum wait_reason */
     uint64_t certificates_refused; /* the newest files cannot be used */
     uint64_t relay_port;           /* where flashblocks clients connect; 0: there is no relay */
     char relay_host[48];

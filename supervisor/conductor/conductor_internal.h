@@ -18,7 +18,6 @@
 #include "supervisor/conductor/sequencer/feed_follower.h"
 #include "supervisor/conductor/sequencer/sequencer_states.h"
 
-#define MS_NS UINT64_C(1000000)
 #define RESUMES_MAX 8
 
 static inline uint64_t max_ns(uint64_t a_ns, uint64_t b_ns)

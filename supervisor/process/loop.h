@@ -2,10 +2,10 @@
 #ifndef OC_SUPERVISOR_PROCESS_LOOP_H
 #define OC_SUPERVISOR_PROCESS_LOOP_H
 
+#include "shared/base/time_limits.h"
+
 #include <stdint.h>
 #include <sys/epoll.h>
-
-#define MS_NS UINT64_C(1000000)
 
 struct loop;
 

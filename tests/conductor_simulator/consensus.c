@@ -272,6 +272,9 @@ static void take_supervisor_letter(struct node *n, const struct chan_msg *msg)
     case MSG_TRANSFER:
         transfer_request(n, msg);
         break;
+    case MSG_LAST_BLOCK:
+        last_block_request(n, msg->body);
+        break;
     case MSG_EXPORT:
         export_request(n, msg);
         break;

@@ -6,8 +6,6 @@
 #include "tests/fuzz/conductor_input.h"
 #include "tests/fuzz/target.h"
 
-#define MS_NS UINT64_C(1000000)
-
 enum { STEPS_MAX = 200 };
 
 static struct {

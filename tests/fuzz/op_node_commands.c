@@ -5,8 +5,6 @@
 #include "tests/fuzz/op_node_http.h"
 #include "tests/unit/healthd/fake_node.h"
 
-#define MS_NS UINT64_C(1000000)
-
 enum { STEPS_MAX = 100, HEAD = 12, BLOCKS = 3, TIMEOUT_MS = 5000 };
 
 static uint64_t now_ns;

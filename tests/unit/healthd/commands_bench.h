@@ -5,7 +5,6 @@
 #include "fake_node.h"
 #include "healthd/op_node_commands.h"
 
-#define MS_NS UINT64_C(1000000)
 #define RESULTS_MAX 16
 
 struct outcome {

@@ -22,7 +22,6 @@
 
 #include <cmocka.h>
 
-#define MS_NS UINT64_C(1000000)
 #define PATIENCE_MS 20000
 
 struct bench {

@@ -19,7 +19,8 @@ enum { TERM = 5, INDEX = 11, HEAD = 100, REQUEST = 77 };
 
 static struct {
     struct driver_view view;
-    unsigned proposals, answers;
+    unsigned proposals, answers, last_blocks;
+    bool is_relay_closed; /* by the page, before any answer */
     struct msg_commit_result answer;
 } played;
 static struct chain_record *history;
@@ -71,7 +72,13 @@ void move_head_on_refused(struct node *n, const struct leader_view *v, const str
 
 void channels_send_supervisor(struct channels *l, enum msg_type type, uint64_t request_id, const void *body, int fd)
 {
-    (void)l, (void)type, (void)request_id, (void)body, (void)fd;
+    (void)l, (void)request_id, (void)body, (void)fd;
+    played.last_blocks += type == MSG_LAST_BLOCK_DONE;
+}
+
+void publish_page(struct node *n)
+{
+    played.is_relay_closed = played.answers == 0 && last_block_relay_opens_ms(&n->last_block, TERM) > clock_mono_ms();
 }
 
 void channels_send_rpcd(struct channels *l, enum msg_type type, uint64_t request_id, const void *body, int fd)
@@ -189,6 +196,31 @@ static void only_a_leader_takes_any(void **state)
     assert_int_equal(played.proposals, 0);
 }
 
+static void the_relay_closes_before_the_last_block_is_answered(void **state)
+{
+    (void)state;
+    last_block_request(&node, &(struct msg_last_block){.term = TERM, .is_wanted = 1});
+    request();
+    assert_int_equal(last_block_relay_opens_ms(&node.last_block, TERM), 0);
+    log_wait_applied(&node.waits, INDEX, TERM, PROPOSAL_ACCEPTED, 0);
+    assert_answer(0);
+    assert_true(played.is_relay_closed);
+    assert_int_equal(played.last_blocks, 1);
+    assert_int_equal(last_block_relay_opens_ms(&node.last_block, TERM + 1), 0);
+    last_block_request(&node, &(struct msg_last_block){.term = TERM});
+    assert_int_equal(last_block_relay_opens_ms(&node.last_block, TERM), 0);
+}
+
+static void a_refused_block_is_not_the_last(void **state)
+{
+    (void)state;
+    last_block_request(&node, &(struct msg_last_block){.term = TERM, .is_wanted = 1});
+    request();
+    log_wait_applied(&node.waits, INDEX, TERM, PROPOSAL_REFUSED, 0);
+    assert_false(played.is_relay_closed);
+    assert_int_equal(played.last_blocks, 0);
+}
+
 #define T(f) cmocka_unit_test_setup(f, setup)
 
 int main(void)
@@ -201,6 +233,8 @@ int main(void)
         T(every_commit_is_answered_by_its_deadline),
         T(what_comes_too_late_is_not_proposed),
         T(only_a_leader_takes_any),
+        T(the_relay_closes_before_the_last_block_is_answered),
+        T(a_refused_block_is_not_the_last),
     };
     the_window = window_new(1, 1);
     history = make_history(HEAD, 1);

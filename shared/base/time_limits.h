@@ -1,0 +1,165 @@
+/* The time limits of all decisions about leadership and the head. No time decides which blocks stay: they only decide
+ * who tries next. Limits of single connections and files stand beside their code.
+ *
+ * They follow from the pace of the cluster (struct pace), and from three facts about op-node. */
+#ifndef OC_SHARED_BASE_TIME_LIMITS_H
+#define OC_SHARED_BASE_TIME_LIMITS_H
+
+#include <stdint.h>
+
+#define MS_NS UINT64_C(1000000)
+
+/* ---- what they follow from ---- */
+
+struct pace {
+    uint64_t block_ms;    /* as measured */
+    uint64_t election_ms; /* --raft.heartbeat-timeout */
+    uint64_t check_ms;    /* --healthcheck.interval */
+};
+
+/* op-node gives a commit this long, and pauses as long after a failed one. We expect its answers within the same time.
+ */
+#define PACE_ANSWER_MS UINT64_C(1000)
+/* op-node asks for L1's head this often, and L1 has a new one this often. */
+#define PACE_L1_MS UINT64_C(12000)
+/* The block time of most chains. It counts until one is measured. */
+#define PACE_USUAL_BLOCK_MS UINT64_C(2000)
+
+/* ---- reports ---- */
+
+/* Members report to each other this often. */
+#define PACE_REPORT_MS UINT64_C(200)
+/* A member whose last report is older counts as silent. */
+#define RECORD_MAX_AGE_MS (PACE_ANSWER_MS + 5 * PACE_REPORT_MS / 2)
+/* After this silence, people are told that contact is lost. */
+#define LIMIT_CONTACT_MS (2 * PACE_ANSWER_MS)
+/* What a member has said of the chain stays evidence for this long. */
+#define LIMIT_EVIDENCE_MS (5 * PACE_ANSWER_MS)
+/* The supervisor wakes for each report. After this long without a turn, it stood still itself. */
+#define LIMIT_STANDSTILL_MS (5 * PACE_REPORT_MS)
+/* A clock that differs by more is wrong. It is trusted again within RECORD_MAX_AGE_MS. */
+#define LIMIT_CLOCK_MS (2 * PACE_ANSWER_MS)
+
+static inline uint64_t limit_longer(uint64_t a, uint64_t b)
+{
+    return a > b ? a : b;
+}
+
+static inline uint64_t limit_shorter(uint64_t a, uint64_t b)
+{
+    return a < b ? a : b;
+}
+
+/* A health check counts for this long. A full one may take two answers' time. */
+static inline uint64_t limit_verdict_ms(const struct pace *p)
+{
+    return limit_longer(2 * p->check_ms, 3 * PACE_ANSWER_MS);
+}
+
+/* ---- progress ---- */
+
+/* A leader without a block for this long is late. It has missed one block, and may have waited for consensus. */
+static inline uint64_t limit_late_ms(const struct pace *p)
+{
+    return 2 * p->block_ms + p->election_ms;
+}
+
+/* So long may a leader try that is known to need time. It has then seen a new L1 block. */
+#define LIMIT_TRY_MS PACE_L1_MS
+/* A leader whose op-node went back waits this long for evidence. Then another node may go on from the old head. */
+#define LIMIT_COMPARE_MS (3 * PACE_ANSWER_MS)
+/* Within this time every op-node that has L1 notices what happened there, and acts on it. */
+#define LIMIT_NOTICE_MS (5 * PACE_L1_MS / 2)
+/* An op-node that went back is evidence until two others have led, noticed a reorg and reset, one after the other. */
+#define LIMIT_WENT_BACK_MS (4 * LIMIT_NOTICE_MS)
+/* After this long without a block, no op-node is merely late in leaving blocks that were given up. */
+#define LIMIT_RETURN_MS (2 * LIMIT_NOTICE_MS)
+/* After this long without a block, consensus looks for the cause among the op-nodes' heads … */
+#define LIMIT_NO_BLOCK_MS (10 * PACE_ANSWER_MS)
+/* … and adopts a higher one once that has stood still for this long. */
+#define LIMIT_ADOPT_MS (LIMIT_NO_BLOCK_MS / 2)
+
+/* ---- handovers ---- */
+
+/* A handover has helped when so many blocks in a row were not late. */
+#define LIMIT_BLOCKS_IN_A_ROW 5
+
+/* A fault that all nodes share shows on each within this time. So a difference in health counts only if it lasts
+ * longer. */
+static inline uint64_t limit_settle_ms(const struct pace *p)
+{
+    return p->check_ms + PACE_ANSWER_MS;
+}
+
+/* A node that had to give way is doubted for this long, and twice as long after each further time in a row … */
+#define LIMIT_DOUBT_FIRST_MS (5 * PACE_ANSWER_MS)
+#define LIMIT_DOUBT_MAX_MS (60 * LIMIT_NOTICE_MS)
+/* … but while no blocks come, it may try again after this time at the latest. */
+#define LIMIT_TRIED_MAX_MS (2 * LIMIT_NOTICE_MS)
+/* A disk is slow if two writes, as a vote takes them, do not fit into the election timeout. */
+static inline uint64_t limit_disk_ms(const struct pace *p)
+{
+    return p->election_ms / 2;
+}
+
+/* ---- steps ---- */
+
+/* The first pause after a step has failed. It doubles up to the step's own limit. */
+#define LIMIT_RETRY_MS (PACE_REPORT_MS / 2)
+#define LIMIT_EXPORT_MS (2 * PACE_ANSWER_MS)
+/* For a start, and for each block that op-node must take before it. */
+#define LIMIT_START_MS (2 * PACE_ANSWER_MS)
+#define LIMIT_POST_MS (PACE_ANSWER_MS / 10)
+/* op-node answers a stop when its commit has ended. A leader that is late does not wait for that. */
+#define LIMIT_STOP_MS (3 * PACE_ANSWER_MS)
+#define LIMIT_STOP_LATE_MS (PACE_ANSWER_MS / 10)
+#define LIMIT_TRANSFER_MS PACE_ANSWER_MS
+/* Workers keep a step's deadline themselves. The supervisor waits this much longer, to notice a worker that hangs. */
+#define LIMIT_WORKER_MS (PACE_ANSWER_MS / 2)
+/* A conductor that stops waits this long until another node sequences, and looks this often. */
+#define LIMIT_SUCCESSOR_MS RECORD_MAX_AGE_MS
+#define LIMIT_SUCCESSOR_LOOK_MS (PACE_REPORT_MS / 40)
+/* After a leader's last block, its relay stays closed for at most this long. */
+#define LIMIT_RELAY_CLOSED_MS (5 * PACE_ANSWER_MS)
+/* How long a leader's sequencer may keep running after its consensus worker ended, while no other leader is known. */
+#define LIMIT_REJOIN_MS (2 * PACE_ANSWER_MS)
+/* rpcd is unstable if it is down for PACE_ANSWER_MS, or ends twice within this time. It then stays so for
+ * LIMIT_NO_BLOCK_MS. */
+#define LIMIT_CRASH_AGAIN_MS (3 * PACE_ANSWER_MS)
+
+/* ---- followers ---- */
+
+/* Gossip has this long to bring a block, and op-node to execute it. Then the conductor brings it. */
+#define LIMIT_GOSSIP_MS (7 * PACE_ANSWER_MS / 10)
+#define LIMIT_FOLLOW_MS (3 * PACE_ANSWER_MS)
+/* An op-node that has not taken a block after this long refuses it. Generous, because consensus may give that block up.
+ */
+#define LIMIT_TAKE_MS (2 * LIMIT_FOLLOW_MS)
+
+/* ---- other sequencers ---- */
+
+/* A member's blocks may still arrive this long after it stopped sequencing. */
+#define LIMIT_LAST_GOSSIP_MS (2 * PACE_ANSWER_MS)
+/* Within this time, op-node shows a block of any sequencer that runs. */
+#define LIMIT_WATCH_MS (PACE_USUAL_BLOCK_MS + 2 * PACE_ANSWER_MS)
+/* Another sequencer counts as running for this long after its last block, because its cluster may be failing over. */
+#define LIMIT_RIVAL_MS LIMIT_NO_BLOCK_MS
+
+/* ---- how they relate ---- */
+
+_Static_assert(PACE_REPORT_MS < RECORD_MAX_AGE_MS && RECORD_MAX_AGE_MS < LIMIT_CONTACT_MS &&
+                   LIMIT_CONTACT_MS < LIMIT_EVIDENCE_MS,
+               "a silent member first loses its rank, then raises a warning, and only then loses its say");
+_Static_assert(RECORD_MAX_AGE_MS < LIMIT_CLOCK_MS, "a late report does not make a clock wrong");
+_Static_assert(LIMIT_TRY_MS > LIMIT_NO_BLOCK_MS, "a leader that is ahead stays until consensus can adopt its head");
+_Static_assert(LIMIT_COMPARE_MS < LIMIT_TRY_MS && LIMIT_TRY_MS < LIMIT_NOTICE_MS,
+               "others get their try before an op-node that went back gets the blocks again");
+_Static_assert(LIMIT_DOUBT_FIRST_MS <= LIMIT_TRIED_MAX_MS && LIMIT_TRIED_MAX_MS <= LIMIT_DOUBT_MAX_MS,
+               "a doubt outlasts a failed try");
+_Static_assert(LIMIT_RELAY_CLOSED_MS > LIMIT_STOP_MS + LIMIT_TRANSFER_MS,
+               "the relay stays closed for a whole handover");
+_Static_assert(LIMIT_GOSSIP_MS + LIMIT_FOLLOW_MS < LIMIT_TAKE_MS, "a block is refused only after a whole attempt");
+_Static_assert(LIMIT_LAST_GOSSIP_MS < LIMIT_WATCH_MS && LIMIT_WATCH_MS < LIMIT_RIVAL_MS,
+               "a watch outlasts our own blocks, and a rival outlasts a watch");
+
+#endif

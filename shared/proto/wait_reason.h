@@ -1,0 +1,15 @@
+/* Texts for enum wait_reason. */
+#ifndef OC_SHARED_PROTO_WAIT_REASON_H
+#define OC_SHARED_PROTO_WAIT_REASON_H
+
+#include "shared/proto/message_bodies.h"
+
+struct wait_reason_words {
+    const char *name;   /* in JSON: "safe_head" */
+    const char *phrase; /* follows "waits for" */
+};
+
+/* Returns the texts of WAIT_NONE for a reason that this version does not have. */
+const struct wait_reason_words *wait_reason_words(uint64_t reason);
+
+#endif
