@@ -429,5 +429,6 @@ int options_check(struct options *opts, const struct given *given, char *err, si
         check_boost(&c) != 0 || check_health(&c) != 0 || check_raft(&c) != 0 || check_rpc(&c) != 0 ||
         check_relay(&c) != 0 || check_command(&c) != 0 || options_read_l1(opts, given, err, err_size) != 0)
         return OC_ESYNTAX;
+    options_read_safe_lag(opts, given);
     return 0;
 }

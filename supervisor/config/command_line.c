@@ -108,7 +108,7 @@ static int line_read(struct line *line, int argc, char *const argv[])
                 line->help = true;
                 return 0;
             }
-            snprintf(line->err, sizeof line->err, "unexpected argument \"%.200s\": %s", arg,
+            snprintf(line->err, sizeof line->err, "unexpected argument \"%.200s\": %s", options_hide_stray_key(arg),
                      after_bool && go_parse_bool(arg, &ignored) == 0
                          ? "a boolean flag takes its value with '=', as in --paused=false"
                          : "flags start with '-'; the op-node command comes after '--'");
@@ -202,7 +202,7 @@ static int values_store(struct options *opts, const struct given *given, char *e
 static enum options_outcome usage_error(struct options_report *report, const char *err)
 {
     char first_line[sizeof report->error + 32];
-    snprintf(report->error, sizeof report->error, "%s", err);
+    options_hide_keys(err, report->error, sizeof report->error);
     snprintf(first_line, sizeof first_line, "Incorrect Usage: %s", report->error);
     report->out = help_render(first_line);
     return report->outcome = OPTIONS_USAGE_ERROR;
@@ -228,7 +228,9 @@ enum options_outcome options_parse(int argc, char *const argv[], char *const env
         return usage_error(ret_report, line.err);
     env_warn_unknown(opts, envp);
     if (options_check(opts, &line.given, err, sizeof err) != 0) {
-        snprintf(ret_report->error, sizeof ret_report->error, "failed to setup: failed to read config: %s", err);
+        char message[sizeof ret_report->error];
+        snprintf(message, sizeof message, "failed to setup: failed to read config: %s", err);
+        options_hide_keys(message, ret_report->error, sizeof ret_report->error);
         return ret_report->outcome = OPTIONS_CONFIG_ERROR;
     }
     return ret_report->outcome = OPTIONS_RUN;

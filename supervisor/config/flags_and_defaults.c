@@ -81,6 +81,9 @@ const struct flag flag_table[] = {
     {"l1.rpc", FLAG_STRING, GROUP_NODE, NEED_NO, "URL", "",
      "HTTP(S) URL of L1, to prove reorgs; by default that of a managed op-node, unless set to none.",
      NOWHERE},
+    {"sequencer.max-safe-lag", FLAG_UINT, GROUP_NODE, NEED_NO, "N", "",
+     "op-node's limit, at which a leader is left alone; by default that of a managed op-node.",
+     FIELD(max_safe_lag)},
     /* ---- the managed op-node ---- */
     {"node.command", FLAG_STRING, GROUP_MANAGED, NEED_NO, "COMMAND", "",
      "Run this op-node as a child, like `-- COMMAND`; quotes work as in a shell.", NOWHERE},

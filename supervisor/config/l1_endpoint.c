@@ -4,7 +4,6 @@
 
 #include "shared/base/err.h"
 #include "shared/base/url.h"
-#include "supervisor/config/env.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -32,26 +31,10 @@ static const char *find_obstacle(const char *url)
     return NULL;
 }
 
-/* As op-node reads it: one dash or two, the last flag wins, and a flag beats the variable. op-node's built-in default
- * is left out, because that is also the default address of our own RPC. NULL: not set. */
-static const char *find_node_url(char *const *argv, char *const envp[])
+/* op-node's built-in default is left out, because that is also the default address of our own RPC. */
+static void take_node_url(struct options *opts, const struct given *given)
 {
-    const char *url = env_find(envp, "OP_NODE_L1_ETH_RPC");
-    for (argv++; *argv != NULL; argv++) {
-        if (**argv != '-')
-            continue;
-        const char *name = *argv + (starts_with(*argv, "--") ? 2 : 1);
-        if (starts_with(name, "l1="))
-            url = name + strlen("l1=");
-        else if (strcmp(name, "l1") == 0 && argv[1] != NULL)
-            url = *++argv;
-    }
-    return url != NULL && *url != '\0' ? url : NULL;
-}
-
-static void take_node_url(struct options *opts, char *const envp[])
-{
-    const char *url = find_node_url(opts->node_argv, envp);
+    const char *url = options_find_node_setting(opts, given, "l1", "OP_NODE_L1_ETH_RPC");
     const char *obstacle = url != NULL ? find_obstacle(url) : "is not in its command or in OP_NODE_L1_ETH_RPC";
     if (obstacle == NULL)
         snprintf(opts->l1_rpc, sizeof opts->l1_rpc, "%s", url);
@@ -71,7 +54,7 @@ int options_read_l1(struct options *opts, const struct given *given, char *err, 
         url[len - 1] = '\0';
     if (*url == '\0') {
         if (opts->node_argv != NULL)
-            take_node_url(opts, given->envp);
+            take_node_url(opts, given);
         return 0;
     }
     if (strcmp(url, "none") == 0)

@@ -51,6 +51,7 @@ struct options {
     char execution_rpc[CONFIG_URL_SIZE];
     char supervisor_rpc[CONFIG_URL_SIZE];
     char l1_rpc[CONFIG_URL_SIZE]; /* "": none. May hold a key, so never log it */
+    uint64_t max_safe_lag;        /* in blocks, as op-node has it; 0: no limit */
     uint64_t health_interval_ms;
     uint64_t unsafe_interval_ms;
     bool safe_enabled;

@@ -20,7 +20,7 @@ const char *given_text(const struct given *given, const char *flag_name);
 void options_warn(struct options *opts, const char *env_var, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
-/* Checks all options in the Go op-conductor's order, and fills in those that depend on others (el_p2p_rpc, node_argv).
+/* Checks all options in the Go op-conductor's order, and fills in those that depend on others (such as node_argv).
  * Returns 0, or OC_ESYNTAX with the reason in `err`. */
 int options_check(struct options *opts, const struct given *given, char *err, size_t err_size);
 
@@ -33,6 +33,20 @@ int options_read_origins(struct options *opts, const struct given *given, char *
 
 /* Reads --l1.rpc, or takes the L1 URL from node_argv and the environment. Returns like options_check. */
 int options_read_l1(struct options *opts, const struct given *given, char *err, size_t err_size);
+
+/* Takes the limit on the safe lag from the managed op-node, unless --sequencer.max-safe-lag is given. */
+void options_read_safe_lag(struct options *opts, const struct given *given);
+
+/* A setting of the managed op-node, as op-node reads it: one dash or two, the last flag wins, and a flag beats the
+ * variable. NULL: it is not set or empty, or op-node is not managed. */
+const char *options_find_node_setting(const struct options *opts, const struct given *given, const char *flag_name,
+                                      const char *env_name);
+
+/* Copies a message. Of a URL with more than a host and a port, only the scheme stays. */
+void options_hide_keys(const char *message, char *ret, size_t size);
+
+/* What a message may show of an argument that belongs to no flag. That may be a URL without a scheme. */
+const char *options_hide_stray_key(const char *argument);
 
 /* Splits a command line into words like a POSIX shell: quotes and backslashes work, nothing is expanded. *ret_argv is
  * NULL-terminated; the caller frees it with one free(). Returns 0, OC_ESYNTAX (an open quote or a trailing backslash)

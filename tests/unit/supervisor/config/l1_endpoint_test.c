@@ -1,4 +1,4 @@
-/* Which L1 endpoint healthd gets, and that no message shows a key in its URL. */
+/* What is taken from the managed op-node's settings, and that no message shows a key in a URL. */
 #include "options_helper.h"
 #include "supervisor/config/worker_settings.h"
 
@@ -92,8 +92,81 @@ static void test_a_mistake_is_named_without_the_key(void **state)
     parsed_free(&parsed);
 }
 
+static void test_a_url_in_the_wrong_place_is_not_repeated(void **state)
+{
+    static const struct {
+        const char *line, *message;
+    } cases[] = {
+        {"--l1.rpc= https://l1/" KEY, "unexpected argument \"(hidden)\": flags start"},
+        {"--l1.rpc= l1.example/v2/" KEY, "unexpected argument \"(hidden)\""},
+        {"/bin/op-node --l1=https://l1/" KEY, "unexpected argument \"/bin/op-node\""},
+        {"---l1.rpc=https://l1/" KEY, "bad flag syntax: ---l1.rpc=https://(hidden)"},
+        {"--l1.rpc:https://l1/" KEY, "not defined: -l1.rpc:https://(hidden)"},
+        {"--rpc.port --l1.rpc=https://l1?key=" KEY, "\"--l1.rpc=https://(hidden)\" for flag -rpc.port"},
+        {"--rpc.admin-socket --l1.rpc=https://u:" KEY "@l1", "(hidden)\"; give a path"},
+        {"--rollup.config https://l1/" KEY, "https://(hidden) No such file"},
+        {"--node.rpc=wss://u:" KEY, "\"wss://(hidden)\" of --node.rpc must start with http:// or https://"},
+        {"--node.rpc=ws://[::1]:1", "\"ws://[::1]:1\" of --node.rpc"},
+        {"--node.rpc=", "such as http://127.0.0.1:8547"},
+        {"--rollupboost.ws-url=x", "for example ws://127.0.0.1:1112. In a password"},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        char line[1024];
+        snprintf(line, sizeof line, REQUIRED "%s", cases[i].line);
+        assert_int_not_equal(parse_line(&parsed, line, ""), OPTIONS_RUN);
+        if (strstr(parsed.report.error, cases[i].message) == NULL || strstr(parsed.report.error, KEY) != NULL)
+            fail_msg("%s: %s", cases[i].line, parsed.report.error);
+        assert_true(parsed.report.out == NULL || strstr(parsed.report.out, KEY) == NULL);
+        parsed_free(&parsed);
+    }
+    expect_refused("OP_CONDUCTOR_SUPERVISOR_RPC=http://a /" KEY, "\"http://(hidden)\" of --supervisor.rpc");
+}
+
+#define LAG "sequencer.max-safe-lag"
+#define NODE_LAG "OP_NODE_SEQUENCER_MAX_SAFE_LAG"
+
+static void test_the_limit_on_the_safe_lag(void **state)
+{
+    static const struct {
+        const char *line, *env;
+        uint64_t lag;
+        const char *warning;
+    } cases[] = {
+        {"", "", 0, NULL},
+        {"", NODE_LAG "=40", 0, NULL}, /* op-node is not managed */
+        {"--" LAG "=40", "", 40, NULL},
+        {"", "OP_CONDUCTOR_SEQUENCER_MAX_SAFE_LAG=40", 40, NULL},
+        {"-- op-node", "", 0, NULL},
+        {"-- op-node", NODE_LAG "=", 0, NULL},
+        {"-- op-node", NODE_LAG "=0x28", 40, NULL},
+        {"-- op-node --" LAG "=40", "OP_CONDUCTOR_SEQUENCER_MAX_SAFE_LAG=", 40, NULL},
+        {"-- op-node -" LAG " 050", NODE_LAG "=7", 40, NULL},
+        {"-- op-node --" LAG "=7 --" LAG " 1_000 --" LAG "-more=9", "", 1000, NULL},
+        {"-- op-node --" LAG "=0", NODE_LAG "=7", 0, NULL},
+        {"--" LAG "=40 -- op-node", "", 40, NULL},
+        {"--" LAG "=40 -- op-node --" LAG "=0x28", "", 40, NULL},
+        {"--" LAG "=0 -- op-node", NODE_LAG "=40", 0, "is 0 for the conductor but 40 for op-node"},
+        {"--" LAG "=40 -- op-node --" LAG "=7", "", 40, "is 40 for the conductor but 7 for op-node"},
+        {"-- op-node --" LAG "=many", "", 0, "is not a whole number"},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        char line[1024];
+        snprintf(line, sizeof line, REQUIRED QUIET "--l1.rpc=none %s", cases[i].line);
+        assert_int_equal(parse_line(&parsed, line, cases[i].env), OPTIONS_RUN);
+        assert_int_equal(parsed.opts.max_safe_lag, cases[i].lag);
+        assert_int_equal(parsed.opts.warning_count, cases[i].warning != NULL);
+        if (cases[i].warning != NULL)
+            assert_non_null(strstr(parsed.opts.warnings[0].message, cases[i].warning));
+        parsed_free(&parsed);
+    }
+}
+
 const struct CMUnitTest l1_endpoint_tests[] = {
     cmocka_unit_test(test_the_flag_or_else_the_url_of_op_node),
     cmocka_unit_test(test_a_mistake_is_named_without_the_key),
+    cmocka_unit_test(test_a_url_in_the_wrong_place_is_not_repeated),
+    cmocka_unit_test(test_the_limit_on_the_safe_lag),
 };
 const size_t l1_endpoint_test_count = sizeof l1_endpoint_tests / sizeof l1_endpoint_tests[0];

@@ -92,6 +92,7 @@ static const struct value_case value_cases[] = {
     {"execution.rpc", "https://el:2/path", NULL, NULL},
     {"supervisor.rpc", "http://sup:3", NULL, NULL},
     {"l1.rpc", "https://l1:4/key", NULL, NULL},
+    {"sequencer.max-safe-lag", "40", NULL, NULL},
     {"node.command", "/usr/bin/op-node", NULL, NULL},
     {"node.stop-timeout", "3s", "3", NULL},
     {"node.restart-delay-max", "250ms", "250", NULL},

@@ -1,0 +1,47 @@
+/* Reads settings of the managed op-node from its command and its environment. */
+#include "supervisor/config/options_internal.h"
+
+#include "supervisor/config/env.h"
+#include "supervisor/config/parse_values.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+const char *options_find_node_setting(const struct options *opts, const struct given *given, const char *flag_name,
+                                      const char *env_name)
+{
+    if (opts->node_argv == NULL)
+        return NULL;
+    const size_t len = strlen(flag_name);
+    const char *text = env_find(given->envp, env_name);
+    for (char *const *arg = opts->node_argv + 1; *arg != NULL; arg++) {
+        if (**arg != '-')
+            continue;
+        const char *name = *arg + ((*arg)[1] == '-' ? 2 : 1);
+        if (strncmp(name, flag_name, len) != 0)
+            continue;
+        if (name[len] == '=')
+            text = name + len + 1;
+        else if (name[len] == '\0' && arg[1] != NULL)
+            text = *++arg;
+    }
+    return text != NULL && *text != '\0' ? text : NULL;
+}
+
+void options_read_safe_lag(struct options *opts, const struct given *given)
+{
+    static const char flag[] = "sequencer.max-safe-lag";
+    const char *text = options_find_node_setting(opts, given, flag, "OP_NODE_SEQUENCER_MAX_SAFE_LAG");
+    uint64_t of_node;
+    if (text == NULL)
+        return;
+    if (go_parse_u64(text, &of_node) != 0)
+        options_warn(opts, "", "op-node's --%s is not a whole number. Correct it, or op-node will not start", flag);
+    else if (given_text(given, flag) == NULL)
+        opts->max_safe_lag = of_node;
+    else if (opts->max_safe_lag != of_node)
+        options_warn(opts, "",
+                     "--%s is %" PRIu64 " for the conductor but %" PRIu64 " for op-node. Drop the conductor's flag: it "
+                     "then takes op-node's value",
+                     flag, opts->max_safe_lag, of_node);
+}
