@@ -141,7 +141,8 @@ void ctl_format_time(uint64_t wall_ms, char *ret, size_t size);
 void ctl_print_cluster(FILE *out, const cJSON *status);
 /* Prints that table, and the node that was asked. */
 void ctl_print_status(FILE *out, const cJSON *status);
-/* Pure: what a member is doing, in one to three words. `server` is an element of "servers" in `status`. */
+#define CTL_STATE_SIZE 96
+/* Pure: what a member is doing, in a few words. `server` is an element of "servers" in `status`. */
 void ctl_describe_member(const cJSON *status, const cJSON *server, char *ret, size_t size);
 
 #endif

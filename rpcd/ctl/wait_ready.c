@@ -28,6 +28,9 @@ static bool is_reached(const struct ctl_request *req, const cJSON *s, char *ret_
         snprintf(ret_why, size, "%s leads", leader);
     else if (req->is_leading && !field_is(s, "leader_ready"))
         snprintf(ret_why, size, "%s was elected but does not lead yet", node);
+    else if (req->is_leading && !field_is(s, "sequencer_active") && field_text(s, "waits_for")[0] != '\0')
+        snprintf(ret_why, size, "%s leads, but its op-node does not sequence (%s): it waits for %s", node, reason,
+                 field_text(s, "waits_for_text"));
     else if (req->is_leading && !field_is(s, "sequencer_active"))
         snprintf(ret_why, size, "%s leads, but its op-node does not sequence (%s)", node, reason);
     else if (!req->is_leading)

@@ -5,6 +5,7 @@
 #include "rpcd/status/heads.h"
 #include "shared/base/clock.h"
 #include "shared/proto/health_text.h"
+#include "shared/proto/wait_reason.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -112,6 +113,10 @@ static void put_supervisor(struct text *out, const struct page_supervisor *p)
     metrics_put_gauge(out, "op_conductor_sequencing", "1 while op-node's sequencer is known to run.",
                       p->active == NODE_YES);
     metrics_put_gauge(out, "op_conductor_ready", "1 while this node could sequence.", p->ready_reason == READY_OK);
+    metrics_put_head(out, "op_conductor_waits_for", "gauge", "1 for what this node waits for before it acts.");
+    for (uint64_t reason = 0; reason < WAIT_REASON_COUNT; reason++)
+        text_put(out, "op_conductor_waits_for{reason=\"%s\"} %d\n", wait_reason_words(reason)->name,
+                 reason == p->wait_reason);
     put_value(out, "op_conductor_last_handover_seconds", "gauge",
               "Duration of the last handover, from gaining leadership to starting the sequencer; 0 before the first.",
               (double)p->last_handover_us / 1e6);

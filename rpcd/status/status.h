@@ -15,6 +15,8 @@
  *   healthy, health_reason, health_text       of the last health check; reason is "ok", "unknown", …
  *   sequencer_active, conductor_enabled, el_syncing    true, false or null (unknown), of op-node
  *   ready_reason    "ready", or why this node cannot lead
+ *   waits_for       what this node waits for before it acts (shared/proto/wait_reason.c); null: nothing
+ *   waits_for_text  the same for people, to follow "waits for"; "": nothing
  *   unsafe_head     {number, hash} of the consensus head, null when there is none
  *   node_head       {number, hash} of op-node's unsafe head, null when unknown or while op-node has none
  *   safe_head       the same of its safe head
@@ -41,8 +43,11 @@
  *                   forked: its op-node is on another branch than the leader's;
  *                   contact_age_ms null, level 0 = never heard;
  *                   record null or {age_ms, ready_reason, paused, sequencing, unsafe_head, safe_head, wall_ms,
- *                   priority, chain, node_id, l1_endpoint}; chain and node_id ("": unknown) are op-node's;
- *                   l1_endpoint is {state, chain_id, head, lag}: see heads.h
+ *                   priority, chain, node_id, l1_endpoint, fitness, disk_ms};
+ *                   chain and node_id ("": unknown) are op-node's;
+ *                   l1_endpoint is {state, chain_id, head, lag}: see heads.h;
+ *                   fitness is {ability, failures, failing, is_behind, l1_timestamp}: see struct fitness. failing lists
+ *                   names as in health_reason. fitness and disk_ms are null for a release that does not tell them
  *   outside         why this node is not a member, although it was one or is meant to be; else "" */
 #ifndef OC_RPCD_STATUS_STATUS_H
 #define OC_RPCD_STATUS_STATUS_H

@@ -6,6 +6,7 @@
 #include "shared/base/clock.h"
 #include "shared/payload/hex.h"
 #include "shared/proto/ready_reason.h"
+#include "shared/proto/wait_reason.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -108,6 +109,30 @@ static void put_facts(struct text *o, const struct page_consensus *p, const stru
     text_put(o, "}");
 }
 
+static void put_fitness(struct text *o, const struct msg_self_record *r)
+{
+    static const char *const abilities[ABILITY_COUNT] = {
+        [ABILITY_NONE] = "none",       [ABILITY_TRIED] = "tried", [ABILITY_MAYBE] = "maybe",
+        [ABILITY_DOUBTED] = "doubted", [ABILITY_SHAKY] = "shaky", [ABILITY_FULL] = "full",
+    };
+    const struct fitness *f = &r->fitness;
+    const char *comma = "";
+    if (f->ability == ABILITY_UNTOLD) {
+        text_put(o, ",\"fitness\":null,\"disk_ms\":null");
+        return;
+    }
+    text_put(o, ",\"fitness\":{\"ability\":\"%s\",\"failures\":%u,\"failing\":[", PICK(abilities, f->ability),
+             f->failures);
+    for (uint32_t reason = HEALTH_OK + 1; reason < HEALTH_REASON_COUNT; reason++) {
+        if ((f->failing >> reason & 1) == 0)
+            continue;
+        text_put(o, "%s\"%s\"", comma, health_reason_name(reason));
+        comma = ",";
+    }
+    text_put(o, "],\"is_behind\":%s,\"l1_timestamp\":%" PRIu64 "},\"disk_ms\":%" PRIu64, bool_text(f->is_behind != 0),
+             f->l1_timestamp, r->disk_ms);
+}
+
 static void put_record(struct text *o, const struct page_consensus *p, const struct page_server *s)
 {
     if (s->record_age_ms == UINT64_MAX) {
@@ -121,6 +146,7 @@ static void put_record(struct text *o, const struct page_consensus *p, const str
     text_put(o, ",\"safe_head\":");
     put_block(o, true, &s->record.safe_head);
     put_facts(o, p, s);
+    put_fitness(o, &s->record);
     text_put(o, ",\"wall_ms\":%" PRIu64 ",\"priority\":%" PRIu64 "}", s->record.wall_ms, s->record.priority);
 }
 
@@ -169,6 +195,15 @@ bool status_put_membership(const struct status *s, struct text *out)
     }
     text_put(out, "],\"version\":%" PRIu64 "}", page.membership_version);
     return true;
+}
+
+static void put_wait_reason(struct text *o, uint64_t reason)
+{
+    const struct wait_reason_words *words = wait_reason_words(reason);
+    if (words == wait_reason_words(WAIT_NONE))
+        text_put(o, ",\"waits_for\":null,\"waits_for_text\":\"\"");
+    else
+        text_put(o, ",\"waits_for\":\"%s\",\"waits_for_text\":\"%s\"", words->name, words->phrase);
 }
 
 static void put_supervisor(struct text *o, const struct page_supervisor *p, bool is_known)
@@ -262,6 +297,7 @@ void status_put_json(const struct status *s, struct text *out)
     text_put(out, ",\"version\":");
     text_add_json(out, s->config->version);
     put_supervisor(out, &supervisor, has_supervisor);
+    put_wait_reason(out, supervisor.wait_reason);
     put_health(out, &health, has_health);
     put_consensus(out, &consensus, has_consensus);
     text_put(out, ",\"flashblocks\":");

@@ -51,9 +51,10 @@
     const safe = record && record.safe_head ? record.safe_head.number : null;
     const noise = Math.max(2, blockMs > 0 ? Math.ceil(1500 / blockMs) : 0);
     const behind = head === null ? null : best - head > noise ? best - head : 0;
-    const level = !heard ? 'bad' : reason === 'ready' || reason === 'witness' ? 'good' : 'warn';
-    const runs = heard && record !== null && record.sequencing;
-    const role = leads ? runs ? 'leader, sequencing' : 'leader' : member.suffrage === 0 ? 'voter' : 'standby';
+    const waits = leads && member.id === self && status.waits_for !== null;
+    const runs = heard && record !== null && record.sequencing && !waits;
+    const level = !heard ? 'bad' : (reason === 'ready' || reason === 'witness') && (runs || !leads) ? 'good' : 'warn';
+    const role = leads ? runs ? 'leader, sequencing' : waits ? 'leader, waiting' : 'leader, not sequencing' : member.suffrage === 0 ? 'voter' : 'standby';
     const lag = member.forked ? 'another branch' : behind === null ? '' : behind === 0 ? 'none' : count(behind) + ' behind';
     return { member, heard, leads, head, safe, behind, reason, level, runs, role, lag };
   }
@@ -100,7 +101,7 @@
       set(node.g, { class: ['node', d.level, d.leads ? 'leader' : '', d.leads ? d.runs ? 'busy' : 'idle' : '', d.member.suffrage === 0 ? '' : 'standby'].join(' ') });
       say(node.lag, d.member.forked ? '≠' : d.behind === null ? '?' : d.behind === 0 ? '✓' : '−' + short(count(d.behind), 6));
       say(node.name, short(d.member.id, 18) + (d.member.id === self ? ' •' : ''));
-      say(node.state, d.leads ? d.runs ? 'leader, sequencing' : 'leader, ' + d.reason : d.member.suffrage === 0 ? d.reason : d.reason + ', standby');
+      say(node.state, d.leads ? d.runs || d.reason === 'ready' ? d.role : 'leader, ' + d.reason : d.member.suffrage === 0 ? d.reason : d.reason + ', standby');
       say(node.head, d.head === null ? 'no head known' : count(d.head));
       say(node.tip, d.member.id + ', ' + d.role + ', ' + d.reason + ', ' + d.member.addr);
       const drawn = from && !d.leads;
@@ -180,13 +181,19 @@
     return tr;
   }
   const fill = (id, rows) => byId(id).querySelector('tbody').replaceChildren(...rows);
+  function fitnessOf(record) {
+    const f = record && record.fitness;
+    if (!f) return 'unknown';
+    return [f.ability, f.failures ? 'gave way ' + f.failures + '×' : '', f.is_behind ? 'behind' : '', ...f.failing].filter(Boolean).join(', ');
+  }
   function showTables(all, status) {
     fill('members', all.map(d => row(d.member.id + (d.member.id === self ? ' (this node)' : ''), [d.role, [d.reason, 's-' + d.level],
       d.head === null ? 'unknown' : count(d.head), [d.lag, d.member.forked ? 's-bad' : d.behind ? 's-warn' : 's-soft'],
-      d.safe === null ? 'unknown' : count(d.safe),
+      d.safe === null ? 'unknown' : count(d.safe), fitnessOf(d.member.record),
       d.member.contact_age_ms === null ? 'never' : (d.member.contact_age_ms / 1000).toFixed(1) + ' s ago', [d.member.addr, 's-soft']])));
     const known = v => v === null ? 'unknown' : v ? 'yes' : 'no';
     const facts = [['conducting', known(status.active)], ['healthy', known(status.healthy)]];
+    if (status.waits_for !== null) facts.unshift(['waits for', [status.waits_for_text, 's-warn']]);
     if (status.health_text) facts.push(['last health check', status.health_text]);
     facts.push(['op-node sequences', known(status.sequencer_active)], ['op-node\'s unsafe head', status.node_head ? count(status.node_head.number) : 'unknown'],
       ['its newest L1 block', status.l1_head ? count(status.l1_head.number) + ', ' + age(status.l1_lag_s) + ' old' : 'unknown'],

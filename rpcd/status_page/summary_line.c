@@ -1,6 +1,7 @@
 #include "rpcd/status_page/summary_line.h"
 
 #include "shared/proto/ready_reason.h"
+#include "shared/proto/wait_reason.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -63,7 +64,14 @@ static bool is_uncommitted(const struct page_consensus *c, const struct page_ser
     return c->head_valid != 0 && leader->record.unsafe_head.number > c->head.number + VERDICT_AHEAD_BLOCKS;
 }
 
-static void judge_leader(const struct page_consensus *c, struct verdict *ret)
+/* Whether the chain stands still, and will until somebody acts. */
+static bool is_stuck(uint64_t wait)
+{
+    return wait == WAIT_OP_NODE || wait == WAIT_OTHER_SEQUENCER || wait == WAIT_SAFE_HEAD || wait == WAIT_BETTER_VOTER;
+}
+
+/* wait: what the leader waits for. Only its own conductor knows that. */
+static void judge_leader(const struct page_consensus *c, uint64_t wait, struct verdict *ret)
 {
     struct voters v;
     count_voters(c, &v);
@@ -74,18 +82,22 @@ static void judge_leader(const struct page_consensus *c, struct verdict *ret)
         snprintf(ret->text, sizeof ret->text,
                  "This node hears only %u of %u voters. Without a majority, no block can be committed%s%s.", v.heard,
                  v.count, v.not_ready[0] != '\0' ? "; not ready: " : "", v.not_ready);
-    } else if (!is_sequencing) {
+    } else if (!is_sequencing && wait == WAIT_NONE) {
         ret->level = VERDICT_WARN;
         snprintf(ret->text, sizeof ret->text, "%s leads, but its sequencer is not running (%s).", c->leader_id,
                  leader != NULL ? summary_member_state(leader) : "not a member");
-    } else if (leader->record.reason == READY_OTHER_BRANCH) {
+    } else if (is_sequencing && leader->record.reason == READY_OTHER_BRANCH) {
         ret->level = VERDICT_BAD;
         snprintf(ret->text, sizeof ret->text, "%s leads, but its op-node is on another branch, and builds no blocks.",
                  c->leader_id);
-    } else if (is_uncommitted(c, leader)) {
+    } else if (is_sequencing && is_uncommitted(c, leader)) {
         ret->level = VERDICT_BAD;
         snprintf(ret->text, sizeof ret->text,
                  "%s sequences without the cluster: its blocks are not committed. Restart its op-node.", c->leader_id);
+    } else if (wait != WAIT_NONE) {
+        ret->level = is_stuck(wait) ? VERDICT_BAD : VERDICT_WARN;
+        snprintf(ret->text, sizeof ret->text, "%s leads, and waits for %s.", c->leader_id,
+                 wait_reason_words(wait)->phrase);
     } else if (v.count == 1) {
         ret->level = VERDICT_WARN;
         snprintf(ret->text, sizeof ret->text, "%s leads and sequences; it is the only voter.", c->leader_id);
@@ -127,5 +139,5 @@ void summary_judge(const struct page_consensus *c, const struct page_supervisor 
     else if (c->transferring != 0)
         set(ret, VERDICT_WARN, "Leadership is being handed over.");
     else
-        judge_leader(c, ret);
+        judge_leader(c, s != NULL && c->state == RAFT_ROLE_LEADER ? s->wait_reason : WAIT_NONE, ret);
 }

@@ -171,6 +171,18 @@ def trouble_with_l1(page):
     page.wait("document.querySelector('#members .s-bad')?.textContent === 'another branch'", 5, "the other branch")
 
 
+def waiting_leader(page):
+    """Until the page is loaded again, its node leads and waits, and every member has had to give way."""
+    page.run("""(() => { const real = window.fetch; window.fetch = async (...all) => {
+        const told = await (await real(...all)).json(), status = told.status;
+        Object.assign(status, { waits_for: 'safe_head', waits_for_text: 'the safe head', leader: { id: status.node } });
+        for (const m of status.servers) m.record.fitness = { ability: 'doubted', failures: 2, failing: ['peers'] };
+        return { json: () => told }; }; })()""")
+    page.wait("document.querySelector('#facts tr')?.textContent === 'waits forthe safe head'", 5, "the reason")
+    assert page.run("document.querySelector('#picture .leader.warn .state').textContent") == "leader, waiting"
+    assert "doubted, gave way 2×, peers" in page.run("document.querySelector('#members tbody tr').textContent")
+
+
 def fits_a_phone(page):
     page.look_like(360, 740, "dark", scale=2, mobile=True)
     time.sleep(0.5)
@@ -198,6 +210,7 @@ def in_browser(bin_dir):
         without_javascript(page, watched)
         trouble_with_l1(page)
         fits_a_phone(page)
+        waiting_leader(page)
         lose_a_node(c, page, watched)
         hostile_name(c, page, watched)
         c.wait_blocks(2, 20)

@@ -38,7 +38,8 @@ void doctor_judge_l1(struct doctor_report *r, const cJSON *status);
 void doctor_judge_evidence(struct doctor_report *r, const cJSON *status);
 /* payload: the result of conductor_latestUnsafePayload, or NULL. */
 void doctor_judge_unproven(struct doctor_report *r, const cJSON *status, const cJSON *payload);
-/* A part of doctor_judge_node. */
+/* Parts of doctor_judge_node. */
+void doctor_judge_waits(struct doctor_report *r, const cJSON *status);
 void doctor_judge_kept_blocks(struct doctor_report *r, const cJSON *status);
 /* Checks another conductor by its own status, and whether it is in this node's cluster. peer: NULL if `url` did not
  * answer. */

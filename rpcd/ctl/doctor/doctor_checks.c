@@ -131,8 +131,6 @@ static void judge_readiness(struct doctor_report *r, const char *reason)
          "wait until it has caught up. If it does not, check op-node's peers"},
         {"comparing_with_l1", DOCTOR_WARNING, "op-node went back, and consensus waits for evidence of a reorg of L1",
          "wait a minute. If it stays so, compare the L1 endpoints of the op-nodes"},
-        {"held_down", DOCTOR_WARNING, "this node gave up leadership a moment ago",
-         "wait a few seconds. conductorctl events shows the reason"},
     };
     for (size_t i = 0; i < sizeof known / sizeof known[0]; i++)
         if (strcmp(reason, known[i].reason) == 0)
@@ -206,6 +204,7 @@ void doctor_judge_node(struct doctor_report *r, const cJSON *status)
     judge_processes(r, status);
     judge_op_node(r, status);
     judge_readiness(r, field_text(status, "ready_reason"));
+    doctor_judge_waits(r, status);
     judge_switches(r, status);
     doctor_judge_kept_blocks(r, status);
     judge_certificate(r, status);
@@ -302,7 +301,7 @@ static void judge_member(struct doctor_report *r, const struct cluster_counts *c
 {
     const char *id = field_text(server, "id");
     const char *refusal = field_text(server, "refusal");
-    char state[64];
+    char state[CTL_STATE_SIZE];
     ctl_describe_member(status, server, state, sizeof state);
     if (field_is(status, "sequencer_active") && !cJSON_IsObject(field_get(status, "unsafe_head")) &&
         !cJSON_IsObject(field_get(server, "record")))
@@ -350,7 +349,14 @@ static void judge_member(struct doctor_report *r, const struct cluster_counts *c
 static void judge_leader(struct doctor_report *r, const cJSON *status, const char *id)
 {
     const cJSON *leader = member_find(status, id), *committed = field_get(status, "unsafe_head");
-    doctor_add(r, DOCTOR_OK, "leader", "", "%s leads", id);
+    /* A leader's own wait, and a leader that is not ready, have their own findings. */
+    if (!member_is_self(status, leader) && strcmp(member_reason(leader), "ready") == 0 &&
+        !field_is(field_get(leader, "record"), "sequencing"))
+        doctor_add(r, DOCTOR_WARNING, "leader",
+                   "if this lasts, conductorctl doctor on that node says what it waits for",
+                   "%s leads, but does not sequence", id);
+    else
+        doctor_add(r, DOCTOR_OK, "leader", "", "%s leads", id);
     if (field_is(field_get(leader, "record"), "sequencing") && cJSON_IsObject(committed) &&
         strcmp(member_reason(leader), "other_branch") != 0 &&
         member_head(leader) > field_number(committed, "number") + LAG_BLOCKS)

@@ -2,6 +2,7 @@
 #include "rpcd/ctl/doctor/doctor.h"
 #include "rpcd/ctl/json_field.h"
 #include "rpcd/ctl/member.h"
+#include "shared/base/time_limits.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -27,6 +28,35 @@ static void judge_safe_head(struct doctor_report *r, const cJSON *status)
         doctor_add(r, DOCTOR_OK, "safe-head", "", "the safe head is %" PRIu64 " s behind the unsafe head", lag_s);
 }
 
+/* The time of the L1 head of a member's op-node. 0: it is unknown, or says nothing about this chain. */
+static uint64_t find_l1_time_s(const cJSON *server)
+{
+    const cJSON *record = field_get(server, "record");
+    if (field_number(record, "age_ms") > DOCTOR_RECORD_MAX_MS || strcmp(member_reason(server), "other_chain") == 0)
+        return 0;
+    return field_number(field_get(record, "fitness"), "l1_timestamp");
+}
+
+static void judge_l1_heads(struct doctor_report *r, const cJSON *status)
+{
+    const cJSON *server, *best = NULL;
+    cJSON_ArrayForEach(server, field_get(status, "servers"))
+    {
+        if (member_is_voter(server) && find_l1_time_s(server) > find_l1_time_s(best))
+            best = server;
+    }
+    cJSON_ArrayForEach(server, field_get(status, "servers"))
+    {
+        const uint64_t own_s = find_l1_time_s(server), best_s = find_l1_time_s(best);
+        if (own_s != 0 && best_s > own_s && best_s - own_s > LIMIT_NOTICE_MS / 1000)
+            doctor_add(r, DOCTOR_WARNING, "l1-behind",
+                       "check the L1 endpoint of that op-node (--l1), or give it another one. Until then, voters that "
+                       "see L1 are preferred as leaders",
+                       "the L1 head of op-node on %s is %" PRIu64 " s behind that on %s", field_text(server, "id"),
+                       best_s - own_s, field_text(best, "id"));
+    }
+}
+
 void doctor_judge_l1(struct doctor_report *r, const cJSON *status)
 {
     const cJSON *server;
@@ -35,6 +65,7 @@ void doctor_judge_l1(struct doctor_report *r, const cJSON *status)
     if (l1_lag_s > L1_LAG_MAX_S)
         doctor_add(r, DOCTOR_WARNING, "l1", "check the L1 endpoint of op-node (--l1), or give it another one",
                    "the newest L1 block that op-node knows is %" PRIu64 " s old", l1_lag_s);
+    judge_l1_heads(r, status);
     cJSON_ArrayForEach(server, field_get(status, "servers"))
     {
         const bool leads = strcmp(field_text(server, "id"), field_text(field_get(status, "leader"), "id")) == 0;

@@ -44,6 +44,32 @@ static void print_endpoints(FILE *out, const cJSON *s)
     }
 }
 
+static void print_abilities(FILE *out, const cJSON *s)
+{
+    const char *label = "ability";
+    const cJSON *server, *check;
+    cJSON_ArrayForEach(server, field_get(s, "servers"))
+    {
+        const cJSON *record = field_get(server, "record"), *fitness = field_get(record, "fitness");
+        if (!cJSON_IsObject(fitness) || field_number(record, "age_ms") > CTL_SILENCE_MS)
+            continue;
+        fprintf(out, "%-14s %s: %s", label, text(server, "id"), text(fitness, "ability"));
+        if (field_number(fitness, "failures") > 0)
+            fprintf(out, ", failures in a row: %" PRIu64, field_number(fitness, "failures"));
+        if (field_is(fitness, "is_behind"))
+            fprintf(out, ", behind");
+        cJSON_ArrayForEach(check, field_get(fitness, "failing"))
+        {
+            if (!cJSON_IsString(check))
+                continue;
+            field_make_plain(check->valuestring, false);
+            fprintf(out, ", fails %s", check->valuestring);
+        }
+        fprintf(out, ", disk %" PRIu64 " ms\n", field_number(record, "disk_ms"));
+        label = "";
+    }
+}
+
 static void print_chain(FILE *out, const cJSON *s)
 {
     const cJSON *chain = field_get(s, "chain"), *kept = field_get(s, "kept");
@@ -80,6 +106,9 @@ void ctl_print_status(FILE *out, const cJSON *s)
             why[0] != '\0' ? ")" : "");
     fprintf(out, "%-14s %s\n", "readiness", text(s, "ready_reason"));
     fprintf(out, "%-14s %s\n", "sequencing", yes_no(field_get(s, "sequencer_active")));
+    if (field_text(s, "waits_for")[0] != '\0')
+        fprintf(out, "%-14s %s\n", "waits for", text(s, "waits_for_text"));
+    print_abilities(out, s);
     print_head(out, "unsafe head", field_get(s, "unsafe_head"));
     print_head(out, "op-node's head", field_get(s, "node_head"));
     print_head(out, "its safe head", field_get(s, "safe_head"));

@@ -6,6 +6,17 @@
 #include <stdio.h>
 #include <string.h>
 
+#define STATE_COLUMNS_MIN 26
+
+/* Only the leader's own conductor knows what it waits for. */
+static void describe_leader(const cJSON *status, const cJSON *server, char *ret, size_t size)
+{
+    const char *wait = member_is_self(status, server) ? field_text(status, "waits_for") : "";
+    snprintf(ret, size, "leads, %s, %s%s%s", member_reason(server),
+             field_is(field_get(server, "record"), "sequencing") ? "sequencing" : "not sequencing",
+             wait[0] != '\0' ? ", waits for " : "", wait);
+}
+
 void ctl_describe_member(const cJSON *status, const cJSON *server, char *ret, size_t size)
 {
     const cJSON *record = field_get(server, "record");
@@ -16,9 +27,24 @@ void ctl_describe_member(const cJSON *status, const cJSON *server, char *ret, si
                  cJSON_IsNumber(field_get(server, "contact_age_ms")) ? "no report yet" : "never heard from");
     else if (age_ms > CTL_SILENCE_MS && !member_is_self(status, server))
         snprintf(ret, size, "silent for %" PRIu64 " s", age_ms / 1000);
+    else if (leads)
+        describe_leader(status, server, ret, size);
     else
-        snprintf(ret, size, "%s%s%s", leads ? "leads, " : "", member_reason(server),
-                 field_is(record, "sequencing") ? ", sequencing" : "");
+        snprintf(ret, size, "%s%s", member_reason(server), field_is(record, "sequencing") ? ", sequencing" : "");
+}
+
+static int measure_states(const cJSON *status)
+{
+    const cJSON *server;
+    size_t width = STATE_COLUMNS_MIN;
+    cJSON_ArrayForEach(server, field_get(status, "servers"))
+    {
+        char state[CTL_STATE_SIZE];
+        ctl_describe_member(status, server, state, sizeof state);
+        if (strlen(state) > width)
+            width = strlen(state);
+    }
+    return (int)width;
 }
 
 static void print_names(FILE *out, const cJSON *status, char mark, const char *id, const char *addr)
@@ -29,7 +55,7 @@ static void print_names(FILE *out, const cJSON *status, char mark, const char *i
 
 static void print_member(FILE *out, const cJSON *status, const cJSON *server, uint64_t highest)
 {
-    char state[64], head[24] = "-", lag[24] = "-", contact[24] = "-";
+    char state[CTL_STATE_SIZE], head[24] = "-", lag[24] = "-", contact[24] = "-";
     const cJSON *age = field_get(server, "contact_age_ms");
     ctl_describe_member(status, server, state, sizeof state);
     if (cJSON_IsObject(field_get(field_get(server, "record"), "unsafe_head"))) {
@@ -40,7 +66,8 @@ static void print_member(FILE *out, const cJSON *status, const cJSON *server, ui
         snprintf(contact, sizeof contact, "%" PRIu64 " ms", field_number(server, "contact_age_ms"));
     print_names(out, status, member_is_self(status, server) ? '*' : ' ', field_text(server, "id"),
                 field_text(server, "addr"));
-    fprintf(out, "%-8s %-26s %10s %5s %9s\n", member_suffrage(server), state, head, lag, contact);
+    fprintf(out, "%-8s %-*s %10s %5s %9s\n", member_suffrage(server), measure_states(status), state, head, lag,
+            contact);
 }
 
 void ctl_print_cluster(FILE *out, const cJSON *status)
@@ -62,7 +89,7 @@ void ctl_print_cluster(FILE *out, const cJSON *status)
     fprintf(out, "%u voter%s, %u needed; leader %s, term %" PRIu64 "\n", voters, voters == 1 ? "" : "s", voters / 2 + 1,
             leader[0] != '\0' ? leader : "unknown", field_number(status, "term"));
     print_names(out, status, ' ', "NODE", "ADDRESS");
-    fprintf(out, "%-8s %-26s %10s %5s %9s\n", "VOTE", "STATE", "HEAD", "LAG", "HEARD");
+    fprintf(out, "%-8s %-*s %10s %5s %9s\n", "VOTE", measure_states(status), "STATE", "HEAD", "LAG", "HEARD");
     cJSON_ArrayForEach(server, servers) print_member(out, status, server, highest);
     cJSON_ArrayForEach(server, servers)
     {

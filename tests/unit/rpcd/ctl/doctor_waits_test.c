@@ -1,0 +1,283 @@
+/* What people see of a node that waits, and of the ranking. Each case goes from the pages through conductor_status. */
+#include "rpcd/ctl/conductorctl.h"
+#include "rpcd/ctl/doctor/doctor.h"
+#include "rpcd/metrics/node_metrics.h"
+#include "rpcd/status/status.h"
+#include "rpcd/status_page/summary_line.h"
+#include "shared/proto/wait_reason.h"
+#include "tests/unit/shared/testing.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define L1_TIME_S 1700000000
+
+static struct page_consensus page;
+static struct page_supervisor own;
+static struct page_health health;
+static struct page_server *const a = &page.servers[0], *const b = &page.servers[1], *const c = &page.servers[2];
+static struct doctor_report report;
+static struct verdict verdict;
+static char *json, *metrics, *printed;
+
+/* Three voters as "a" sees them. It leads and sequences. */
+static int make_cluster(void **state)
+{
+    (void)state;
+    page = (struct page_consensus){.state = RAFT_ROLE_LEADER, .server_count = 3, .leader_id = "a"};
+    own = (struct page_supervisor){0};
+    health = (struct page_health){.last = {.node_reachable = 1, .unsafe_head = {90, {1}}, .safe_head = {50, {2}}}};
+    for (unsigned i = 0; i < 3; i++) {
+        page.servers[i].id[0] = (char)('a' + i);
+        page.servers[i].record.fitness = (struct fitness){.ability = ABILITY_FULL, .l1_timestamp = L1_TIME_S};
+    }
+    a->record.sequencing = 1;
+    return 0;
+}
+
+static int free_texts(void **state)
+{
+    (void)state;
+    free(json);
+    free(metrics);
+    free(printed);
+    json = metrics = printed = NULL;
+    return 0;
+}
+
+static char *finish(struct text *out)
+{
+    size_t len;
+    text_add(out, "", 1);
+    return text_finish(out, &len);
+}
+
+static void share(struct status *s, enum proc_role owner, const void *body, size_t bytes)
+{
+    struct page_writer *shared = page_create(owner, 1, bytes);
+    assert_int_equal(status_set_page(s, &(struct msg_page){.owner_role = owner, .incarnation = 1}, page_fd(shared)), 0);
+    page_publish(shared, body, UINT64_MAX / 2); /* so that it never gets stale */
+    page_free(shared);
+}
+
+static void look(void)
+{
+    static const struct config_common config = {.server_id = "a"};
+    struct status s = {.config = &config};
+    struct text answer = {0}, numbers = {0};
+    size_t len;
+    (void)free_texts(NULL);
+    share(&s, ROLE_CONSENSUS, &page, sizeof page);
+    share(&s, ROLE_SUPERVISOR, &own, sizeof own);
+    share(&s, ROLE_HEALTHD, &health, sizeof health);
+    status_put_json(&s, &answer);
+    json = finish(&answer);
+    metrics_put_pages(&s, &(struct metrics_cpu){0}, &numbers);
+    metrics = finish(&numbers);
+    summary_judge(&page, &own, &verdict);
+    cJSON *status = cJSON_Parse(json);
+    assert_non_null(status);
+    report.count = 0;
+    doctor_judge_node(&report, status);
+    doctor_judge_cluster(&report, status);
+    doctor_judge_l1(&report, status);
+    FILE *out = open_memstream(&printed, &len);
+    ctl_print_status(out, status);
+    fclose(out);
+    cJSON_Delete(status);
+    for (unsigned owner = 0; owner <= ROLE_RELAY; owner++)
+        page_close(s.pages[owner]);
+}
+
+/* Looks, and returns the only finding of that check that is not "ok". NULL: there is none. */
+static const struct doctor_finding *find(const char *check)
+{
+    const struct doctor_finding *found = NULL;
+    look();
+    for (const struct doctor_finding *f = report.findings; f < report.findings + report.count; f++) {
+        if (strcmp(f->check, check) != 0 || f->severity == DOCTOR_OK)
+            continue;
+        assert_null(found);
+        found = f;
+    }
+    return found;
+}
+
+static const struct doctor_finding *expect(const char *check)
+{
+    const struct doctor_finding *found = find(check);
+    assert_non_null(found);
+    return found != NULL ? found : report.findings; /* clang-tidy does not know that an assertion ends the test */
+}
+
+static void expect_part(const char *text, const char *part)
+{
+    if (strstr(text, part) == NULL)
+        fail_msg("\"%s\" is not in: %s", part, text);
+}
+
+static void test_a_leader_that_commits_waits_for_nothing(void **state)
+{
+    (void)state;
+    assert_null(find("waits"));
+    expect_part(json, "\"waits_for\":null,\"waits_for_text\":\"\"");
+    expect_part(metrics, "op_conductor_waits_for{reason=\"nothing\"} 1\n");
+    expect_part(printed, "leads, ready, sequencing ");
+    assert_null(strstr(printed, "waits"));
+    assert_int_equal(verdict.level, VERDICT_GOOD);
+}
+
+static void test_every_reason_is_shown(void **state)
+{
+    (void)state;
+    a->record.sequencing = 0;
+    for (own.wait_reason = WAIT_NONE + 1; own.wait_reason < WAIT_REASON_COUNT; own.wait_reason++) {
+        const uint64_t reason = own.wait_reason;
+        const struct wait_reason_words *words = wait_reason_words(reason);
+        const bool passes = reason == WAIT_START || reason == WAIT_STOP || reason == WAIT_BLOCK_END ||
+                            reason == WAIT_HANDOVER || reason == WAIT_BLOCK;
+        char part[256];
+        own.paused = reason == WAIT_OPERATOR;
+        const struct doctor_finding *f = find(own.paused ? "paused" : "waits");
+        if ((f == NULL) != passes || (f != NULL && f->fix[0] == '\0'))
+            fail_msg("%s: a reason has a finding with a fix unless it passes by itself", words->name);
+        if (f != NULL && !own.paused)
+            expect_part(f->text, words->phrase);
+        assert_int_equal(verdict.level, f != NULL && f->severity == DOCTOR_ERROR ? VERDICT_BAD : VERDICT_WARN);
+        expect_part(verdict.text, words->phrase);
+        snprintf(part, sizeof part, "\"waits_for\":\"%s\",\"waits_for_text\":\"%s\"", words->name, words->phrase);
+        expect_part(json, part);
+        snprintf(part, sizeof part, "op_conductor_waits_for{reason=\"%s\"} 1\n", words->name);
+        expect_part(metrics, part);
+        expect_part(metrics, "op_conductor_waits_for{reason=\"nothing\"} 0\n");
+        snprintf(part, sizeof part, "leads, ready, not sequencing, waits for %s ", words->name);
+        expect_part(printed, part);
+        snprintf(part, sizeof part, "\nwaits for      %s\n", words->phrase);
+        expect_part(printed, part);
+    }
+}
+
+static void test_a_standstill_is_explained(void **state)
+{
+    (void)state;
+    own.wait_reason = WAIT_SAFE_HEAD;
+    expect_part(expect("waits")->fix, "op-batcher");
+    expect_part(expect("waits")->text, "The safe head is 40 blocks behind");
+    expect_part(verdict.text, "a leads, and waits for the safe head");
+    own.wait_reason = WAIT_BETTER_VOTER;
+    health.last.reason = HEALTH_UNSAFE_LAG;
+    page.commits_failed_total = 7;
+    a->record.fitness.ability = ABILITY_TRIED;
+    b->record.fitness.ability = ABILITY_UNTOLD;
+    c->record_age_ms = DOCTOR_RECORD_MAX_MS + 1;
+    expect_part(expect("waits")->fix, "--sequencer.max-safe-lag, give the conductor that flag too");
+    expect_part(expect("waits")->text,
+                "40 blocks behind. Health: unsafe_lag. Failed commits: 7. Ability of the voters: "
+                "a tried, b unknown, c silent");
+    page.server_count = CLUSTER_SERVERS_MAX;
+    for (unsigned i = 1; i < CLUSTER_SERVERS_MAX; i++)
+        memset(page.servers[i].id, 'x', sizeof page.servers[i].id - 1);
+    assert_int_equal(strlen(expect("waits")->text), sizeof report.findings[0].text - 1);
+}
+
+static void test_a_new_cluster_gets_one_advice_about_a_rival(void **state)
+{
+    (void)state;
+    own.wait_reason = WAIT_OTHER_SEQUENCER;
+    own.ready_reason = READY_RIVAL;
+    assert_null(find("waits"));
+    expect_part(expect("readiness")->fix, "add-voter");
+}
+
+static void test_a_reason_of_a_later_release(void **state)
+{
+    cJSON *status = cJSON_Parse("{\"waits_for\":\"new\",\"waits_for_text\":\"some\\u001bthing\"}");
+    (void)state;
+    report.count = 0;
+    doctor_judge_waits(&report, status);
+    assert_int_equal(report.count, 1);
+    assert_string_equal(report.findings[0].text, "this node waits for some?thing");
+    cJSON_Delete(status);
+}
+
+static void test_a_follower_sees_that_the_leader_does_not_sequence(void **state)
+{
+    (void)state;
+    page.state = RAFT_ROLE_FOLLOWER;
+    page.leader_id[0] = 'b';
+    a->record.sequencing = 0;
+    own.wait_reason = WAIT_STOP; /* that is not the leader's reason */
+    expect_part(expect("leader")->text, "b leads, but does not sequence");
+    expect_part(printed, "leads, ready, not sequencing ");
+    expect_part(verdict.text, "b leads, but its sequencer is not running");
+    b->record.sequencing = 1;
+    assert_null(find("leader"));
+}
+
+static void test_the_ranking(void **state)
+{
+    (void)state;
+    b->record.fitness =
+        (struct fitness){ABILITY_DOUBTED, 2, 1u << HEALTH_PEERS | 1u << HEALTH_EL_LOST | 1u << 31, 1, 5};
+    b->record.disk_ms = 300;
+    c->record.fitness.ability = ABILITY_UNTOLD;
+    look();
+    expect_part(json, "\"fitness\":{\"ability\":\"doubted\",\"failures\":2,\"failing\":[\"peers\",\"el_lost\"],"
+                      "\"is_behind\":true,\"l1_timestamp\":5},\"disk_ms\":300");
+    expect_part(json, "\"fitness\":null,\"disk_ms\":null");
+    expect_part(printed,
+                "ability        a: full, disk 0 ms\n"
+                "               b: doubted, failures in a row: 2, behind, fails peers, fails el_lost, disk 300 "
+                "ms\nunsafe head");
+    for (c->record.fitness.ability++; c->record.fitness.ability < ABILITY_COUNT; c->record.fitness.ability++) {
+        look();
+        assert_null(strstr(json, "(null)"));
+    }
+}
+
+static void test_a_member_that_is_behind_on_l1(void **state)
+{
+    (void)state;
+    b->record.fitness.l1_timestamp -= LIMIT_NOTICE_MS / 1000;
+    assert_null(find("l1-behind"));
+    c->record.fitness.l1_timestamp++;
+    assert_string_equal(expect("l1-behind")->text, "the L1 head of op-node on b is 31 s behind that on c");
+    c->suffrage = SUFFRAGE_NONVOTER;
+    assert_null(find("l1-behind"));
+    c->suffrage = SUFFRAGE_VOTER;
+    c->record.reason = READY_OTHER_CHAIN;
+    assert_null(find("l1-behind"));
+    c->record.reason = READY_OK;
+    b->record_age_ms = DOCTOR_RECORD_MAX_MS + 1;
+    assert_null(find("l1-behind"));
+    b->record_age_ms = b->record.fitness.l1_timestamp = 0; /* as of a witness */
+    assert_null(find("l1-behind"));
+}
+
+static void test_a_node_that_is_held_back(void **state)
+{
+    (void)state;
+    own.ready_reason = READY_HELD_DOWN;
+    a->record.fitness.failures = 3;
+    expect_part(expect("readiness")->text, "gave up leadership 3 times in a row");
+    expect_part(expect("readiness")->fix, "it lasts 5 s, and twice as long");
+}
+
+#define CASE(test) cmocka_unit_test_setup_teardown(test, make_cluster, free_texts)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        CASE(test_a_leader_that_commits_waits_for_nothing),
+        CASE(test_every_reason_is_shown),
+        CASE(test_a_standstill_is_explained),
+        CASE(test_a_new_cluster_gets_one_advice_about_a_rival),
+        CASE(test_a_reason_of_a_later_release),
+        CASE(test_a_follower_sees_that_the_leader_does_not_sequence),
+        CASE(test_the_ranking),
+        CASE(test_a_member_that_is_behind_on_l1),
+        CASE(test_a_node_that_is_held_back),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
