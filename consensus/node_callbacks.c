@@ -21,7 +21,10 @@
 static int io_save_term_vote(void *ctx, uint64_t term, uint64_t voted_for)
 {
     struct node *n = ctx;
-    return storage_save_term_vote(n->storage, term, voted_for);
+    const uint64_t began_ms = clock_mono_ms();
+    int rc = storage_save_term_vote(n->storage, term, voted_for);
+    driver_note_vote_written(n->driver, clock_mono_ms() - began_ms);
+    return rc;
 }
 
 /* A new server belongs to the first cluster that gives it something to store. Two clusters may want it, and Raft could

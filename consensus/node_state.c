@@ -8,6 +8,7 @@
 #include "shared/base/clock.h"
 #include "shared/base/err.h"
 #include "shared/base/log.h"
+#include "shared/base/time_limits.h"
 #include "shared/shm/page_contents.h"
 
 /* The loop writes the status page again when it is this old and the loop is awake anyway. */
@@ -118,12 +119,30 @@ static uint64_t find_preferred(const struct node *n, uint64_t priority, uint64_t
     return id;
 }
 
+static void note_peer_disks(struct node *n, uint64_t now_ms)
+{
+    const struct membership *m = node_membership(n);
+    for (unsigned i = 0; i < m->count; i++) {
+        const uint64_t id = m->members[i].id;
+        struct msg_self_record record;
+        uint64_t age_ms;
+        if (id == n->raft_id)
+            continue;
+        /* A member reports nothing while it writes its vote. */
+        bool is_known = peers_get_record(n->peers, id, now_ms, &record, &age_ms) &&
+                        age_ms < RECORD_MAX_AGE_MS + limit_write_ms(record.disk_ms);
+        driver_set_peer_disk(n->driver, id, is_known ? record.disk_ms : 0);
+    }
+}
+
 void node_take_self_record(struct node *n, const struct msg_self_record *record)
 {
     struct leader_view view;
     struct msg_self_record told = *record;
     told.acknowledged = leader_view_find_acknowledged(n);
+    told.disk_ms = driver_disk_ms(n->driver, clock_mono_ms());
     peers_set_record(n->peers, &told);
+    note_peer_disks(n, clock_mono_ms());
     n->commits.is_idle = !record->paused && !record->sequencing;
     n->commits.is_paused = record->paused != 0;
     n->is_stopped = record->reason == READY_STOPPED;

@@ -68,6 +68,8 @@ void driver_leave(struct driver *d)
     if (d->failed)
         return;
     driver_maybe_snapshot(d);
+    if (driver_is_leader(d))
+        driver_note_backlogs(d);
     struct driver_view v = driver_view(d);
     const uint64_t now[DRIVER_NOTIFIED_COUNT] = {v.state,
                                                  v.term,

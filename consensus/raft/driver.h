@@ -60,7 +60,8 @@ struct wire_msg {
 /* Releases the message's entry or snapshot, and clears the message. */
 void wire_msg_clear(struct wire_msg *m);
 
-/* ---- callbacks. They must not call the driver, except for driver_limit_log and those under "state" below. ---- */
+/* ---- callbacks. They must not call the driver, except for driver_limit_log, driver_note_vote_written and those
+ * under "state" below. ---- */
 
 struct driver_io {
     void *ctx;
@@ -155,6 +156,10 @@ void driver_peer_connected(struct driver *d, uint64_t now_ms, uint64_t peer_id);
 void driver_set_turn(struct driver *d, uint64_t now_ms, enum driver_turn turn);
 /* When the leader is lost, this server gives that voter a short head start. 0: none. */
 void driver_set_preferred(struct driver *d, uint64_t id);
+/* What that member reports as its driver_disk_ms. 0: not known. */
+void driver_set_peer_disk(struct driver *d, uint64_t peer_id, uint64_t disk_ms);
+/* Call it from save_term_vote: the driver cannot see how long that call blocks. */
+void driver_note_vote_written(struct driver *d, uint64_t took_ms);
 
 /* Lowers snapshot_threshold_bytes and trailing_bytes of the options to these. */
 void driver_limit_log(struct driver *d, uint64_t threshold_bytes, uint64_t trailing_bytes);
@@ -187,6 +192,10 @@ enum catch_up_state driver_catch_up_state(const struct driver *d, uint64_t id);
 /* id 0: the most up-to-date voter. `asked`: an operator chose this target; the target is told so. The transfer runs
  * while driver_view().transferring is true. Errors: OC_ENOTLEADER, OC_ETRANSFER, OC_EUNKNOWN. */
 int driver_transfer(struct driver *d, uint64_t now_ms, uint64_t id, bool asked);
+/* Ends this leader's term at once, also during a transfer. That voter is asked to stand with the log that it has; if it
+ * cannot win, or heir_id is 0, the most up-to-date one. Entries that are not committed may be lost. Errors:
+ * OC_ENOTLEADER, OC_EUNKNOWN (there is no other voter). */
+int driver_step_down(struct driver *d, uint64_t now_ms, uint64_t heir_id);
 
 /* An operator confirms that the lost end of this server's log is gone for good. The server then votes and leads with
  * what it has. OC_EUNKNOWN: nothing is missing. */
@@ -214,6 +223,11 @@ uint64_t driver_last_contact_ms(const struct driver *d, uint64_t peer_id);
 /* Whether the peer has answered this leader in this term on its present connection. Before that, it would ignore a
  * transfer. */
 bool driver_is_followed_by(const struct driver *d, uint64_t peer_id);
+/* Whether this leader has waited too long for that voter to store an entry. 0: the most up-to-date voter. */
+bool driver_is_stuck(const struct driver *d, uint64_t now_ms, uint64_t peer_id);
+/* How long a durable write takes lately: the median of the last few, or the time of the one that is under way if that
+ * is longer. 0 if there was none lately. */
+uint64_t driver_disk_ms(const struct driver *d, uint64_t now_ms);
 /* A leader's lease ends one election timeout after a majority last answered; 0: it has none. The core may take twice
  * as long to step down, and another server may lead by then. Commits do not depend on this: the log decides. */
 uint64_t driver_lease_end_ms(const struct driver *d);

@@ -2,6 +2,7 @@
 #ifndef OC_CONSENSUS_RAFT_DRIVER_INTERNAL_H
 #define OC_CONSENSUS_RAFT_DRIVER_INTERNAL_H
 
+#include "consensus/entries/configuration.h"
 #include "consensus/raft/driver.h"
 #include "consensus/raft/log_cache.h"
 
@@ -15,6 +16,7 @@ _Static_assert(RAFT_VERSION_MAJOR == 0 && RAFT_VERSION_MINOR == 22, "the driver 
 #define ENTRY_RESEND_MS 1000
 #define BARRIER_BYTES 8
 #define DRIVER_NOTIFIED_COUNT 7
+#define DISK_WRITES_KEPT 5
 
 struct driver_peer {
     uint64_t id;
@@ -32,6 +34,12 @@ struct driver_peer {
     bool is_end_known;
     uint64_t end_term, end_index;
     uint64_t end_sent_ms; /* when it was told where our own log ends; 0: never */
+    uint64_t disk_ms;     /* see driver_set_peer_disk */
+    /* What it has stored of this leader's log, and since when it lacks the next entry. */
+    struct {
+        uint64_t term, match, since_ms;
+        bool is_behind;
+    } backlog;
 };
 
 struct driver {
@@ -52,9 +60,10 @@ struct driver {
 
     uint64_t applied;
     bool applying;
-    uint64_t ready_term; /* the last term in which this server was a ready leader (see struct driver_view) */
-    bool transfer_asked; /* an operator chose the target of the transfer under way */
-    uint64_t asked_term; /* the term of the election that such a transfer to this server begins */
+    uint64_t ready_term;      /* the last term in which this server was a ready leader (see struct driver_view) */
+    bool transfer_asked;      /* an operator chose the target of the transfer under way */
+    uint64_t transfer_end_ms; /* when that transfer has failed */
+    uint64_t asked_term;      /* the term of the election that such a transfer to this server begins */
     struct membership latest, committed;
     uint64_t latest_committed_index, latest_uncommitted_index; /* what `latest` was made from */
     uint64_t membership_revision;                              /* counts the changes of `latest` */
@@ -65,7 +74,7 @@ struct driver {
     void *token;            /* given to the core in place of the payload's memory, because it frees that */
     uint64_t covered_index; /* if not 0: answer this append, which is below our log, with success up to here */
 
-    /* A vote that the core does not know of, because we are not a voter in its configuration (votes.c). */
+    /* A vote that the core does not know of, because it would not have given it (votes.c). */
     struct {
         uint64_t term, candidate;
         bool granting, unsaved; /* in this step */
@@ -88,6 +97,24 @@ struct driver {
         unsigned tries;
         bool is_silence; /* the leader only fell silent and may come back */
     } early;
+    struct {           /* the last write of term and vote */
+        uint64_t term; /* 0: none since the start */
+        uint64_t voted_for, took_ms, end_ms;
+        unsigned terms_in_a_row; /* begun since a leader last committed an entry */
+    } vote;
+    struct { /* to a better candidate that asked at the same time; once in each election */
+        uint64_t term, until_ms;
+    } gives_way;
+    struct {           /* the last term that this server ended by stepping down */
+        uint64_t term; /* 0: none */
+        uint64_t heir_id, heir_index;
+        bool stands_last; /* no leader was known since */
+    } ended;
+    struct {
+        uint64_t took_ms[DISK_WRITES_KEPT], count; /* the last writes */
+        uint64_t measured_ms;                      /* when the last one ended */
+        uint64_t began_ms;                         /* of the entry that is being written */
+    } disk;
 
     struct driver_peer peers[DRIVER_PEERS_MAX];
     unsigned peer_count;
@@ -110,6 +137,8 @@ uint64_t driver_term_of(const struct driver *d, uint64_t index);
 /* ---- peer_state.c ---- */
 struct driver_peer *driver_peer(struct driver *d, uint64_t id);                  /* adds the peer if it is new */
 const struct driver_peer *driver_find_peer(const struct driver *d, uint64_t id); /* NULL: not there */
+/* Up to where this leader knows that the peer has stored its log. */
+uint64_t driver_match_of(const struct driver *d, uint64_t peer_id);
 /* A connection began or ended: what was sent on the old one may be lost. */
 struct driver_peer *driver_forget_connection(struct driver *d, uint64_t peer_id);
 
@@ -161,7 +190,7 @@ bool driver_listens_to(const struct driver *d, uint64_t from, const struct wire_
 void driver_return_to_pre_vote(struct driver *d);
 /* Whether this candidate may ask for votes although a leader is known. */
 bool driver_may_disrupt(const struct driver *d, uint64_t candidate);
-/* Whether to vote although the core would not, because this server is not a voter in its configuration. */
+/* Whether to vote although the core would not: this server is not a voter in its configuration, or stepped down. */
 bool driver_gives_guest_vote(const struct driver *d, const struct wire_msg *m);
 
 /* ---- lost_log_end.c ---- */
@@ -179,5 +208,28 @@ bool driver_lacks_log_end(const struct driver *d);
 /* ---- elections.c ---- */
 bool driver_withholds_votes(const struct driver *d);
 void driver_note_state(struct driver *d, bool became_leader);
+/* This server has granted the pre-vote of that peer. */
+void driver_note_pre_vote(struct driver *d, uint64_t candidate_id);
+/* A peer that asks for a pre-vote in this candidate's term has not voted: it still had a leader when it was asked. */
+void driver_ask_again(struct driver *d, uint64_t peer_id, const struct wire_msg *request);
+/* Whether this pre-vote, or answer to one, would disturb an election that is under way. */
+bool driver_disturbs_election(const struct driver *d, const struct wire_msg *m);
+
+/* ---- step_down.c ---- */
+/* Call on a leader after each input. */
+void driver_note_backlogs(struct driver *d);
+/* Steps down if this leader's first entry gets nowhere. Returns whether it did. */
+bool driver_end_fruitless_term(struct driver *d);
+/* The heir may store another entry after it was asked to stand. It is then asked again. */
+void driver_remind_heir(struct driver *d, uint64_t from, const struct wire_msg *result);
+/* The end of the log without the entries of that term that are not committed. */
+uint64_t driver_last_needed_index(const struct driver *d, uint64_t term);
+
+/* ---- disk_pace.c ---- */
+void driver_note_entries_written(struct driver *d, uint64_t count);
+/* How long the voters that an election needs take for a write. */
+uint64_t driver_voters_disk_ms(const struct driver *d);
+/* The least time that the present election gets. */
+uint64_t driver_election_ms(const struct driver *d);
 
 #endif

@@ -3,6 +3,7 @@
  */
 #include "consensus/raft/driver_internal.h"
 #include "shared/base/err.h"
+#include "shared/base/time_limits.h"
 
 #include <errno.h>
 
@@ -27,6 +28,8 @@ static uint64_t tick_interval_ms(const struct driver *d)
 static uint64_t grace_ms(const struct driver *d)
 {
     static const unsigned TIMEOUTS[] = {[DRIVER_TURN_FIRST] = 0, [DRIVER_TURN_LATER] = 2, [DRIVER_TURN_LAST] = 6};
+    if (d->ended.stands_last)
+        return limit_stand_last_ms(d->options.election_timeout_ms, driver_voters_disk_ms(d));
     return (uint64_t)TIMEOUTS[d->options.turn] * d->options.election_timeout_ms;
 }
 
@@ -47,6 +50,8 @@ void driver_note_state(struct driver *d, bool became_leader)
     if (driver_leader_id(d) != 0) {
         d->leaderless_ms = 0;
         d->has_withheld = false;
+        d->ended.stands_last = false;
+        d->gives_way.term = 0;
     } else if (d->leaderless_ms == 0) {
         d->leaderless_ms = d->now_ms;
     }
@@ -54,11 +59,72 @@ void driver_note_state(struct driver *d, bool became_leader)
         d->early.leader_id = 0;
 }
 
+/* Whether this server has written a term whose leader it does not know yet, and has not given that election up. */
+static bool awaits_result(const struct driver *d)
+{
+    const uint64_t term = raft_current_term(&d->raft);
+    if (d->raft.state == RAFT_CANDIDATE)
+        return !d->raft.candidate_state.in_pre_vote;
+    return d->raft.state == RAFT_FOLLOWER && d->vote.term == term && d->leader_heard_term != term;
+}
+
+/* Stretches the core's random timeout, which lasts one to two election timeouts. So the servers' next tries lie further
+ * apart, too. */
+static uint64_t election_end_ms(const struct driver *d)
+{
+    const uint64_t drawn_ms = raft_timeout(&d->raft) - d->raft.election_timer_start;
+    return d->vote.end_ms + drawn_ms * driver_election_ms(d) / d->options.election_timeout_ms;
+}
+
+static bool is_better_candidate(const struct driver *d, const struct driver_peer *p)
+{
+    const uint64_t slow_ms = limit_disk_ms(&(struct pace){.election_ms = d->options.election_timeout_ms});
+    const bool is_slow = p->disk_ms > slow_ms;
+    if (log_is_behind(driver_term_of(d, d->log.last), d->log.last, p->end_term, p->end_index))
+        return true;
+    return is_slow != (driver_disk_ms(d, d->now_ms) > slow_ms) ? !is_slow : p->id < d->options.self_id;
+}
+
+/* If a round trip or a write takes longer than a turn, two candidates grant each other's pre-vote, and then split the
+ * vote. So the worse one gives way. Only once: the other may never win. */
+void driver_note_pre_vote(struct driver *d, uint64_t candidate_id)
+{
+    const struct driver_peer *p = driver_find_peer(d, candidate_id);
+    const uint64_t term = raft_current_term(&d->raft);
+    if (p == NULL || d->gives_way.term == term || !driver_is_voter(d, candidate_id) || !is_better_candidate(d, p))
+        return;
+    d->gives_way.term = term;
+    d->gives_way.until_ms = d->now_ms + limit_election_ms(d->options.election_timeout_ms, p->disk_ms, 0);
+}
+
+void driver_ask_again(struct driver *d, uint64_t peer_id, const struct wire_msg *request)
+{
+    struct wire_msg m = {.kind = WIRE_REQUEST_VOTE, .term = raft_current_term(&d->raft), .version = 2};
+    if (d->raft.state != RAFT_CANDIDATE || !awaits_result(d) || !request->request_vote.pre_vote ||
+        request->term > m.term)
+        return;
+    m.request_vote.candidate_id = d->options.self_id;
+    m.request_vote.last_log_index = d->raft.last_stored;
+    m.request_vote.last_log_term = driver_term_of(d, d->raft.last_stored);
+    d->io.send(d->io.ctx, peer_id, &m);
+}
+
+bool driver_disturbs_election(const struct driver *d, const struct wire_msg *m)
+{
+    if (m->kind == WIRE_VOTE_RESULT)
+        return m->vote_result.pre_vote && m->vote_result.granted && d->gives_way.term == raft_current_term(&d->raft) &&
+               d->now_ms < d->gives_way.until_ms;
+    /* The sender may not know how slow the voters are. They are still writing their votes. */
+    return m->request_vote.pre_vote && awaits_result(d) &&
+           d->now_ms < d->vote.end_ms + limit_write_ms(driver_voters_disk_ms(d));
+}
+
 /* With random timeouts, two followers sometimes ask for votes at the same time, and a split vote costs another timeout.
  * So a voter whose leader fell silent waits for a fixed time, the mean of the random one, and then for its turn. */
 static bool waits_for_its_turn(const struct driver *d)
 {
-    return d->raft.state == RAFT_FOLLOWER && driver_leader_id(d) != 0 && driver_is_voter(d, d->options.self_id);
+    return d->raft.state == RAFT_FOLLOWER && driver_leader_id(d) != 0 && driver_is_voter(d, d->options.self_id) &&
+           !awaits_result(d);
 }
 
 /* When a follower or candidate stops waiting for a leader. */
@@ -68,9 +134,9 @@ static uint64_t timeout_end_ms(const struct driver *d)
     uint64_t et = d->options.election_timeout_ms;
     /* A payload that is still arriving shows that the leader is alive. It may take longer than any timeout. */
     uint64_t progress = leader != NULL ? leader->progress_ms : 0;
-    if (waits_for_its_turn(d))
-        return (progress > d->leader_heard_ms ? progress : d->leader_heard_ms) + et + et / 2;
-    uint64_t end = raft_timeout(&d->raft);
+    if (waits_for_its_turn(d)) /* it hears nothing while it writes a term */
+        return limit_longer(limit_longer(progress, d->leader_heard_ms), d->vote.end_ms) + limit_silence_ms(et);
+    uint64_t end = limit_longer(raft_timeout(&d->raft), awaits_result(d) ? election_end_ms(d) : 0);
     return progress > 0 && progress + et > end ? progress + et : end;
 }
 
@@ -102,12 +168,14 @@ static void step_timeout(struct driver *d)
         driver_step_or_fail(d, &event, "timeout");
 }
 
-/* A candidate that has passed the pre-vote is left to the core's timer. Otherwise the candidates would start one term
+/* A server that has voted, for itself or another, waits for the result. Otherwise the candidates would start one term
  * after the other. */
 static bool early_may_act(const struct driver *d)
 {
     if (d->early.is_silence && waits_for_its_turn(d) && d->now_ms < timeout_end_ms(d))
         return false; /* the leader is back */
+    if (awaits_result(d) && d->now_ms < election_end_ms(d))
+        return false;
     if (d->raft.state == RAFT_CANDIDATE)
         return d->raft.candidate_state.in_pre_vote;
     return d->raft.state == RAFT_FOLLOWER && (driver_leader_id(d) == 0 || driver_leader_id(d) == d->early.leader_id);
@@ -199,13 +267,26 @@ uint64_t driver_deadline_ms(const struct driver *d)
     return d->early.leader_id != 0 && (d->early.is_silence || d->early.next_ms < end) ? d->early.next_ms : end;
 }
 
+/* The core gives a transfer, and the first answers to a new leader, one election timeout. Both may need longer. */
+static void tick_as_leader(struct driver *d)
+{
+    d->next_tick_ms = d->now_ms + tick_interval_ms(d);
+    if (driver_end_fruitless_term(d))
+        return;
+    if (raft_transferee(&d->raft) != 0)
+        d->raft.leader_state.transfer_start = d->now_ms < d->transfer_end_ms ? d->now_ms : 0;
+    if (d->ready_term != raft_current_term(&d->raft))
+        raft_set_election_timeout(&d->raft, (unsigned)driver_election_ms(d));
+    step_timeout(d);
+    raft_set_election_timeout(&d->raft, d->options.election_timeout_ms);
+}
+
 void driver_tick(struct driver *d, uint64_t now_ms)
 {
     if (!driver_enter(d, now_ms) || d->now_ms < driver_deadline_ms(d))
         return;
     if (driver_is_leader(d)) {
-        d->next_tick_ms = d->now_ms + tick_interval_ms(d);
-        step_timeout(d);
+        tick_as_leader(d);
     } else if (d->early.leader_id != 0 && d->now_ms >= d->early.next_ms) {
         step_early(d);
     } else if (waits_for_its_turn(d)) {
@@ -224,6 +305,9 @@ int driver_transfer(struct driver *d, uint64_t now_ms, uint64_t id, bool asked)
         return rc;
     d->transfer_asked = asked && id != 0; /* before the step: it may send the message to the target */
     int rv = driver_step(d, &event);
+    const struct driver_peer *target = driver_find_peer(d, raft_transferee(&d->raft));
+    d->transfer_end_ms =
+        d->now_ms + limit_stand_ms(d->options.election_timeout_ms, target != NULL ? target->disk_ms : 0);
     driver_leave(d);
     if (rv == 0)
         return 0;

@@ -28,6 +28,12 @@ struct driver_peer *driver_peer(struct driver *d, uint64_t id)
     return p;
 }
 
+uint64_t driver_match_of(const struct driver *d, uint64_t peer_id)
+{
+    raft_index match = 0;
+    return raft_match_index(&d->raft, peer_id, &match) == 0 ? match : 0;
+}
+
 struct driver_peer *driver_forget_connection(struct driver *d, uint64_t peer_id)
 {
     struct driver_peer *p = driver_peer(d, peer_id);
@@ -90,7 +96,7 @@ uint64_t driver_lease_end_ms(const struct driver *d)
 {
     uint64_t ends_ms[CLUSTER_SERVERS_MAX] = {0};
     size_t voters = 0;
-    if (!driver_is_leader(d) || raft_transferee(&d->raft) != 0) /* its target does not wait for a timeout */
+    if (!driver_is_leader(d) || d->raft.leader_state.transferring) /* the target was told not to wait for a timeout */
         return 0;
     for (unsigned i = 0; i < d->latest.count; i++)
         if (d->latest.members[i].role == MEMBER_VOTER)

@@ -15,21 +15,16 @@ void wire_msg_clear(struct wire_msg *m)
     memset(m, 0, sizeof *m);
 }
 
-static uint64_t match_of(const struct driver *d, uint64_t peer_id)
-{
-    raft_index match = 0;
-    return raft_match_index(&d->raft, peer_id, &match) == 0 ? match : 0;
-}
-
 /* Whether the core must not see this message now, although the message is correct. */
 static bool is_ignored(const struct driver *d, uint64_t from, const struct wire_msg *m)
 {
     switch (m->kind) {
     case WIRE_VOTE_RESULT:
         /* The core reads its candidate state even if it is not a candidate. */
-        return d->raft.state != RAFT_CANDIDATE || driver_lacks_log_end(d);
+        return d->raft.state != RAFT_CANDIDATE || driver_lacks_log_end(d) || driver_disturbs_election(d, m);
     case WIRE_REQUEST_VOTE:
-        if (!driver_trusts_log(d, m->request_vote.last_log_term, m->request_vote.last_log_index))
+        if (!driver_trusts_log(d, m->request_vote.last_log_term, m->request_vote.last_log_index) ||
+            driver_disturbs_election(d, m))
             return true;
         return !m->request_vote.pre_vote && d->guest_vote.term == m->term &&
                d->guest_vote.candidate != m->request_vote.candidate_id;
@@ -49,7 +44,8 @@ static bool is_ignored(const struct driver *d, uint64_t from, const struct wire_
         /* A rejection below the match index is late, or comes from a member that has lost entries. The core would go
          * back behind the match index, and then send nothing more, or repeat entries that the member cannot take yet.
          */
-        return m->append_result.rejected <= match_of(d, from) || m->append_result.last_log_index < match_of(d, from);
+        return m->append_result.rejected <= driver_match_of(d, from) ||
+               m->append_result.last_log_index < driver_match_of(d, from);
     default:
         return false;
     }
@@ -59,7 +55,7 @@ static bool is_ignored(const struct driver *d, uint64_t from, const struct wire_
  * When it has stored the last entry that was sent again, it gets the next ones. Other late answers mean nothing. */
 static void refill(struct driver *d, struct driver_peer *p, const struct wire_msg *m)
 {
-    uint64_t last = m->append_result.last_log_index, match = match_of(d, p->id);
+    uint64_t last = m->append_result.last_log_index, match = driver_match_of(d, p->id);
     if (m->term == raft_current_term(&d->raft) && last < match &&
         (m->append_result.rejected > 0 || (p->refill_index > 0 && p->refill_index == last)))
         driver_resend_lost(d, p, last, match);
@@ -242,12 +238,15 @@ int driver_receive(struct driver *d, uint64_t now_ms, uint64_t from_id, struct w
     }
     struct driver_peer *p = driver_peer(d, from_id);
     p->contact_ms = d->now_ms;
-    if (m->kind == WIRE_REQUEST_VOTE)
+    if (m->kind == WIRE_REQUEST_VOTE) {
         driver_note_log_end(d, p, m);
+        driver_ask_again(d, from_id, m);
+    }
     if (m->kind == WIRE_APPEND_RESULT) {
         p->follows_term = m->term;
         p->answered_ms = d->now_ms;
         refill(d, p, m);
+        driver_remind_heir(d, from_id, m);
     }
     if (is_ignored(d, from_id, m)) {
         wire_msg_clear(m);

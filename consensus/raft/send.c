@@ -169,6 +169,8 @@ static void send_vote_result(struct driver *d, uint64_t to, const struct raft_re
      * never gets a vote. */
     if (r->pre_vote && !m.vote_result.granted && m.term < raft_current_term(&d->raft))
         m.term = raft_current_term(&d->raft);
+    if (r->pre_vote && m.vote_result.granted)
+        driver_note_pre_vote(d, to);
     m.vote_result.features = r->features;
     m.vote_result.capacity = r->capacity;
     send(d, to, &m);

@@ -1,7 +1,6 @@
 /* Steps the core and carries out its update. The order matters: term and vote become durable first. Then entries and
  * snapshots go to the disk, and messages go out. Entries are applied last, because that steps the core again.
  */
-#include "consensus/entries/configuration.h"
 #include "consensus/raft/driver_internal.h"
 #include "shared/base/err.h"
 
@@ -26,6 +25,8 @@ static struct entry *take_entry(struct driver *d, const struct raft_entry *re)
 static void handle_entries(struct driver *d, const struct raft_update *u)
 {
     uint64_t index = u->entries.index;
+    if (d->raft.last_stored + 1 >= index) /* no earlier entry is being written */
+        d->disk.began_ms = d->now_ms > d->vote.end_ms ? d->now_ms : d->vote.end_ms;
     if (index <= d->log.last) {
         logcache_truncate(&d->log, index);
         d->io.truncate(d->io.ctx, index);
@@ -62,6 +63,8 @@ static void note_applied(struct driver *d, struct entry *e)
     struct membership m;
     if (driver_is_leader(d) && entry_term(e) == raft_current_term(&d->raft))
         d->ready_term = entry_term(e);
+    if (entry_term(e) == raft_current_term(&d->raft))
+        d->vote.terms_in_a_row = 0;
     if (entry_type(e) != ENTRY_CHANGE)
         return;
     if (configuration_from_entry(e, &m) != 0) {
@@ -101,7 +104,14 @@ static int save_term_vote(struct driver *d)
     if (voted_for == 0 && d->guest_vote.term == term)
         voted_for = d->guest_vote.candidate;
     d->guest_vote.unsaved = false;
-    return d->io.save_term_vote(d->io.ctx, term, voted_for);
+    if (term == d->vote.term && voted_for == d->vote.voted_for) /* a candidate has asked again */
+        return 0;
+    d->vote.voted_for = voted_for;
+    d->vote.terms_in_a_row += term != d->vote.term;
+    d->vote.term = term;
+    int rc = d->io.save_term_vote(d->io.ctx, term, voted_for);
+    d->vote.end_ms = d->now_ms + d->vote.took_ms;
+    return rc;
 }
 
 static void handle_update(struct driver *d, struct raft_update *u)
@@ -170,6 +180,7 @@ void driver_entries_durable(struct driver *d, uint64_t now_ms, uint64_t index)
         index = d->log.last;
     if (index <= d->raft.last_stored)
         return;
+    driver_note_entries_written(d, index - d->raft.last_stored);
     event.persisted_entries.index = index;
     driver_step_or_fail(d, &event, "entries durable");
     driver_note_durable(d, driver_term_of(d, index), index);

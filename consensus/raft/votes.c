@@ -1,5 +1,5 @@
 /* Rules for elections that the core does not have: which servers to listen to, who may disrupt a leader, and when a
- * server votes although it is not a voter in its own newest configuration.
+ * server votes although the core would not.
  */
 #include "consensus/raft/driver_internal.h"
 
@@ -66,6 +66,16 @@ static uint64_t index_before_change(const struct driver *d)
     return first > d->raft.configuration_committed_index ? first : d->raft.configuration_committed_index;
 }
 
+/* A leader that stepped down knows which of its own entries are committed, because only it could commit them. A later
+ * leader commits them only together with an entry of its own, and this server counts for that only once it has that
+ * entry. Until then it may vote as if it had never had the others. Else it would block the election of those that they
+ * did not reach. A change of the members counts from the moment that it is in the log, so it is never left out. */
+static bool disowns_log_end(const struct driver *d)
+{
+    return d->ended.term != 0 && driver_term_of(d, d->log.last) == d->ended.term &&
+           d->raft.configuration_uncommitted_index == 0;
+}
+
 /* A candidate must have this server's log up to this index to get a guest vote.
  *
  * Normally that is the whole log. But if the newest configuration takes away this server's vote, that entry may exist
@@ -80,6 +90,8 @@ static uint64_t index_before_change(const struct driver *d)
 static uint64_t needed_index(const struct driver *d)
 {
     unsigned voters = count_voters_before(d);
+    if (disowns_log_end(d))
+        return driver_last_needed_index(d, d->ended.term);
     if (voters == 0)
         return d->log.last;
     if (voters % 2 == 1)
@@ -89,7 +101,8 @@ static uint64_t needed_index(const struct driver *d)
 }
 
 /* The core votes only if this server is a voter in its own configuration. But the entry that makes it a voter may exist
- * only on the candidate, which could then never win. Or the entry that takes away its vote may exist only here.
+ * only on the candidate, which could then never win. Or the entry that takes away its vote may exist only here. Nor
+ * does the core know that a leader which stepped down needs less than its whole log.
  *
  * A guest vote is safe because it is given once per term, and only to a candidate whose log has everything that this
  * server helped to commit. The candidate counts it only if this server is a voter in its configuration. The core's
@@ -97,7 +110,7 @@ static uint64_t needed_index(const struct driver *d)
 bool driver_gives_guest_vote(const struct driver *d, const struct wire_msg *m)
 {
     uint64_t term = raft_current_term(&d->raft), candidate = m->request_vote.candidate_id, needed = needed_index(d);
-    if (driver_is_voter(d, d->options.self_id) || m->term < term || d->installing != NULL ||
+    if ((driver_is_voter(d, d->options.self_id) && !disowns_log_end(d)) || m->term < term || d->installing != NULL ||
         (driver_leader_id(d) != 0 && !m->request_vote.disrupt_leader) ||
         log_is_behind(m->request_vote.last_log_term, m->request_vote.last_log_index, driver_term_of(d, needed), needed))
         return false;

@@ -53,12 +53,33 @@ static int find_target(const struct node *n, const char *name, uint64_t *ret_id,
     return *text ? OC_EUNKNOWN : 0;
 }
 
-/* The driver tells the target only once, and gives up after an election timeout. A target that has just been restarted
+/* The target did not take over in time, or will not. */
+static void give_up(struct node *n, uint64_t now_ns)
+{
+    struct transfer *t = &n->transfer;
+    const int rc = t->steps_down ? driver_step_down(n->driver, now_ns / 1000000, t->target_id) : OC_EDEADLINE;
+    if (rc == 0)
+        LOG_WARN(
+            "Stepped down, because the transfer of leadership did not succeed. Check the links to the other voters");
+    if (rc != 0 && rc != OC_ENOTLEADER) {
+        finish(n, OC_EDEADLINE, TIMEOUT_TEXT, 0);
+        return;
+    }
+    t->is_begun = true; /* transfer_on_view answers, after the supervisor has heard that this node does not lead */
+    t->deadline_ns = t->try_ns = UINT64_MAX;
+    n->is_dirty = true;
+}
+
+static bool is_hopeless(const struct node *n, uint64_t now_ns)
+{
+    return n->transfer.steps_down && driver_is_stuck(n->driver, now_ns / 1000000, n->transfer.target_id);
+}
+
+/* The driver tells the target only once, and gives up after a while. A target that has just been restarted
  * ignores the message until it has heard from the leader. So wait for that first. */
 static void try_begin(struct node *n, uint64_t now_ns)
 {
     struct transfer *t = &n->transfer;
-    t->try_ns = now_ns + TRY_AGAIN_MS * UINT64_C(1000000);
     if (t->target_id && node_check_leader(n) == 0 && !driver_is_followed_by(n->driver, t->target_id))
         return;
     int rc = driver_transfer(n->driver, now_ns / 1000000, t->target_id, t->asked);
@@ -87,11 +108,12 @@ void transfer_request(struct node *n, const struct chan_msg *msg)
     *t = (struct transfer){.in_use = true,
                            .target_id = id,
                            .asked = id && req.asked,
+                           .steps_down = req.steps_down != 0,
                            .request_id = msg->request_id,
                            .deadline_ns = now_ns + req.timeout_ms * UINT64_C(1000000)};
     /* If the supervisor chose the target, do not wait long for it: the supervisor can choose another one. */
     t->begin_by_ns = t->asked ? t->deadline_ns : now_ns + n->config.election_timeout_ms * UINT64_C(1000000);
-    try_begin(n, now_ns);
+    transfer_tick(n, now_ns);
 }
 
 void transfer_on_view(struct node *n, const struct driver_view *view)
@@ -101,10 +123,15 @@ void transfer_on_view(struct node *n, const struct driver_view *view)
         return;
     if (view->state == RAFT_ROLE_STOPPED) {
         finish(n, OC_ESHUTDOWN, "", 0);
-    } else if (view->state != RAFT_ROLE_LEADER && view->leader_id && view->leader_id != n->raft_id) {
+    } else if (view->state != RAFT_ROLE_LEADER &&
+               (t->steps_down || (view->leader_id && view->leader_id != n->raft_id))) {
         finish(n, 0, "", view->leader_id);
     } else if (view->state == RAFT_ROLE_LEADER && t->is_begun && !view->transferring) {
         /* The target did not take over in time, and this server still leads. */
+        if (t->steps_down) {
+            t->deadline_ns = clock_mono_ns(); /* not here: this view is being published */
+            return;
+        }
         if (!t->asked) {
             finish(n, OC_EDEADLINE, TIMEOUT_TEXT, 0);
             return;
@@ -119,15 +146,18 @@ void transfer_tick(struct node *n, uint64_t now_ns)
     struct transfer *t = &n->transfer;
     if (!t->in_use)
         return;
-    if (now_ns >= t->deadline_ns || (!t->is_begun && now_ns >= t->begin_by_ns))
-        finish(n, OC_EDEADLINE, TIMEOUT_TEXT, 0);
-    else if (!t->is_begun && now_ns >= t->try_ns)
-        try_begin(n, now_ns);
+    if (now_ns >= t->deadline_ns || (!t->is_begun && now_ns >= t->begin_by_ns) || is_hopeless(n, now_ns)) {
+        give_up(n, now_ns);
+    } else if (now_ns >= t->try_ns) {
+        t->try_ns = now_ns + TRY_AGAIN_MS * UINT64_C(1000000);
+        if (!t->is_begun)
+            try_begin(n, now_ns);
+    }
 }
 
 uint64_t transfer_deadline_ns(const struct transfer *t)
 {
     if (!t->in_use)
         return UINT64_MAX;
-    return !t->is_begun && t->try_ns < t->deadline_ns ? t->try_ns : t->deadline_ns;
+    return (!t->is_begun || t->steps_down) && t->try_ns < t->deadline_ns ? t->try_ns : t->deadline_ns;
 }

@@ -1,4 +1,5 @@
-/* Transfers leadership at the supervisor's request, and waits until another node leads. */
+/* Transfers leadership at the supervisor's request, and waits until another node leads. With steps_down, this
+ * node ends its term even if the transfer fails, and waits only for that. */
 #ifndef OC_CONSENSUS_REQUESTS_TRANSFER_LEADERSHIP_H
 #define OC_CONSENSUS_REQUESTS_TRANSFER_LEADERSHIP_H
 
@@ -10,9 +11,10 @@ struct node;
 struct transfer {
     bool in_use, is_begun; /* begun: driver_transfer has succeeded */
     bool asked;            /* an operator chose the target */
+    bool steps_down;       /* see struct msg_transfer */
     uint64_t target_id;    /* 0: the most up-to-date voter */
     uint64_t request_id, deadline_ns;
-    uint64_t begin_by_ns, try_ns; /* until is_begun: when to give up, and when to try next */
+    uint64_t begin_by_ns, try_ns; /* when to give up unless is_begun, and when to look next */
 };
 
 /* Handles TRANSFER from the supervisor; answers now or later. */

@@ -155,7 +155,8 @@ uint64_t status_leading_term(const struct status *s, uint64_t previous)
     if (!status_read_leadership(s, &consensus))
         return fresh_consensus(s) != NULL ? previous : 0;
     const uint64_t now_ms = clock_mono_ms();
-    bool forwards = now_ms < consensus.lease_end_ms && now_ms >= consensus.relay_opens_ms;
+    bool forwards =
+        consensus.transferring == 0 && now_ms < consensus.lease_end_ms && now_ms >= consensus.relay_opens_ms;
     return consensus.leader_ready != 0 && forwards ? consensus.term : 0;
 }
 

@@ -145,6 +145,55 @@ static inline uint64_t limit_disk_ms(const struct pace *p)
 /* Another sequencer counts as running for this long after its last block, because its cluster may be failing over. */
 #define LIMIT_RIVAL_MS LIMIT_NO_BLOCK_MS
 
+/* ---- elections. disk_ms: how long a durable write takes, as measured ---- */
+
+/* What was measured of a disk counts for this long after its last write. */
+#define LIMIT_DISK_MEMORY_MS LIMIT_NOTICE_MS
+/* After each election that failed, the next one gets twice the election timeout, up to 2^this times. */
+#define LIMIT_ELECTION_DOUBLINGS 3
+
+/* The next write may take longer than the usual one. Nobody waits without end for a disk that hangs. */
+static inline uint64_t limit_write_ms(uint64_t disk_ms)
+{
+    return limit_shorter(disk_ms, LIMIT_NO_BLOCK_MS) * 3 / 2;
+}
+
+/* From a server's own vote until it gives that election up, at least: a round trip, and the other voters' writes. */
+static inline uint64_t limit_election_ms(uint64_t election_ms, uint64_t disk_ms, unsigned failed)
+{
+    return (election_ms << limit_shorter(failed, LIMIT_ELECTION_DOUBLINGS)) + limit_write_ms(disk_ms);
+}
+
+/* A follower stores an entry within this time. Its disk may have begun another write just before. */
+static inline uint64_t limit_entry_ms(uint64_t election_ms, uint64_t disk_ms)
+{
+    return election_ms + 2 * limit_write_ms(disk_ms);
+}
+
+/* The target of a transfer asks for votes within this time. It stores the last entry, and then its own vote. */
+static inline uint64_t limit_stand_ms(uint64_t election_ms, uint64_t disk_ms)
+{
+    return limit_entry_ms(election_ms, disk_ms) + limit_write_ms(disk_ms);
+}
+
+/* A new leader steps down if its first entry gets nowhere for this long. whole_ms: limit_election_ms. */
+static inline uint64_t limit_first_entry_ms(uint64_t whole_ms)
+{
+    return 2 * whole_ms;
+}
+
+/* A leader that stepped down lets all others go first for this long, even those that are paused. */
+static inline uint64_t limit_stand_last_ms(uint64_t election_ms, uint64_t disk_ms)
+{
+    return 8 * election_ms + limit_write_ms(disk_ms);
+}
+
+/* A follower waits this long for a silent leader. So the leader knows for how long nobody else can lead. */
+static inline uint64_t limit_silence_ms(uint64_t election_ms)
+{
+    return election_ms + election_ms / 2;
+}
+
 /* ---- how they relate ---- */
 
 _Static_assert(PACE_REPORT_MS < RECORD_MAX_AGE_MS && RECORD_MAX_AGE_MS < LIMIT_CONTACT_MS &&

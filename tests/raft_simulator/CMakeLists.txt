@@ -12,7 +12,11 @@ set_tests_properties(unit.raft_sim PROPERTIES TIMEOUT 3600 COST 50)
 add_executable(lost_log_end lost_log_end.c ${world})
 add_test(NAME unit.raft_sim_lost_end COMMAND lost_log_end 50)
 
-foreach(name raft_sim lost_log_end)
+# Faults that last: slow disks, long round trips, and a leader whose entries are lost.
+add_executable(lasting_faults lasting_faults.c ${world})
+add_test(NAME unit.raft_sim_lasting_faults COMMAND lasting_faults 10)
+
+foreach(name raft_sim lost_log_end lasting_faults)
   target_link_libraries(${name} PRIVATE oc_simulation)
   set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
 endforeach()

@@ -5,6 +5,7 @@
 
 #define FREEZE_MS_MAX 1500
 #define DISK_STALL_MS_MAX 300
+#define SLOW_WRITE_MS_MAX (UINT64_C(2) * SIM_ET_MS)
 
 void sim_load(struct sim *s)
 {
@@ -22,14 +23,16 @@ static void set_disk_delay(struct sim *s, unsigned ms_max)
 void sim_plan_faults(struct sim *s)
 {
     static const uint64_t usual_ms[SIM_FAULT_COUNT] = {
-        [SIM_FAULT_LINKS] = 400, [SIM_FAULT_CRASH] = 500,    [SIM_FAULT_POWER] = 4000,  [SIM_FAULT_FREEZE] = 800,
-        [SIM_FAULT_DISK] = 800,  [SIM_FAULT_TRANSFER] = 300, [SIM_FAULT_MEMBERS] = 300,
+        [SIM_FAULT_LINKS] = 400, [SIM_FAULT_CRASH] = 500,     [SIM_FAULT_POWER] = 4000,  [SIM_FAULT_FREEZE] = 800,
+        [SIM_FAULT_DISK] = 800,  [SIM_FAULT_TRANSFER] = 300,  [SIM_FAULT_MEMBERS] = 300, [SIM_FAULT_SLOW_DISK] = 1500,
+        [SIM_FAULT_LARGE] = 800, [SIM_FAULT_STEP_DOWN] = 500,
     };
     for (unsigned i = 0; i < SIM_FAULT_COUNT; i++)
         s->mean_ms[i] = sim_chance(s, 25) ? 0 : usual_ms[i] * (sim_chance(s, 30) ? 5 : 1);
     s->network.loss_percent = sim_chance(s, 30) ? 0 : (unsigned)sim_random(s, 15);
     s->network.slow_percent = sim_chance(s, 30) ? 0 : (unsigned)sim_random(s, 20);
     s->network.duplicate_percent = 1;
+    s->hides_disks = sim_chance(s, 20);
     s->network.reorders = sim_chance(s, 30);
     s->network.late_permille = (unsigned)sim_random(s, 4);
     set_disk_delay(s, (unsigned)sim_random(s, 30));
@@ -98,6 +101,18 @@ static void inject(struct sim *s, enum sim_fault fault)
     case SIM_FAULT_MEMBERS:
         s->changes_left = 1 + (unsigned)sim_random(s, 4);
         break;
+    case SIM_FAULT_SLOW_DISK:
+        any->disk.slow_ms = sim_chance(s, 60) ? 0 : (unsigned)sim_random(s, SLOW_WRITE_MS_MAX);
+        break;
+    case SIM_FAULT_LARGE:
+        memset(s->network.loses_large, 0, sizeof s->network.loses_large);
+        if (leader != NULL && sim_chance(s, 50))
+            s->network.loses_large[leader - s->nodes] = true;
+        break;
+    case SIM_FAULT_STEP_DOWN:
+        if (leader != NULL)
+            driver_step_down(leader->driver, s->now_ms, sim_random(s, s->node_count + 1));
+        break;
     case SIM_FAULT_COUNT:
         break;
     }
@@ -134,6 +149,7 @@ void sim_end_faults(struct sim *s, unsigned dead)
     for (unsigned i = 0; i < s->node_count; i++) {
         struct sim_node *n = &s->nodes[i];
         n->up_at_ms = n->crash_at_ms = n->frozen_until_ms = 0;
+        sim_disk_end_slowness(&n->disk, s->now_ms);
     }
     for (; dead > 0; dead--) {
         struct sim_node *n = &s->nodes[sim_random(s, s->node_count)];

@@ -25,6 +25,9 @@ enum sim_fault {
     SIM_FAULT_DISK,
     SIM_FAULT_TRANSFER,
     SIM_FAULT_MEMBERS,
+    SIM_FAULT_SLOW_DISK,
+    SIM_FAULT_LARGE, /* the leader's entries are lost, its heartbeats are not */
+    SIM_FAULT_STEP_DOWN,
     SIM_FAULT_COUNT
 };
 
@@ -38,6 +41,7 @@ struct sim_node {
     uint64_t up_at_ms;     /* when down: when to come back */
     uint64_t crash_at_ms;  /* when up: when to end; 0: nothing is planned */
     uint64_t frozen_until_ms;
+    uint64_t writes_until_ms; /* its term and vote: what it sends leaves only then */
     /* proposals of the present life, not committed yet */
     struct {
         uint64_t index, term;
@@ -60,6 +64,7 @@ struct sim {
     struct agreement agreement;
     uint64_t max_acknowledged, acknowledged_count, changes_count;
     uint64_t fork;
+    bool hides_disks; /* as an earlier release does: no node reports how slow its disk is */
     bool verbose;
 };
 

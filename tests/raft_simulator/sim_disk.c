@@ -49,10 +49,20 @@ void sim_disk_push(struct sim_disk *d, uint64_t now_ms, struct disk_job job)
         snapshot_ref(j->snapshot);
     if (d->busy_until_ms < now_ms)
         d->busy_until_ms = now_ms;
-    d->busy_until_ms += dice_below(d->dice, d->delay_ms_max + 1);
+    d->busy_until_ms += d->slow_ms + dice_below(d->dice, d->delay_ms_max + 1);
     j->done_ms = d->busy_until_ms;
     *d->jobs_end = j;
     d->jobs_end = &j->next;
+}
+
+void sim_disk_end_slowness(struct sim_disk *d, uint64_t now_ms)
+{
+    d->slow_ms = 0;
+    d->busy_until_ms = now_ms;
+    for (struct disk_job *j = d->jobs; j != NULL; j = j->next) {
+        d->busy_until_ms += dice_below(d->dice, d->delay_ms_max + 1);
+        j->done_ms = d->busy_until_ms;
+    }
 }
 
 static struct disk_job *pop(struct sim_disk *d)

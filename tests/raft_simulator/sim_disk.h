@@ -22,6 +22,7 @@ struct disk_job {
 struct sim_disk {
     struct dice *dice;
     unsigned delay_ms_max; /* of one job */
+    unsigned slow_ms;      /* each job takes this much longer */
     uint64_t term, voted_for;
     struct logcache log; /* durable */
     struct snapshot *snapshot;
@@ -39,6 +40,9 @@ void sim_disk_free(struct sim_disk *d);
 /* False: it would take back a term or a vote. */
 bool sim_disk_save_vote(struct sim_disk *d, uint64_t term, uint64_t voted_for);
 void sim_disk_push(struct sim_disk *d, uint64_t now_ms, struct disk_job job);
+
+/* Sets slow_ms to 0, also for the jobs that wait. */
+void sim_disk_end_slowness(struct sim_disk *d, uint64_t now_ms);
 
 /* The next completion that the driver is to hear of: its kind is DISK_APPEND (index), DISK_SNAPSHOT or
  * DISK_PUT_OFF (a snapshot with a reference for the caller). False: there is none now. */

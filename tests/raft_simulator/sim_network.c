@@ -38,11 +38,16 @@ static unsigned late_permille(const struct network *n, const struct wire_msg *ms
     return n->late_permille * (msg->kind == WIRE_TIMEOUT_NOW ? 50 : 1);
 }
 
+static bool is_large(const struct wire_msg *msg)
+{
+    return (msg->kind == WIRE_APPEND && msg->append.entry != NULL) || msg->kind == WIRE_INSTALL_SNAPSHOT;
+}
+
 /* When it arrives: not before what was sent earlier on the same connection. */
 static uint64_t arrival_ms(struct network *n, uint64_t now_ms, unsigned from, unsigned to, const struct wire_msg *msg)
 {
-    bool is_log = (msg->kind == WIRE_APPEND && msg->append.entry != NULL) || msg->kind == WIRE_INSTALL_SNAPSHOT;
-    uint64_t *newest_ms = &n->newest_ms[from][to][is_log], at_ms = now_ms + 1 + dice_below(n->dice, 3);
+    uint64_t *newest_ms = &n->newest_ms[from][to][is_large(msg)],
+             at_ms = now_ms + n->delay_ms + 1 + dice_below(n->dice, 3);
     if (dice_chance(n->dice, n->slow_percent))
         at_ms += dice_below(n->dice, 150);
     if (dice_below(n->dice, 1000) < late_permille(n, msg))
@@ -56,7 +61,7 @@ static uint64_t arrival_ms(struct network *n, uint64_t now_ms, unsigned from, un
 void network_send(struct network *n, uint64_t now_ms, unsigned from, unsigned to, const struct wire_msg *msg)
 {
     count(n, now_ms, from, to);
-    if (n->cut[from][to] || dice_chance(n->dice, n->loss_percent))
+    if (n->cut[from][to] || (n->loses_large[from] && is_large(msg)) || dice_chance(n->dice, n->loss_percent))
         return;
     for (unsigned copies = dice_chance(n->dice, n->duplicate_percent) ? 2 : 1; copies > 0; copies--) {
         struct packet *p = malloc(sizeof *p);

@@ -21,6 +21,8 @@ struct packet {
 struct network {
     struct dice *dice;
     bool cut[NETWORK_NODES_MAX][NETWORK_NODES_MAX]; /* each direction by itself */
+    bool loses_large[NETWORK_NODES_MAX];            /* no entry or snapshot from this node arrives */
+    unsigned delay_ms;                              /* each message takes this much longer */
     unsigned loss_percent, slow_percent, duplicate_percent;
     unsigned late_permille; /* arrives seconds later */
     bool reorders;

@@ -18,6 +18,12 @@ static int on_save(void *ctx, uint64_t term, uint64_t voted_for)
     struct sim_node *n = ctx;
     if (!sim_disk_save_vote(&n->disk, term, voted_for))
         sim_fail(n->sim, "node %" PRIu64 " takes back a term or vote", n->id);
+    /* The write blocks the process. */
+    struct sim *s = n->sim;
+    n->writes_until_ms = (n->writes_until_ms > s->now_ms ? n->writes_until_ms : s->now_ms) + n->disk.slow_ms;
+    if (n->frozen_until_ms < n->writes_until_ms)
+        s->network.deaf_until_ms[n - s->nodes] = n->frozen_until_ms = n->writes_until_ms;
+    driver_note_vote_written(n->driver, n->disk.slow_ms);
     return 0;
 }
 
@@ -51,7 +57,10 @@ static void on_send(void *ctx, uint64_t peer_id, const struct wire_msg *msg)
     unsigned to = (unsigned)(peer_id - 1);
     if (to >= s->node_count)
         return;
+    const unsigned writing_ms = n->writes_until_ms > s->now_ms ? (unsigned)(n->writes_until_ms - s->now_ms) : 0;
+    s->network.delay_ms += writing_ms;
     network_send(&s->network, s->now_ms, (unsigned)(n - s->nodes), to, msg);
+    s->network.delay_ms -= writing_ms;
     if (network_rate(&s->network, s->now_ms) > NETWORK_RATE_MAX)
         sim_fail(s, "messages between node %" PRIu64 " and %" PRIu64 " multiply", n->id, peer_id);
 }
@@ -173,7 +182,7 @@ void sim_node_crash(struct sim *s, struct sim_node *n)
     window_free(n->window);
     n->driver = NULL;
     n->window = NULL;
-    n->crash_at_ms = n->frozen_until_ms = 0;
+    n->crash_at_ms = n->frozen_until_ms = n->writes_until_ms = 0;
     sim_disk_crash(&n->disk, s->now_ms);
     for (unsigned i = 0; i < s->node_count; i++)
         if (s->nodes[i].driver != NULL && sim_chance(s, 60))
@@ -221,6 +230,14 @@ static void run_disk(struct sim *s, struct sim_node *n)
     }
 }
 
+/* As the members' records do. */
+static void report_disk(struct sim *s, const struct sim_node *n)
+{
+    for (unsigned i = 0; i < s->node_count; i++)
+        if (&s->nodes[i] != n && s->nodes[i].driver != NULL && !s->network.cut[n - s->nodes][i])
+            driver_set_peer_disk(s->nodes[i].driver, n->id, driver_disk_ms(n->driver, s->now_ms));
+}
+
 void sim_run_ms(struct sim *s, uint64_t ms, void (*every_ms)(struct sim *s))
 {
     for (uint64_t end = s->now_ms + ms; s->now_ms < end; s->now_ms++) {
@@ -232,6 +249,8 @@ void sim_run_ms(struct sim *s, uint64_t ms, void (*every_ms)(struct sim *s))
             if (n->driver == NULL || n->frozen_until_ms > s->now_ms)
                 continue;
             run_disk(s, n);
+            if (s->now_ms % (SIM_ET_MS / 2) == 0 && !s->hides_disks)
+                report_disk(s, n);
             if (driver_deadline_ms(n->driver) <= s->now_ms)
                 driver_tick(n->driver, s->now_ms);
             sim_check_members(s, n);

@@ -15,6 +15,7 @@
 static int on_save(void *ctx, uint64_t term, uint64_t voted_for)
 {
     struct world *w = ctx;
+    w->saves++;
     w->saved_term = term;
     w->saved_vote = voted_for;
     return 0;

@@ -16,7 +16,7 @@ struct world {
     struct snapshot *written;
     uint64_t saved_term, saved_vote; /* on_send looks whether what is said of votes was saved before */
     uint64_t applied;
-    unsigned failures;
+    unsigned failures, saves;
     int refusal; /* what its state machine says of what others send */
     /* the latest messages sent, newest last */
     struct {

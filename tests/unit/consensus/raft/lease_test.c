@@ -40,12 +40,24 @@ static void a_transfer_ends_it(void **state)
     end(w);
 }
 
+static void a_transfer_that_waits_for_its_target_does_not_end_it(void **state)
+{
+    struct world *w = start_leader();
+    (void)state;
+    assert_int_equal(driver_transfer(w->driver, w->now, 3, false), 0);
+    assert_true(has_lease_after_an_answer(w));
+    acknowledge(w, 3, driver_view(w->driver).last_index);
+    assert_int_equal(driver_lease_end_ms(w->driver), 0);
+    end(w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(it_lasts_one_timeout_or_until_the_connection_ends),
         cmocka_unit_test(an_answer_that_waited_during_a_standstill_does_not_count),
         cmocka_unit_test(a_transfer_ends_it),
+        cmocka_unit_test(a_transfer_that_waits_for_its_target_does_not_end_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

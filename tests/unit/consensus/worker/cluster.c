@@ -510,14 +510,23 @@ int node_member_op(struct cluster *c, unsigned i, enum member_verb verb, const s
     return wait_answer(c, &n->member_answers, before, &n->rpcd) ? n->member.rc : OC_ECLOSED;
 }
 
-int node_transfer(struct cluster *c, unsigned i, const char *target)
+static int ask_transfer(struct cluster *c, unsigned i, const char *target, struct msg_transfer req)
 {
     struct cnode *n = &c->nodes[i];
-    struct msg_transfer req = {.timeout_ms = 5000, .asked = 1};
     unsigned before = n->transfer_answers;
     snprintf(req.target_id, sizeof req.target_id, "%s", target);
     assert_int_equal(chan_send(n->sup, MSG_TRANSFER, ++request_id, &req, -1), 0);
     return wait_answer(c, &n->transfer_answers, before, &n->sup) ? n->transfer.rc : OC_ECLOSED;
+}
+
+int node_transfer(struct cluster *c, unsigned i, const char *target)
+{
+    return ask_transfer(c, i, target, (struct msg_transfer){.timeout_ms = 5000, .asked = 1});
+}
+
+int node_step_down(struct cluster *c, unsigned i, const char *target)
+{
+    return ask_transfer(c, i, target, (struct msg_transfer){.timeout_ms = 5000, .steps_down = 1});
 }
 
 static int ask_export(struct cluster *c, unsigned i, uint64_t above_number, bool is_local)

@@ -100,6 +100,8 @@ int node_commit(struct cluster *c, unsigned i, const struct block *b, unsigned d
 int node_member_op(struct cluster *c, unsigned i, enum member_verb verb, const struct cnode *target, uint64_t version,
                    unsigned deadline_ms);
 int node_transfer(struct cluster *c, unsigned i, const char *target);
+/* A transfer with steps_down. */
+int node_step_down(struct cluster *c, unsigned i, const char *target);
 int node_export(struct cluster *c, unsigned i, uint64_t above_number);
 int node_export_local(struct cluster *c, unsigned i, uint64_t above_number);
 /* An operator's word; answered like a membership operation. */

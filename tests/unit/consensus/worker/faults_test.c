@@ -269,6 +269,26 @@ static void test_a_hanging_name_server_holds_up_no_exit(void **state)
     assert_int_equal(unlink(aliases), 0);
 }
 
+/* The target hangs: in the first round with the whole log, in the second without the last block. */
+static void test_a_leader_steps_down_if_the_transfer_fails(void **state)
+{
+    (void)state;
+    for (unsigned round = 0; round < 2; round++) {
+        const unsigned old = cluster_wait_leader(&cluster, LEADER_MS, -1), hung = (old + 1) % 3;
+        for (unsigned i = 0; i < 3; i++)
+            cluster_wait_head(&cluster, i, &tip.id, LEADER_MS);
+        assert_int_equal(kill(cluster.nodes[hung].pid, SIGSTOP), 0);
+        if (round == 1)
+            extend(old, 1000);
+        assert_int_equal(node_step_down(&cluster, old, cluster.nodes[hung].name), 0);
+        assert_int_not_equal(cluster.nodes[old].leadership.state, RAFT_ROLE_LEADER);
+        const unsigned heir = cluster_wait_leader(&cluster, LEADER_MS, (int)old);
+        assert_int_equal(heir, (old + 2) % 3);
+        assert_int_equal(kill(cluster.nodes[hung].pid, SIGCONT), 0);
+        extend(heir, 1000);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -278,6 +298,7 @@ int main(void)
         cmocka_unit_test(test_commit_expires_without_a_majority),
         cmocka_unit_test(test_hung_leader),
         cmocka_unit_test(test_hung_follower),
+        cmocka_unit_test(test_a_leader_steps_down_if_the_transfer_fails),
         cmocka_unit_test(test_records_everywhere),
         cmocka_unit_test(test_head_of_the_majority_is_adopted),
         cmocka_unit_test(test_a_hanging_name_server_holds_up_no_exit),

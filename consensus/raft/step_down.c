@@ -1,0 +1,130 @@
+/* A leader that commits nothing ends its term, although no transfer can succeed: its entries do not reach the others.
+ * It asks a voter to stand with the log that the voter has. It then stands last itself, and votes as if it did not have
+ * the entries that it never committed (votes.c).
+ */
+#include "consensus/raft/driver_internal.h"
+#include "shared/base/err.h"
+#include "shared/base/time_limits.h"
+
+uint64_t driver_last_needed_index(const struct driver *d, uint64_t term)
+{
+    uint64_t index = d->log.last;
+    while (index > raft_commit_index(&d->raft) && driver_term_of(d, index) == term)
+        index--;
+    return index;
+}
+
+void driver_note_backlogs(struct driver *d)
+{
+    const uint64_t term = raft_current_term(&d->raft);
+    for (unsigned i = 0; i < d->latest.count; i++) {
+        const struct member *m = &d->latest.members[i];
+        if (m->role != MEMBER_VOTER || m->id == d->options.self_id)
+            continue;
+        struct driver_peer *p = driver_peer(d, m->id);
+        const uint64_t match = driver_match_of(d, m->id);
+        if (p->backlog.term != term || p->backlog.match != match || !p->backlog.is_behind)
+            p->backlog.since_ms = d->now_ms;
+        p->backlog.term = term;
+        p->backlog.match = match;
+        p->backlog.is_behind = match < d->log.last;
+    }
+}
+
+static bool is_heard(const struct driver *d, uint64_t id)
+{
+    return driver_is_followed_by(d, id) &&
+           d->now_ms - driver_find_peer(d, id)->answered_ms < d->options.election_timeout_ms;
+}
+
+/* The wanted voter if it can win, else the one with the longest log. 0: no voter answers. */
+static uint64_t find_heir(const struct driver *d, uint64_t wanted_id)
+{
+    uint64_t best = 0;
+    for (unsigned i = 0; i < d->latest.count; i++) {
+        const uint64_t id = d->latest.members[i].id;
+        if (!driver_is_voter(d, id) || !is_heard(d, id))
+            continue;
+        if (id == wanted_id && driver_match_of(d, id) >= raft_commit_index(&d->raft))
+            return id;
+        if (best == 0 || driver_match_of(d, id) > driver_match_of(d, best))
+            best = id;
+    }
+    return best;
+}
+
+bool driver_is_stuck(const struct driver *d, uint64_t now_ms, uint64_t peer_id)
+{
+    const struct driver_peer *p = driver_find_peer(d, peer_id != 0 ? peer_id : find_heir(d, 0));
+    return p != NULL && driver_is_leader(d) && p->backlog.is_behind &&
+           now_ms >= p->backlog.since_ms + limit_entry_ms(d->options.election_timeout_ms, p->disk_ms);
+}
+
+/* The heir obeys only if its log ends exactly there. */
+static void ask_heir_to_stand(struct driver *d, uint64_t index)
+{
+    struct wire_msg m = {.kind = WIRE_TIMEOUT_NOW, .term = d->ended.term};
+    m.timeout_now.last_log_index = index;
+    m.timeout_now.last_log_term = driver_term_of(d, index);
+    d->ended.heir_index = index;
+    d->io.send(d->io.ctx, d->ended.heir_id, &m);
+}
+
+void driver_remind_heir(struct driver *d, uint64_t from, const struct wire_msg *result)
+{
+    const uint64_t index = result->append_result.last_log_index;
+    if (from == d->ended.heir_id && result->term == d->ended.term && result->term == raft_current_term(&d->raft) &&
+        result->append_result.rejected == 0 && index > d->ended.heir_index && index <= d->log.last)
+        ask_heir_to_stand(d, index);
+}
+
+static void end_term(struct driver *d, uint64_t wanted_id)
+{
+    struct raft_event event = {.type = RAFT_TIMEOUT};
+    d->ended.term = raft_current_term(&d->raft);
+    d->ended.heir_id = find_heir(d, wanted_id);
+    d->ended.stands_last = true;
+    /* Before its first commit, a leader may not know where the heir's log ends. Most often, where its own did. */
+    const uint64_t index =
+        limit_longer(driver_match_of(d, d->ended.heir_id), driver_last_needed_index(d, d->ended.term));
+    /* The core steps down only if no majority has answered since this time. That needs no write to the disk. */
+    d->raft.election_timer_start = d->now_ms + 1;
+    driver_step_or_fail(d, &event, "step down");
+    if (d->ended.heir_id != 0 && !d->failed)
+        ask_heir_to_stand(d, index);
+}
+
+int driver_step_down(struct driver *d, uint64_t now_ms, uint64_t heir_id)
+{
+    if (!driver_enter(d, now_ms))
+        return OC_ESHUTDOWN;
+    if (!driver_is_leader(d))
+        return OC_ENOTLEADER;
+    if (configuration_count_voters(&d->latest) < 2)
+        return OC_EUNKNOWN;
+    end_term(d, heir_id);
+    driver_leave(d);
+    return 0;
+}
+
+/* When a voter last stored an entry, or got a part of one. */
+static uint64_t last_progress_ms(const struct driver *d)
+{
+    uint64_t last_ms = 0;
+    for (unsigned i = 0; i < d->peer_count; i++) {
+        const struct driver_peer *p = &d->peers[i];
+        if (driver_is_voter(d, p->id) && p->backlog.is_behind)
+            last_ms = limit_longer(last_ms, limit_longer(p->backlog.since_ms, p->progress_ms));
+    }
+    return last_ms;
+}
+
+bool driver_end_fruitless_term(struct driver *d)
+{
+    const uint64_t progress_ms = last_progress_ms(d);
+    if (d->ready_term == raft_current_term(&d->raft) || configuration_count_voters(&d->latest) < 2 ||
+        progress_ms == 0 || d->now_ms < progress_ms + limit_first_entry_ms(driver_election_ms(d)))
+        return false;
+    end_term(d, d->preferred_id);
+    return true;
+}

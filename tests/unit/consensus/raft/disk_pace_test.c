@@ -1,0 +1,103 @@
+/* What the driver measures of its disk. tests/raft_simulator/lasting_faults.c plays elections on slow disks. */
+#include "shared/base/time_limits.h"
+#include "tests/unit/consensus/raft/driver_rig.h"
+#include "tests/unit/testing.h"
+
+static void propose(struct world *w)
+{
+    uint64_t index, term;
+    assert_int_equal(driver_barrier(w->driver, w->now, &index, &term), 0);
+}
+
+/* Returns what the driver says after these writes. */
+static uint64_t write_entries(struct world *w, unsigned count, uint64_t each_ms)
+{
+    for (unsigned i = 0; i < count; i++) {
+        propose(w);
+        advance(w, each_ms);
+        settle(w);
+        advance(w, 100);
+    }
+    return driver_disk_ms(w->driver, w->now);
+}
+
+static void one_outlier_changes_nothing_and_three_writes_do(void **state)
+{
+    struct world *w = start(1, 0);
+    (void)state;
+    settle(w);
+    assert_int_equal(write_entries(w, 5, 2), 2);
+    assert_int_equal(write_entries(w, 1, 900), 2);
+    assert_int_equal(write_entries(w, 5, 2), 2);
+    assert_int_equal(write_entries(w, 3, 400), 400);
+    assert_int_equal(write_entries(w, 1, 2), 400);
+    assert_int_equal(write_entries(w, 2, 2), 2);
+    end(w);
+}
+
+static void a_write_that_hangs_counts_at_once(void **state)
+{
+    struct world *w = start(1, 0);
+    (void)state;
+    settle(w);
+    assert_int_equal(write_entries(w, 5, 2), 2);
+    propose(w);
+    advance(w, 500);
+    propose(w);
+    advance(w, 500);
+    assert_int_equal(driver_disk_ms(w->driver, w->now), 1000);
+    settle(w);
+    assert_int_equal(driver_disk_ms(w->driver, w->now), 2);
+    end(w);
+}
+
+static void waiting_behind_other_entries_does_not_count(void **state)
+{
+    struct world *w = start(1, 0);
+    (void)state;
+    settle(w);
+    const uint64_t before = w->durable;
+    for (unsigned i = 0; i < 10; i++)
+        propose(w);
+    for (unsigned i = 1; i <= 10; i++) {
+        advance(w, 20);
+        driver_entries_durable(w->driver, w->now, before + i);
+    }
+    assert_int_equal(driver_disk_ms(w->driver, w->now), 20);
+    end(w);
+}
+
+/* Without blocks, nothing shows that the disk has recovered. */
+static void old_writes_are_forgotten(void **state)
+{
+    struct world *w = start(1, 0);
+    (void)state;
+    assert_int_equal(write_entries(w, 5, 400), 400);
+    advance(w, LIMIT_DISK_MEMORY_MS);
+    assert_int_equal(driver_disk_ms(w->driver, w->now), 0);
+    assert_int_equal(write_entries(w, 1, 2), 0);
+    end(w);
+}
+
+static void the_same_vote_is_written_once(void **state)
+{
+    struct world *w = start(3, 0);
+    (void)state;
+    for (unsigned i = 0; i < 3; i++)
+        assert_int_equal(receive(w, 2, vote(2, 2, 1, 1, false)), 0);
+    assert_int_equal(count_sent(w, WIRE_VOTE_RESULT, 2), 3);
+    assert_int_equal(w->saves, 1);
+    end(w);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(one_outlier_changes_nothing_and_three_writes_do),
+        cmocka_unit_test(a_write_that_hangs_counts_at_once),
+        cmocka_unit_test(waiting_behind_other_entries_does_not_count),
+        cmocka_unit_test(old_writes_are_forgotten),
+        cmocka_unit_test(the_same_vote_is_written_once),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
