@@ -34,6 +34,7 @@ struct config {
     uint32_t l1_confs;
     uint64_t genesis_time; /* seconds */
     uint64_t lose_blocks;
+    uint64_t max_safe_lag; /* blocks; 0: no limit */
     enum sim_fork fork;
 };
 

@@ -96,6 +96,36 @@ static void derive_safe_blocks(struct derivation *d)
         d->safe++;
 }
 
+/* Returns whether the window of the block after the safe head has ended, and an empty block is safe in its place. */
+static bool derive_empty_block(struct derivation *d)
+{
+    struct sim *s = d->s;
+    const struct block_ref parent = *derivation_safe_head(d), *next = chain_by_number(s->chain, parent.number + 1);
+    uint64_t seed = parent.number, slot_ms = parent.slot_ms + s->cfg.block_time_ms;
+    const struct block_plan plan = {.fork = s->cfg.fork, .l1 = l1_next_origin(&s->l1, &parent, slot_ms, 0, slot_ms)};
+    struct block b;
+    if (d->l1_number < plan.l1.number + (uint64_t)s->mis.value[SW_seq_window] ||
+        block_build(&parent, slot_ms, &plan, &seed, &b) != 0)
+        return false;
+    int rc = next != NULL && memcmp(next->hash, b.ref.hash, 32) != 0 ? sim_rewind(s, parent.number, "rewind") : 0;
+    journal_write_sealed(&s->journal, &b.ref);
+    if (rc == 0)
+        rc = chain_add(s->chain, &b.ref, b.record, b.len, "l1");
+    free(b.record);
+    if (rc != CHAIN_ADOPTED && rc != CHAIN_KNOWN)
+        return false;
+    d->safe = b.ref.number;
+    return true;
+}
+
+static void derive_empty_blocks(struct derivation *d)
+{
+    const struct sim *s = d->s;
+    bool goes_on = s->mis.value[SW_seq_window] > 0 && sim_is_moving(s) && !sequencer_is_committing(s->sequencer);
+    while (goes_on)
+        goes_on = derive_empty_block(d);
+}
+
 uint64_t derivation_wanted_block(const struct derivation *d)
 {
     const struct sim *s = d->s;
@@ -177,7 +207,7 @@ static void on_timer(uv_timer_t *timer)
     struct derivation *d = timer->data;
     const struct sim *s = d->s;
     uint64_t now = clock_mono_ms(), number = l1_head(&s->l1, clock_wall_ms());
-    if (s->mis.value[SW_hang] || s->mis.value[SW_freeze_head] || s->mis.value[SW_el_hang])
+    if (s->mis.value[SW_hang] || s->mis.value[SW_freeze_head] || s->mis.value[SW_el_hang] || s->mis.value[SW_no_l1])
         return;
     if (d->state == RESET_RUNNING) {
         /* The switch is read anew, so that a test can hold a reset for as long as it looks at it. */
@@ -195,6 +225,7 @@ static void on_timer(uv_timer_t *timer)
     if (d->l1.n_changes == s->l1.n_changes) {
         d->l1_number = number;
         derive_safe_blocks(d);
+        derive_empty_blocks(d);
     }
     if (d->state == RESET_DUE && !sequencer_is_committing(s->sequencer))
         begin_reset(d);

@@ -4,6 +4,9 @@
  * caused by an L1 reorg or by lost blocks, when derivation notices them, by the sequencer, or by
  * admin_resetDerivationPipeline. What is posted or gossiped later is taken without a look at its origin.
  *
+ * When the sequencing window of the block after the safe head ends without a batch, every node derives the same empty
+ * block there. That raises the unsafe head, or replaces it.
+ *
  * In follow mode a source tells the safe head. Nothing derives, so neither an L1 reorg nor that call causes a reset.
  */
 #ifndef OC_SIM_DERIVATION_H

@@ -39,6 +39,11 @@ bool sim_is_moving(const struct sim *s)
            !derivation_is_resetting(s->derivation) && !derivation_is_stuck(s->derivation);
 }
 
+uint64_t sim_l1_known_ms(const struct sim *s)
+{
+    return s->mis.value[SW_no_l1] != 0 ? s->l1_lost_ms : clock_wall_ms();
+}
+
 int sim_add_block(struct sim *s, const struct block_ref *ref, const uint8_t *record, size_t len, const char *via)
 {
     if (ref->is_invalid && s->mis.value[SW_refuse_invalid] && !s->mis.value[SW_build_invalid]) {
@@ -140,7 +145,7 @@ static void on_adopted(void *ctx, const struct block_ref *block, const char *via
     journal_write_text(&s->journal, "adopted", block, "via", via);
     LOG_INFO("Inserted new L2 unsafe block", LOG_HASH("hash", block->hash), LOG_U("number", block->number),
              LOG_S("via", via));
-    flashblocks_begin_block(s->flashblocks);
+    flashblocks_stray(s->flashblocks);
     sequencer_wake(s->sequencer);
 }
 

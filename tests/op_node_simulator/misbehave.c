@@ -5,6 +5,7 @@
 #include "shared/base/err.h"
 #include "shared/base/log.h"
 #include "tests/op_node_simulator/derivation.h"
+#include "tests/op_node_simulator/flashblocks.h"
 #include "tests/op_node_simulator/sequencer.h"
 #include "tests/op_node_simulator/sim.h"
 
@@ -164,6 +165,16 @@ static void act(struct sim *s, enum sim_switch sw, int64_t old)
             s->stuck_l1 = s->l1;
             s->stuck_l1_head = l1_head(&s->l1, clock_wall_ms());
         }
+        break;
+    case SW_no_l1:
+        if (old == 0)
+            s->l1_lost_ms = clock_wall_ms();
+        break;
+    case SW_commit_old_block:
+        sequencer_drop_block(s->sequencer);
+        break;
+    case SW_stray_flashblocks:
+        flashblocks_stray(s->flashblocks);
         break;
     case SW_grandchildren:
         leave_grandchildren(value);

@@ -73,7 +73,7 @@ static char *sync_status(const struct sim *s)
         return NULL;
     const struct block_ref *head = derivation_unsafe_head(s->derivation), *safe = derivation_safe_head(s->derivation);
     bool is_known = derivation_knows_heads(s->derivation);
-    uint64_t current, newest = l1_head(&s->l1, clock_wall_ms());
+    uint64_t current, newest = l1_head(&s->l1, sim_l1_known_ms(s));
     const struct l1 *followed = derivation_l1(s->derivation, &current);
     const struct {
         const char *name;

@@ -19,6 +19,7 @@
 #define COMMIT_TRIES 2
 #define COMMIT_TRY_GAP_MS 50
 #define BACKOFF_MS 1000
+#define HELD_LOOK_MS 20
 #define STOP_CALLS_MAX 16
 #define LEADER_TIMEOUT_MS 1000
 /* op-node looks at a sequencer that was started when anything else happens, at the latest after so many block times. */
@@ -30,7 +31,7 @@ enum sequencer_state {
     SEQ_WAIT,    /* built; waits for its slot */
     SEQ_COMMIT,  /* a try is under way */
     SEQ_RETRY,   /* between tries, or held back by slow_commit_ms */
-    SEQ_BACKOFF, /* after a failed commit */
+    SEQ_BACKOFF, /* after a failed commit, or while it may begin no block */
 };
 
 struct sequencer {
@@ -47,6 +48,8 @@ struct sequencer {
     uint64_t failed_count;
     uint64_t sealed_number; /* of the last block that was acknowledged */
     bool is_refused;        /* the last commit has failed */
+    bool is_fresh;          /* no block was acknowledged since its start */
+    bool has_origin;        /* it has begun a block since its start, and can stay on that origin */
     struct rpc_call *stop_calls[STOP_CALLS_MAX];
     size_t n_stop_calls;
 };
@@ -63,6 +66,7 @@ static void set_timer(struct sequencer *q, enum sequencer_state state, uint64_t 
 
 static void drop_built(struct sequencer *q)
 {
+    flashblocks_end_block(q->s->flashblocks);
     free(q->built.record);
     free(q->request);
     q->built.record = NULL;
@@ -99,16 +103,38 @@ static uint64_t next_slot_ms(const struct sim *s, const struct block_ref *parent
     return slot;
 }
 
+static const struct block_ref *choose_parent(const struct sim *s)
+{
+    const struct block_ref *head = chain_head(s->chain);
+    /* Two back, because a rival of the head itself is accepted if nobody was told of the head. */
+    const struct block_ref *old = head->number >= 2 ? chain_by_number(s->chain, head->number - 2) : NULL;
+    return s->mis.value[SW_commit_old_block] != 0 && old != NULL ? old : head;
+}
+
+static bool has_built(const struct sequencer *q)
+{
+    return q->built.record != NULL && memcmp(q->built.ref.parent, choose_parent(q->s)->hash, 32) == 0;
+}
+
+/* op-node compares the lag with its limit only after a block. So each start builds one more. */
+static bool is_held(const struct sequencer *q)
+{
+    const struct sim *s = q->s;
+    uint64_t lag = chain_head(s->chain)->number - derivation_safe_head(s->derivation)->number;
+    return (!q->is_fresh && s->cfg.max_safe_lag != 0 && lag >= s->cfg.max_safe_lag) ||
+           (!q->has_origin && s->mis.value[SW_no_l1] != 0);
+}
+
 static bool build(struct sequencer *q)
 {
     struct sim *s = q->s;
-    struct block_ref parent = *chain_head(s->chain);
-    if (q->built.record != NULL && memcmp(q->built.ref.parent, parent.hash, 32) == 0)
+    struct block_ref parent = *choose_parent(s);
+    if (has_built(q))
         return true;
     drop_built(q);
     /* op-node looks at L1 only here, when it begins a block. No reset could leave the oldest one. */
     if (parent.number > chain_oldest(s->chain)->number &&
-        l1_orphans(&s->l1, &parent, s->cfg.l1_confs, clock_wall_ms())) {
+        l1_orphans(&s->l1, &parent, s->cfg.l1_confs, sim_l1_known_ms(s))) {
         LOG_WARN("The next L1 block does not build on the origin of the head", LOG_U("number", parent.number));
         derivation_reset(s->derivation);
         return false;
@@ -119,7 +145,7 @@ static bool build(struct sequencer *q)
         .payload_bytes = other_size > 0 ? (uint32_t)other_size : s->cfg.payload_bytes,
         .fork = s->cfg.fork,
         .is_invalid = s->mis.value[SW_build_invalid] != 0,
-        .l1 = l1_next_origin(&s->l1, &parent, slot_ms, s->cfg.l1_confs, clock_wall_ms()),
+        .l1 = l1_next_origin(&s->l1, &parent, slot_ms, s->cfg.l1_confs, sim_l1_known_ms(s)),
     };
     int rc = block_build(&parent, slot_ms, &plan, &s->seed, &q->built);
     struct payload_view view;
@@ -141,6 +167,8 @@ static bool build(struct sequencer *q)
     memcpy(q->request + (size_t)n + envelope_len, "]}", 2);
     q->request_len = (size_t)n + envelope_len + 2;
     free(envelope);
+    q->has_origin = true;
+    flashblocks_begin_block(s->flashblocks, &q->built.ref);
     return true;
 }
 
@@ -155,6 +183,11 @@ static void schedule(struct sequencer *q)
     }
     if (sequencer_is_committing(q) || q->state == SEQ_DOZE)
         return;
+    if (!has_built(q) && is_held(q)) {
+        drop_built(q);
+        set_timer(q, SEQ_BACKOFF, HELD_LOOK_MS);
+        return;
+    }
     if (!build(q)) {
         set_timer(q, SEQ_BACKOFF, BACKOFF_MS);
         return;
@@ -184,6 +217,7 @@ static void finish_stop(struct sequencer *q)
     q->active = false;
     q->stopping = false;
     drop_built(q);
+    flashblocks_stray(s->flashblocks);
     journal_write(&s->journal, "sequencer_stopped", chain_head(s->chain), NULL);
     LOG_INFO("Sequencer has been stopped", LOG_U("number", chain_head(s->chain)->number));
     for (size_t i = 0; i < q->n_stop_calls; i++)
@@ -200,6 +234,7 @@ static void on_acknowledged(struct sequencer *q, const char *by)
     q->state = SEQ_IDLE;
     q->sealed_number = b.ref.number;
     q->is_refused = false;
+    q->is_fresh = false;
     journal_write_text(&s->journal, "acknowledged", &b.ref, "by", by);
     gossip_send(s->gossip, &b.ref, b.record, b.len);
     const struct block_ref *head = chain_head(s->chain);
@@ -233,7 +268,7 @@ static void on_commit_failed(struct sequencer *q, const char *text)
     }
     if (q->s->mis.value[SW_rebuild])
         drop_built(q);
-    set_timer(q, SEQ_BACKOFF, BACKOFF_MS);
+    set_timer(q, SEQ_BACKOFF, q->s->mis.value[SW_commit_old_block] != 0 ? COMMIT_TRY_GAP_MS : BACKOFF_MS);
 }
 
 static void on_commit_answer(void *ctx, struct http_client_result *result)
@@ -291,6 +326,7 @@ static void seal(struct sequencer *q)
         schedule(q);
         return;
     }
+    flashblocks_end_block(q->s->flashblocks);
     journal_write_sealed(&q->s->journal, &q->built.ref);
     q->tries = 0;
     q->commit_deadline_ms = clock_mono_ms() + q->s->cfg.conductor_timeout_ms;
@@ -334,7 +370,9 @@ void sequencer_wake(struct sequencer *q)
 static void begin(struct sequencer *q)
 {
     q->active = true;
-    flashblocks_begin_block(q->s->flashblocks);
+    q->is_fresh = true;
+    q->has_origin = false;
+    flashblocks_end_block(q->s->flashblocks);
     journal_write(&q->s->journal, "sequencer_started", chain_head(q->s->chain), NULL);
     LOG_INFO("Sequencer has been started", LOG_U("number", chain_head(q->s->chain)->number));
 }
@@ -367,7 +405,7 @@ static void start_as_leader(struct start_request *r)
                   head->number, theirs);
     } else {
         begin(q);
-        set_timer(q, SEQ_DOZE, DOZE_BLOCKS * q->s->cfg.block_time_ms);
+        set_timer(q, SEQ_DOZE, (uint64_t)DOZE_BLOCKS * q->s->cfg.block_time_ms);
         rpc_result(r->call, "null");
     }
     free(r);

@@ -27,6 +27,7 @@ struct sim {
     struct l1 l1;
     struct l1 stuck_l1; /* what /l1 shows while l1_rpc_stuck is on */
     uint64_t stuck_l1_head;
+    uint64_t l1_lost_ms; /* wall clock: when no_l1 was switched on */
     struct derivation *derivation;
     struct sequencer *sequencer;
     struct gossip *gossip;
@@ -42,6 +43,9 @@ struct sim {
 
 /* The head may move and blocks may be built: nothing hangs, is frozen or is being reset. */
 bool sim_is_moving(const struct sim *s);
+
+/* The wall-clock time up to which op-node knows L1. */
+uint64_t sim_l1_known_ms(const struct sim *s);
 
 /* Offers a block from elsewhere after block_check. Returns an enum chain_result or a negative code. */
 int sim_add_block(struct sim *s, const struct block_ref *ref, const uint8_t *record, size_t len, const char *via);

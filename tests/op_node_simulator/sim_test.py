@@ -57,6 +57,44 @@ class SimTest(SimCase):
         a.start("--sequencer.stopped")
         self.assertEqual(a.head(), head - 1)
 
+    def assert_stands_still(self, node, head):
+        time.sleep(3 * BLOCK_MS / 1000)
+        self.assertEqual((node.head(), node.call("admin_sequencerActive")), (head, True))
+
+    def test_limit_of_the_safe_lag(self):
+        a = self.node("a", "--sim=safe_after_blocks=1000000", env={"OP_NODE_SEQUENCER_MAX_SAFE_LAG": "3"})
+        a.wait_head(3)
+        self.assert_stands_still(a, 3)
+        a.call("admin_startSequencer", a.call("admin_stopSequencer"))
+        a.wait_head(4)
+        self.assert_stands_still(a, 4)
+        a.set(safe_after_blocks=1)
+        a.wait_head(8)
+
+    def test_without_l1(self):
+        a = self.node("a", "--l1-block-time-ms=100")
+        a.wait_head(1)
+        a.set(no_l1=1)
+        before = a.sync_status()
+        a.wait_head(before["unsafe_l2"]["number"] + 3)
+        for name in ("head_l1", "current_l1", "safe_l2"):
+            self.assertEqual(a.sync_status()[name]["hash"], before[name]["hash"])
+        a.call("admin_startSequencer", a.call("admin_stopSequencer"))
+        head = a.head()
+        self.assert_stands_still(a, head)
+        a.set(no_l1=0)
+        a.wait_head(head + 1)
+
+    def test_all_derive_the_same_blocks_after_the_sequencing_window(self):
+        args = ("--l1-block-time-ms=200", f"--genesis-time={int(time.time()) - 2}", "--sequencer.stopped", "--sim=seq_window=5")
+        a, b = self.node("a", *args), self.node("b", *args)
+        for n in (a, b):
+            n.wait_head(8)
+            status = n.sync_status()
+            self.assertEqual(status["safe_l2"], status["unsafe_l2"])
+            self.assertLessEqual(status["safe_l2"]["l1origin"]["number"] + 5, status["head_l1"]["number"])
+        self.assertEqual(a.events("adopted")[7]["hash"], b.events("adopted")[7]["hash"])
+
     def test_gossip_and_catching_up(self):
         a = self.node("a")
         b = self.node("b", "--sequencer.stopped=true", "--peer", a.url)
