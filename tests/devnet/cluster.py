@@ -340,6 +340,11 @@ class Node:
     def leftovers(self):
         return sorted(pid for pid, start in self.all_pids.items() if start is not None and start_of(pid) == start)
 
+    def journal_events(self, *kinds):
+        """What its op-node-sim has recorded, or only the events of these kinds."""
+        lines = self.journal.read_bytes().split(b"\n")[:-1] if self.journal.exists() else []
+        return [e for e in map(json.loads, lines) if not kinds or e["event"] in kinds]
+
     def log_text(self):
         return self.log_path.read_text(errors="replace") if self.log_path.exists() else ""
 
@@ -433,6 +438,10 @@ class Cluster:
         heads = [s["unsafe_head"]["number"] for n in self.nodes if (s := n.try_status()) and s.get("unsafe_head")]
         return max(heads, default=0)
 
+    def journal_events(self, kind, since_ms=0):
+        """The events of one kind in all journals, in order of time."""
+        return sorted((e for n in self.nodes for e in n.journal_events(kind) if e["t"] >= since_ms), key=lambda e: e["t"])
+
     def wait_blocks(self, count, timeout):
         """Waits until consensus has that many more blocks."""
         target = self.head() + count
@@ -518,6 +527,11 @@ class Cluster:
         if out.returncode != 0:
             raise AssertionError(f"the journal check failed:\n{out.stdout}\n{out.stderr}")
         return json.loads(out.stdout)
+
+
+def single_fault_gap_ms(block_time_ms):
+    """The longest time without a block that any fault of one node may cost: 3 s at 1 s blocks, 1 s at 200 ms blocks."""
+    return 5 * block_time_ms // 2 + 500
 
 
 def answers(node, method):
