@@ -2,7 +2,6 @@
 fault."""
 import contextlib
 import dataclasses
-import json
 import os
 import pathlib
 import shutil
@@ -34,6 +33,7 @@ def scenario(**options):
     """Registers a function as a scenario; the options go to Scene."""
 
     def register(play):
+        assert play.__name__ not in SCENARIOS, f"two scenarios are named {play.__name__}"
         SCENARIOS[play.__name__] = Scenario(play.__name__, play, options)
         return play
 
@@ -132,6 +132,10 @@ class Scene:
     def switch(self, node, **switches):
         node.node_call("sim_set", switches)
 
+    def switch_all(self, **switches):
+        for n in self.c.nodes:
+            self.switch(n, **switches)
+
     def sim(self, node):
         return node.node_call("sim_status", timeout=2.0)
 
@@ -158,12 +162,7 @@ class Scene:
 
     def events(self, node, *kinds):
         """The node's journal, or only the events of these kinds."""
-        found = []
-        for line in node.journal.read_bytes().split(b"\n")[:-1]:
-            event = json.loads(line)
-            if not kinds or event["event"] in kinds:
-                found.append(event)
-        return found
+        return node.journal_events(*kinds)
 
     def count(self, node, kind, since_ms=0):
         return sum(1 for e in self.events(node, kind) if e["t"] >= since_ms)
@@ -256,6 +255,18 @@ class Scene:
             time.sleep(0.1)
         assert node.sequencing(), f"{node.name} leads but does not sequence"
 
+    def starts(self, since_ms):
+        """The names of the nodes whose sequencers were started since then, in order."""
+        return [e["node"] for e in self.c.journal_events("sequencer_started", since_ms)]
+
+    @contextlib.contextmanager
+    def no_handover(self):
+        """Asserts that the same sequencer runs all the while, without a new start."""
+        lead, since_ms = self.c.wait_sequencer(), wall_ms()
+        yield lead
+        assert not self.starts(since_ms), f"{lead.name} led, but these were started: {self.starts(since_ms)}"
+        assert self.c.leader() is lead and lead.sequencing(), f"{lead.name} has stopped: {self.leaders_text()}"
+
     def leaders_text(self):
         return ", ".join(f"{n.name} {s['role']} {s['ready_reason']}" for n in self.c.nodes if (s := n.try_status()))
 
@@ -280,6 +291,14 @@ class Scene:
         assert verdict["longest_gap_ms"] <= 1000 * within_s + 2 * self.c.block_time_ms, \
             f"{what}: a gap of {verdict['longest_gap_ms']} ms"
         return answer
+
+    def failover(self, what, fault):
+        """Runs fault(leader). Asserts that it costs no more than a fault of one node may. Returns the next leader."""
+        lead = self.c.wait_sequencer()
+        heir = self.cost(what, lambda: fault(lead), lambda: self.c.wait_sequencer(30, not_this=lead), 30)
+        gap_ms, allowed_ms = self.costs[-1]["gap_ms"], cl.single_fault_gap_ms(self.c.block_time_ms)
+        assert gap_ms <= allowed_ms, f"{what}: a gap of {gap_ms} ms, at most {allowed_ms} ms are allowed"
+        return heir
 
     def quiet(self, what, seconds, gap_ms):
         """Asserts that nothing happens for that long: no gap above gap_ms."""

@@ -90,7 +90,7 @@ def leader_unhealthy_and_others_paused(s):
 
 @scenario(flags=["--healthcheck.unsafe-interval=2"])
 def unhealthy_leader_whose_head_stands_still(s):
-    """The leader builds no more blocks. When its head is too old, another node takes over."""
+    """The leader builds no more blocks. Another node takes over."""
     lead = s.c.wait_sequencer()
     s.cost("the leader builds no blocks any more", lambda: s.switch(lead, freeze_head=1),
            lambda: s.c.wait_sequencer(25, not_this=lead), 12)
@@ -99,17 +99,21 @@ def unhealthy_leader_whose_head_stands_still(s):
     s.leads_for(s.c.leader(), 2)
 
 
-@scenario(flags=["--healthcheck.unsafe-interval=60"])
+def hold_block(s, lead, gap_ms):
+    """The next block comes that long after the last one."""
+    s.wait_moving(1)
+    s.switch(lead, freeze_head=1)
+    time.sleep(max(0, s.events(lead, "acknowledged")[-1]["t"] + gap_ms - wall_ms()) / 1000)
+    s.switch(lead, freeze_head=0)
+
+
+@scenario(block_time_ms=1000)
 def one_missed_block_is_no_failover(s):
-    """One block is late, but not later than --healthcheck.unsafe-interval allows. The leader keeps leading."""
-    lead = s.c.wait_sequencer()
-
-    def fault():
-        s.switch(lead, freeze_head=1)
-        time.sleep(2.5)
-        s.switch(lead, freeze_head=0)
-
-    s.cost("blocks are 2.5 s late", fault, lambda: s.leads_for(lead, 2), 8)
+    """One block misses its slot, but comes within two block times and an election timeout. The leader keeps leading."""
+    s.wait_moving(5)  # the block time is known by then
+    with s.no_handover() as lead:
+        s.cost("a block is 1.05 s late", lambda: hold_block(s, lead, 2050), lambda: s.leads_for(lead, 2), 8)
+    assert s.costs[-1]["missed_slots"] == 1
 
 
 @scenario()
@@ -221,13 +225,7 @@ def execution_client_hangs_and_others_paused(s):
 def leader_slow_but_alive(s):
     """The leader's answers are slow, or its blocks are late, but nothing hangs. It keeps leading."""
     lead = s.c.wait_sequencer()
-
-    def late_block():
-        s.switch(lead, freeze_head=1)
-        time.sleep(2.5 * s.c.block_time_ms / 1000)
-        s.switch(lead, freeze_head=0)
-
-    s.cost("a block is 2.5 block times late", late_block, lambda: s.leads_for(lead, 2), 8)
+    s.cost("a block takes two block times", lambda: hold_block(s, lead, 2000), lambda: s.leads_for(lead, 2), 8)
     for what, switch in (("every answer of op-node takes 700 ms", {"rpc_delay_ms": 700}),
                          ("every commit takes 600 ms longer", {"slow_commit_ms": 600})):
         s.cost(what, lambda c=switch: s.switch(lead, **c), lambda: s.leads_for(lead, 8), 12)
@@ -442,7 +440,7 @@ def clocks_hours_apart(s):
 
 
 @scenario()
-def execution_client_hangs(s):
+def execution_client_hangs_at_fast_blocks(s):
     """The leader's execution client answers nothing any more, but its op-node does. Another node leads."""
     lead = s.c.wait_sequencer()
     s.cost("the leader's execution client hangs", lambda: s.switch(lead, el_hang=1),
@@ -452,7 +450,7 @@ def execution_client_hangs(s):
 
 
 @scenario()
-def execution_client_loses_blocks(s):
+def execution_client_loses_blocks_at_fast_blocks(s):
     """The leader's execution client loses its newest 8 blocks, and its op-node notices that 5 s later. The chain goes on
     without them being built again."""
     lead = s.c.wait_sequencer()
