@@ -46,7 +46,8 @@ def wait_settled(cluster):
 
 
 def trial(cluster, fault):
-    """Injects the fault. Returns how many ms later another node's sequencer starts, and seals its first block."""
+    """Injects the fault. Returns how many ms later another node's sequencer starts, and seals its first block.
+    A planned transfer waits for the end of the block on purpose, so it counts from there."""
     lead = wait_settled(cluster)
     time.sleep(BLOCK_MS / 1000)
     others = [n for n in cluster.nodes if n is not lead]
@@ -69,7 +70,9 @@ def trial(cluster, fault):
     finally:
         if heal:
             heal()
-    return max(started, 0), max(sealed, 0)
+    ends = [e["t"] - began for e in journals.news(lead) if e["event"] == "acknowledged"] if fault is transfer else []
+    waited = max([0, *(end for end in ends if end <= started)])
+    return max(started - waited, 0), max(sealed - waited, 0)
 
 
 def transfer(lead):

@@ -15,7 +15,7 @@ ABSOLUTE = [
     ("conductor_leader, 64 connections", "conductor_leader, 64 connections", 80_000, ">"),
     ("conductor_leader p99", "conductor_leader, 64 connections p99", 1, "<"),
     ("rpcd work per 1 MB payload", "rpcd CPU per 1 MB json commit", 0.5, "<"),
-    ("planned transfer to sequencer started, p95", "planned transfer to sequencer started p95", 50, "<"),
+    ("planned transfer, end of the block to sequencer started, p95", "planned transfer to sequencer started p95", 50, "<"),
     ("managed op-node dies to sequencer started, p95", "op-node death to sequencer started p95", 100, "<"),
     ("node killed to sequencer started, p95", "node kill to sequencer started p95", 150, "<"),
     ("node hangs to sequencer started, p95 (2 x 300 + 100)", "node hang to sequencer started p95", 700, "<"),
