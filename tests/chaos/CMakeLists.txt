@@ -4,6 +4,7 @@ add_test(NAME chaos.fixed_seed
                  --rounds 1 --quick --slack 10)
 add_test(NAME chaos.allocations
          COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/allocations --bin-dir ${CMAKE_SOURCE_DIR}/build/release/bin --quick)
-set_tests_properties(chaos.fixed_seed chaos.allocations PROPERTIES TIMEOUT 600 ENVIRONMENT "PYTHONDONTWRITEBYTECODE=1")
+add_test(NAME chaos.rules COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/rules_test.py)
+set_tests_properties(chaos.fixed_seed chaos.allocations chaos.rules PROPERTIES TIMEOUT 600 ENVIRONMENT "PYTHONDONTWRITEBYTECODE=1")
 set_tests_properties(chaos.fixed_seed PROPERTIES COST 200)
 set_tests_properties(chaos.allocations PROPERTIES COST 30)

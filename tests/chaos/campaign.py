@@ -1,6 +1,10 @@
 """Injects faults into one cluster. After each fault it waits until the cluster has recovered, measures the longest gap between
-two blocks, and compares it with what this fault may cost."""
+two blocks, and compares it with what this fault may cost.
+
+Two rules hold for all faults. While a majority and one able node exist, no block is later than Fault.bound_ms. And no handover
+goes to a node that is no better (rules.py)."""
 import dataclasses
+import itertools
 import math
 import pathlib
 import signal
@@ -14,8 +18,12 @@ sys.dont_write_bytecode = True
 import cluster as cl
 import preload
 import resources
+import rules
+import slow_disk
 
 NOISE_MS = 50
+ELECTION_MS = 300  # the default of --raft.heartbeat-timeout
+EVENTS_MAX = 500  # of one node during one fault
 WORKERS = ("consensus", "healthd", "rpcd")
 STABLE_S = 12  # the supervisor forgets a crash when the process has run for so long since
 # No log may contain these: reports of sanitizers, and an error without a text.
@@ -35,15 +43,21 @@ class Fault:
     name: str
     inject: typing.Callable  # (campaign) -> note for the table or None; returns when the fault is over
     group: str
-    extra_ms: int | None = 0  # the gap may be so much longer than two block times; None: as long as it likes
+    extra_ms: int | None = 0  # the gap may be so much longer than two block times; None: only bound_ms limits it
     no_missed: bool = True  # at blocks of 1 s or slower no slot may be missed
     same_leader: bool = False  # leadership must not move
     needs_delay: bool = False  # of the proxy's
+    halts: bool = False  # it leaves no majority or no able node, so bound_ms counts from its end
+    beyond_bound_ms: int = 0  # only for a fault of several nodes
+
+    def bound_ms(self, block_ms):
+        return cl.single_fault_gap_ms(block_ms) + self.beyond_bound_ms
 
     def allowed_ms(self, block_ms):
         """The longest allowed gap between two acknowledged blocks. It is at least two block times: a lost answer hides one
         acknowledgement, although its block is in the chain."""
-        return 2 * block_ms + max(self.extra_ms, NOISE_MS)
+        own_ms = math.inf if self.extra_ms is None else 2 * block_ms + max(self.extra_ms, NOISE_MS)
+        return min(own_ms, self.bound_ms(block_ms))
 
 
 QUIET = Fault("between the faults", lambda campaign: None, "-")
@@ -82,6 +96,11 @@ class Campaign:
         self.disks = {}  # node name -> faults_disk.SmallDisk
         self.clock_node = cluster.nodes[0]  # the one whose clock can be set
         self.clock_node.preloaded = preload.Clock(cluster.bin_dir, self.clock_node.dir / "clock")
+        self.slow_disks = {n: slow_disk.SlowDisk(n) for n in cluster.nodes}
+        self.harmed = set()  # the names of the nodes that the fault under way has hit
+        self.asked = []  # its transfers, as (source, target)
+        self.judged_ms = 0  # handovers are judged up to here
+        self.handover_count = 0
 
     # ---- for the faults ----
 
@@ -93,7 +112,19 @@ class Campaign:
         return self.rng.choice([n for n in self.c.nodes if n is not lead])
 
     def pick(self, role):
-        return self.leader() if role == "leader" else self.follower()
+        """The node that the fault is going to hit."""
+        return self.harm(self.leader() if role == "leader" else self.follower())
+
+    def harm(self, node):
+        """A fault must name each node that it hits. Only from those may leadership move."""
+        self.harmed.add(node.name)
+        return node
+
+    def transfer(self, source, target):
+        """An operator's transfer. Returns the next sequencer."""
+        self.asked.append((source.name, target.name))
+        source.call("conductor_transferLeaderToServer", target.name, target.consensus_addr)
+        return self.c.wait_sequencer(20, not_this=source)
 
     def expect(self, is_true, text):
         """Notes a problem unless it is_true. The fault goes on."""
@@ -151,7 +182,7 @@ class Campaign:
         self.c.wait_blocks(10, 30 + 12 * self.c.block_time_ms / 1000)
         self.quiet_p50_ms = self.c.check_journals("--between", start, wall_ms())["latency_p50_ms"]
         self.watch.sample(self.c.nodes, baseline=True)
-        self.quiet_since_ms = wall_ms()
+        self.quiet_since_ms = self.judged_ms = wall_ms()
 
     def settle(self, timeout=60):
         """Waits until the cluster has recovered: all nodes run, one sequences, and all have its blocks."""
@@ -218,7 +249,7 @@ class Campaign:
         term = before.status()["term"]
         start = wall_ms()
         quiet = self.conclude(QUIET, self.quiet_since_ms, start, "")
-        self.problems, self.machine = [], []
+        self.problems, self.machine, self.harmed, self.asked = [], [], set(), []
         start = wall_ms()
         try:
             note = fault.inject(self) or ""
@@ -226,6 +257,7 @@ class Campaign:
             self.problems.append(f"{type(e).__name__}: {e}")
             note = ""
         self.mend()
+        end = wall_ms()
         self.settle()
         self.c.wait_blocks(2, 60)
         self.wait_on_time()
@@ -236,15 +268,50 @@ class Campaign:
                                  f"{after.status()['term']}")
         self.problems += self.watch.sample(self.c.nodes)
         self.problems += self.log_marks()
-        return quiet, self.conclude(fault, start, self.quiet_since_ms, note)
+        self.judge_handovers()
+        return quiet, self.conclude(fault, start, self.quiet_since_ms, note, end)
 
-    def conclude(self, fault, from_ms, to_ms, note):
-        """Judges what happened in that time, and keeps the outcome."""
+    def handovers(self, from_ms, to_ms):
+        """Those in that time. The events say that a leader gave leadership away. An election is no handover."""
+        wall_at_boot_ms = wall_ms() - time.monotonic() * 1000  # a node's own wall clock may be wrong
+        names = {n.name for n in self.c.nodes}
+        for n in self.c.nodes:
+            newest = n.call("conductor_events", 0, 1)["next_sequence"]
+            for e in n.call("conductor_events", max(0, newest - EVENTS_MAX), EVENTS_MAX)["events"]:
+                at_ms = round(wall_at_boot_ms + e["mono_us"] / 1000)
+                if e["kind"] != "transfer" or e["code"] != 0 or not from_ms < at_ms <= to_ms:
+                    continue
+                target = e["subject"]
+                if target not in names:  # consensus has chosen it
+                    starts = self.c.journal_events("sequencer_started", at_ms - e["duration_us"] // 1000)
+                    target = starts[0]["node"] if starts else n.name
+                yield rules.Handover(at_ms, n.name, target)
+
+    def judge_handovers(self):
+        from_ms, self.judged_ms = self.judged_ms, wall_ms()
+        found = list(self.handovers(from_ms, self.judged_ms))
+        self.handover_count += len(found)
+        unseen = set(self.asked) - {(h.source, h.target) for h in found}
+        self.expect(not unseen, f"the events lack these transfers: {unseen}")
+        blocks_ms = [e["t"] for e in self.c.journal_events("acknowledged")] if found else []
+        late_ms = 2 * self.c.block_time_ms + ELECTION_MS
+        for h, why in rules.needless_handovers(found, self.asked, self.harmed, blocks_ms, late_ms):
+            self.problems.append(f"{h.source} handed over to {h.target} at {h.at_ms}, but {why}")
+
+    def conclude(self, fault, from_ms, to_ms, note, end_ms=0):
+        """Judges what happened in that time, and keeps the outcome. end_ms: when the fault was over."""
         verdict = self.check(from_ms, to_ms)
         gap, missed = round(verdict["longest_gap_ms"]), verdict["missed_slots"]
-        late_ms, late = self.canary.late_in(verdict["longest_gap_from"] or to_ms, verdict["longest_gap_to"] or to_ms)
-        over = self.judge_cost(fault, gap, missed)
-        is_machine = self.is_explained(fault, gap, missed, late_ms)
+        begin, end = verdict["longest_gap_from"] or to_ms, verdict["longest_gap_to"] or to_ms
+        counted = gap
+        if fault.halts:
+            times = [end_ms, *(e["t"] for e in self.c.journal_events("acknowledged", end_ms) if e["t"] <= to_ms), to_ms]
+            begin, end = max(itertools.pairwise(times), key=lambda pair: pair[1] - pair[0])
+            counted = end - begin
+            note += f"; {counted} ms after its end"
+        late_ms, late = self.canary.late_in(begin, end)
+        over = self.judge_cost(fault, counted, missed)
+        is_machine = self.is_explained(fault, counted, missed, late_ms)
         (self.machine if is_machine else self.problems).extend(over)
         self.outcomes.append(Outcome(fault, gap, missed, f"{note}{late}".lstrip("; "), self.problems, self.machine))
         return self.outcomes[-1]
@@ -258,10 +325,9 @@ class Campaign:
     def judge_cost(self, fault, gap_ms, missed):
         """What was more than this fault may cost, as texts."""
         block, over = self.c.block_time_ms, []
-        if fault.extra_ms is not None:
-            allowed = fault.allowed_ms(block) * self.slack
-            if gap_ms > allowed:
-                over.append(f"a gap of {gap_ms} ms, at most {allowed} ms are allowed")
+        allowed = fault.allowed_ms(block) * self.slack
+        if gap_ms > allowed:
+            over.append(f"a gap of {gap_ms} ms, at most {allowed} ms are allowed")
         if fault.no_missed and self.slack == 1 and (block >= 1000 or fault.extra_ms == 0) and missed:
             over.append(f"{missed} missed blocks, none is allowed")
         return over
@@ -287,6 +353,8 @@ class Campaign:
     def mend_disks(self):
         for disk in self.disks.values():
             disk.mend()
+        for disk in self.slow_disks.values():
+            disk.set(0)
 
     def unmount_disks(self):
         for disk in self.disks.values():

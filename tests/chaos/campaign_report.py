@@ -6,7 +6,7 @@ from campaign import QUIET
 
 
 def print_outcome(number, o, block_ms):
-    allowed = "-" if o.fault.extra_ms is None else str(o.fault.allowed_ms(block_ms))
+    allowed = "-" if o.fault.halts else str(o.fault.allowed_ms(block_ms))
     verdict = "FAILED" if o.problems else "machine" if o.machine else "ok"
     print(f"{number:4} {time.strftime('%H:%M:%S')} {o.fault.name:<46} gap {o.gap_ms:>6} ms of {allowed:>5} missed "
           f"{o.missed:>2} {verdict:<7} {o.note}", flush=True)
@@ -29,7 +29,7 @@ def fault_rows(ch):
         gaps = sorted(o.gap_ms for o in found)
         fault = found[0].fault
         yield (name, len(found), gaps[len(gaps) // 2], gaps[-1],
-               "-" if fault.extra_ms is None else fault.allowed_ms(ch.c.block_time_ms), sum(o.missed for o in found),
+               "-" if fault.halts else fault.allowed_ms(ch.c.block_time_ms), sum(o.missed for o in found),
                sum(bool(o.machine) for o in found), sum(bool(o.problems) for o in found))
 
 
@@ -42,7 +42,7 @@ def print_report(ch, seed):
     v = ch.verdict
     count = sum(o.fault is not QUIET for o in ch.outcomes)
     print(f"\n{clock(ch.begin_ms)} to {clock(time.time() * 1000)}, seed {seed}, blocks of {ch.c.block_time_ms} ms and "
-          f"{ch.c.payload_bytes} bytes, {count} faults; commit p50 at rest {ch.quiet_p50_ms} ms"
+          f"{ch.c.payload_bytes} bytes, {count} faults, {ch.handover_count} handovers; commit p50 at rest {ch.quiet_p50_ms} ms"
           + (f"; {v['acknowledged']} blocks acknowledged, no fork, {v['missed_slots']} missed blocks, longest gap "
              f"{v['longest_gap_ms']:.0f} ms, commit p99 {v['latency_p99_ms']} ms" if v else "; the journals were not checked"))
     print_table(("fault", "times", "median gap, ms", "longest", "allowed", "missed blocks", "machine's fault", "failed"), fault_rows(ch))

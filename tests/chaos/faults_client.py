@@ -45,7 +45,7 @@ def beside(attack):
     many askers this is not checked, because they themselves keep the processors busy."""
 
     def inject(ch):
-        node = ch.leader()
+        node = ch.pick("leader")
         pid = node.child_pid("rpcd")
         start = wall_ms()
         note = attack(ch, node.rpc_port)

@@ -83,10 +83,9 @@ def lead_on_disk(ch, role):
     lead = ch.leader()
     target = node if role == "leader" else ch.rng.choice([n for n in ch.c.nodes if n is not node])
     if (lead is node) != (role == "leader"):
-        lead.call("conductor_transferLeaderToServer", target.name, target.consensus_addr)
-        ch.c.wait_sequencer(20, not_this=lead)
+        ch.transfer(lead, target)
         ch.c.wait_blocks(2, 20)
-    return node
+    return ch.harm(node)
 
 
 def hang(role, seconds):
@@ -206,7 +205,7 @@ def damage(what):
     """Damages a file of a stopped follower. The node must repair it, or refuse to start and say what to do."""
 
     def inject(ch):
-        node = ch.follower()
+        node = ch.pick("follower")
         files = segments(node)
         node.kill_tree()
         text = what(ch, files)

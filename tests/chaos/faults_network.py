@@ -5,6 +5,8 @@ from campaign import Fault, wall_ms
 
 # A leader without a majority must give up within two election timeouts and a bit.
 MINORITY_GIVES_UP_MS = 1500
+# TCP doubles its pause with each loss, so a connection may stay silent for a while after the losses have ended.
+RETRANSMIT_MS = 3200
 
 
 def isolate(role, seconds, block):
@@ -42,7 +44,7 @@ def incoming(links, name):
 
 def one_link(ch):
     """The leader and one follower cannot reach each other. Both reach the third node."""
-    lead, other = ch.leader(), ch.follower()
+    lead, other = ch.pick("leader"), ch.pick("follower")
     for a, b in ((lead, other), (other, lead)):
         ch.links.set(a.name, b.name, blocked=True)
     time.sleep(4)
@@ -66,7 +68,7 @@ def flapping(role):
 def rule_everywhere(seconds, **rule):
     def inject(ch):
         for n in ch.c.nodes:
-            ch.links.set_outgoing(n.name, **rule)
+            ch.links.set_outgoing(ch.harm(n).name, **rule)
         time.sleep(seconds)
         ch.links.heal()
         return f"for {seconds} s"
@@ -98,6 +100,10 @@ def faults():
         Fault("flapping links of a follower", flapping("follower"), "network"),
         Fault("20 ms delay everywhere", rule_everywhere(5, delay_ms=20), "network", needs_delay=True),
         Fault("1 MB/s to and from a follower", rule_around("follower", 5, bytes_per_s=1_000_000), "network", needs_delay=True),
-        Fault("30 % loss everywhere", rule_everywhere(6, loss=0.3), "network", extra_ms=None, no_missed=False),
+        Fault("30 % loss everywhere", rule_everywhere(6, loss=0.3), "network", extra_ms=None, no_missed=False,
+              halts=True, beyond_bound_ms=RETRANSMIT_MS),
+        Fault("large packets are lost, leader", rule_around("leader", 6, loses_large=True), "network", extra_ms=None,
+              no_missed=False),
+        Fault("large packets are lost, follower", rule_around("follower", 6, loses_large=True), "network", same_leader=True),
         Fault("30 % loss around a follower", rule_around("follower", 6, loss=0.3), "network"),
     ]

@@ -23,7 +23,7 @@ def switched(role, seconds, **switches):
 
 def hang_until_replaced(ch):
     """op-node hangs until another node sequences."""
-    node = ch.leader()
+    node = ch.pick("leader")
     node.node_call("sim_set", {"hang": 1})
     start = time.monotonic()
     try:
@@ -37,7 +37,7 @@ def stubborn(level):
     """op-node ignores signals and has children, and is to be restarted. All its processes must be killed in the end."""
 
     def inject(ch):
-        node = ch.follower()
+        node = ch.pick("follower")
         node.node_call("sim_set", {"ignore_sigterm": level, "grandchildren": 3})
         time.sleep(0.1)
         node.note_pids()
@@ -54,7 +54,7 @@ def stubborn(level):
 
 
 def killed_with_children(ch):
-    node = ch.leader()
+    node = ch.pick("leader")
     node.node_call("sim_set", {"grandchildren": 5})
     time.sleep(0.1)
     helpers = cl.descendants(node.child_pid("op-node"))
@@ -67,9 +67,12 @@ def killed_with_children(ch):
 
 def faults():
     return [
-        Fault("op-node hangs, leader", hang_until_replaced, "op-node", extra_ms=5000, no_missed=False),
+        Fault("op-node hangs, leader", hang_until_replaced, "op-node", extra_ms=None, no_missed=False),
         Fault("op-node answers nothing for 0.5 s, leader", switched("leader", 0.5, mute=1), "op-node", extra_ms=1000,
               no_missed=False),
+        *(Fault(f"{what}, leader", switched("leader", 5, **{switch: 1}), "op-node", extra_ms=None, no_missed=False)
+          for what, switch in (("op-node builds nothing", "freeze_head"), ("execution client hangs", "el_hang"),
+                               ("all commits are refused", "commit_old_block"))),
         Fault("op-node floods its output, leader", switched("leader", 4, flood=20000), "op-node", same_leader=True),
         Fault("op-node ignores SIGTERM, follower", stubborn(1), "op-node", same_leader=True),
         Fault("op-node ignores SIGTERM and SIGQUIT, follower", stubborn(2), "op-node", same_leader=True),

@@ -14,6 +14,7 @@ SERVE_AGAIN_MS = 50
 HUNG_REPLACED_MS = {"consensus": 2500, "healthd": 1500, "rpcd": 1500}
 NO_DESCRIPTOR = "Too many open files"
 STARTED_WITH = 5  # descriptors of a worker: three of a process, channel, configuration
+BOOT_MS = 1000  # until a node that was started can vote
 STATUS_LOOK_MS = 30  # what asking by RPC adds to a measured time
 
 
@@ -60,7 +61,7 @@ def op_node_signal(number, role):
 
 
 def op_node_exit(ch):
-    node = ch.leader()
+    node = ch.pick("leader")
     old = node.child_pid("op-node")
     try:
         node.node_call("sim_set", {"exit": 3}, timeout=2.0)
@@ -72,7 +73,7 @@ def op_node_exit(ch):
 
 def op_node_hang(ch):
     """op-node is frozen until another node sequences."""
-    node = ch.leader()
+    node = ch.pick("leader")
     pid = node.child_pid("op-node")
     node.note_pids()
     cl.send_signal(pid, signal.SIGSTOP)
@@ -115,7 +116,7 @@ def supervisor_kill(role):
 def supervisor_stop(ch):
     """The leader's supervisor is frozen. Blocks must still come, and afterwards it must not restart workers that were
     fine. It may hand leadership over, because its last health check is old."""
-    node = ch.leader()
+    node = ch.pick("leader")
     pids = {name: node.child_pid(name) for name in (*WORKERS, "op-node")}
     os.kill(node.process.pid, signal.SIGSTOP)
     try:
@@ -146,17 +147,17 @@ def two_nodes_kill(ch):
     victims = ch.rng.sample(ch.c.nodes, 2)
     left = next(n for n in ch.c.nodes if n not in victims)
     for n in victims:
-        n.kill_tree()
+        ch.harm(n).kill_tree()
     killed_ms = wall_ms()
     time.sleep(2 + 2 * ch.c.block_time_ms / 1000)
     # Blocks that were on two disks already may still be acknowledged.
     stopped = ch.blocks_of(left, killed_ms + 500, wall_ms())
     ch.expect(stopped == 0, f"{left.name} got {stopped} blocks acknowledged without a majority")
     victims[0].start()
-    start = time.monotonic()
-    ch.c.wait_sequencer(30)
+    back_ms = wall_ms()
+    took = cl.wait_for(lambda: ch.c.journal_events("acknowledged", back_ms), 30, "a block")[0]["t"] - back_ms
+    ch.expect_within(took, cl.single_fault_gap_ms(ch.c.block_time_ms) + BOOT_MS, "a block came")
     ch.c.wait_blocks(2, 30)
-    took = (time.monotonic() - start) * 1000
     victims[1].start()
     return f"all but {left.name} (led: {lead.name}), chain again {took:.0f} ms after one was back"
 
@@ -184,8 +185,7 @@ def clock_step(role, seconds):
         lead = ch.leader()
         wanted = clock if role == "leader" else next(n for n in ch.c.nodes if n is not clock)
         if (lead is clock) != (role == "leader"):
-            lead.call("conductor_transferLeaderToServer", wanted.name, wanted.consensus_addr)
-            lead = ch.c.wait_sequencer(20, not_this=lead)
+            lead = ch.transfer(lead, wanted)
             ch.c.wait_blocks(2, 20)
         term = lead.status()["term"]
         clock.preloaded.set(seconds)
@@ -213,7 +213,7 @@ def memory_limit(name):
     """A worker gets no more memory. It may refuse work, or end and be restarted. The other workers must not notice."""
 
     def inject(ch):
-        node = ch.leader()
+        node = ch.pick("leader")
         pid = node.child_pid(name)
         status = pathlib.Path(f"/proc/{pid}/status").read_text()
         used = int(next(line.split()[1] for line in status.splitlines() if line.startswith("VmSize:"))) << 10
@@ -241,7 +241,7 @@ def need_by_supervisor(ch, node):
 
 def need_by_consensus(ch, node):
     """Makes a peer connect again, and makes blocks so large that consensus needs new segments."""
-    other = ch.follower()
+    other = ch.pick("follower")
     ch.count_death(other, "consensus")
     other.kill_child("consensus")
     for n in ch.c.nodes:
@@ -259,7 +259,7 @@ def descriptor_limit(name, need):
     lifted."""
 
     def inject(ch):
-        node = ch.leader()
+        node = ch.pick("leader")
         log_at = ch.log_size(node)
         pid = node.process.pid if name == "supervisor" else node.child_pid(name)
         limits = resource.prlimit(pid, resource.RLIMIT_NOFILE)
@@ -286,8 +286,7 @@ def descriptor_limit(name, need):
 def transfer(ch):
     lead = ch.leader()
     target = ch.follower()
-    lead.call("conductor_transferLeaderToServer", target.name, target.consensus_addr)
-    ch.expect(ch.c.wait_sequencer(20, not_this=lead) is target, f"{target.name} does not lead")
+    ch.expect(ch.transfer(lead, target) is target, f"{target.name} does not lead")
     return f"{lead.name} to {target.name}"
 
 
@@ -308,7 +307,7 @@ def node_restart(role):
 
 def worker_crash_loop(ch):
     """healthd is killed again as soon as it runs. The node's other processes must not notice."""
-    node = ch.leader()
+    node = ch.pick("leader")
     for _ in range(4):
         pid = (child_of(node, "healthd") or {}).get("pid")
         if pid:
@@ -344,9 +343,9 @@ def faults():
         Fault("SIGKILL op-node, leader", op_node_signal(signal.SIGKILL, "leader"), "op-node", extra_ms=300),
         Fault("SIGKILL op-node, follower", op_node_signal(signal.SIGKILL, "follower"), "op-node", same_leader=True),
         Fault("exit of op-node, leader", op_node_exit, "op-node", extra_ms=300),
-        Fault("SIGSTOP op-node, leader", op_node_hang, "op-node", extra_ms=5000, no_missed=False),
+        Fault("SIGSTOP op-node, leader", op_node_hang, "op-node", extra_ms=None, no_missed=False),
         Fault("SIGSTOP supervisor 4 s, leader", supervisor_stop, "node", extra_ms=200),
-        Fault("SIGKILL two nodes", two_nodes_kill, "node", extra_ms=None, no_missed=False),
+        Fault("SIGKILL two nodes", two_nodes_kill, "node", extra_ms=None, no_missed=False, halts=True),
         *(Fault(f"clock {'ahead' if step > 0 else 'behind'} by an hour, {role}", clock_step(role, step), "clock", extra_ms=200)
           for step in (3600, -3600) for role in ("leader", "follower")),
         *(Fault(f"memory limit of {name}, leader", memory_limit(name), "process", extra_ms=None, no_missed=False)

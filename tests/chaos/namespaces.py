@@ -61,11 +61,12 @@ class NamespaceLinks(links.Links):
     def nft(node, text):
         run(*node.enter, "nft", text)
 
-    def set(self, source, target, blocked=False, loss=0.0):
+    def set(self, source, target, blocked=False, loss=0.0, loses_large=False):
         """How much the conductor `target` loses of what the conductor `source` sends to it."""
         a, b = self.nodes[source], self.nodes[target]
         chain = f"from-{a.index}"
         rule = "drop" if blocked else f"numgen random mod 1000 < {round(1000 * loss)} drop" if loss else ""
+        rule = "meta length > 1400 drop" if loses_large else rule
         text = f"add chain inet chaos {chain}; flush chain inet chaos {chain}; "
         if rule:  # whoever dialed: its port, or ours
             text += f"add rule inet chaos {chain} {rule}; "

@@ -7,11 +7,12 @@ It needs no root.
 A conductor says its name in the first frame of a connection, so each direction between two nodes is a link of its own.
 Each line of JSON on stdin sets the rule of one link. The proxy ends when stdin ends:
 
-    {"from": NAME, "to": NAME, "blocked": bool, "delay_ms": N, "loss": 0…1, "bytes_per_s": N}
+    {"from": NAME, "to": NAME, "blocked": bool, "delay_ms": N, "loss": 0…1, "bytes_per_s": N, "loses_large": bool}
 
 A blocked link keeps its data until it is open again, as TCP does. Nothing arrives meanwhile, not even the end of a
 connection. Lost data is sent again, as TCP does, and delays what follows; if the last segment was lost, that takes 200 ms,
-and twice as long each further time.
+and twice as long each further time. A link that loses large packets lets small data pass. The first full segment of a
+connection stops all behind it.
 """
 import asyncio
 import collections
@@ -29,11 +30,15 @@ SEGMENT_BYTES = 1448
 
 
 class Rule:
-    def __init__(self, blocked=False, delay_ms=0, loss=0.0, bytes_per_s=0):
+    def __init__(self, blocked=False, delay_ms=0, loss=0.0, bytes_per_s=0, loses_large=False):
         self.blocked = blocked
         self.delay_s = delay_ms / 1000
         self.loss = loss
         self.bytes_per_s = bytes_per_s
+        self.loses_large = loses_large
+
+    def stops(self, count):
+        return self.blocked or (self.loses_large and count >= SEGMENT_BYTES)
 
 
 class Links:
@@ -48,8 +53,8 @@ class Links:
         self.changed.set()
         self.changed = asyncio.Event()
 
-    async def wait_open(self, source, target):
-        while self.rules[source, target].blocked:
+    async def wait_open(self, source, target, count=0):
+        while self.rules[source, target].stops(count):
             await self.changed.wait()
         return self.rules[source, target]
 
@@ -93,10 +98,10 @@ class Direction:
             rule = await self.links.wait_open(*self.ends)
             await asyncio.sleep(max(0.0, left_at + rule.delay_s - asyncio.get_running_loop().time()))
             await asyncio.sleep(self.transfer_time(rule, len(data)))
-            rule = await self.links.wait_open(*self.ends)
+            rule = await self.links.wait_open(*self.ends, len(data))
             # What arrived behind a lost segment is delivered together with it.
             arrived_before = asyncio.get_running_loop().time() - rule.delay_s
-            while self.queue and self.queue[0][0] <= arrived_before:
+            while self.queue and self.queue[0][0] <= arrived_before and not rule.stops(len(self.queue[0][1])):
                 data = self.queue.popleft()[1]
                 self.queued_bytes -= len(data)
                 self.room.set()
