@@ -54,46 +54,47 @@ void publish_page(struct node *n)
     const struct block_id *head = window_head(n->window);
     const struct head_watch *watch = &n->head_watch;
     const struct chain_id *named = chain_record_id(window_record(n->window)); /* known before the first verdict */
-    struct page_consensus page = {
-        .state = view.state,
-        .leader_ready = view.leader_ready,
-        .term = view.term,
-        .lease_end_ms = driver_lease_end_ms(n->driver),
-        .transferring = view.transferring,
-        .relay_opens_ms = last_block_relay_opens_ms(&n->last_block, view.term),
-        .head_changed_ms = n->head_changed_ms,
-        .commit_index = view.commit_index,
-        .applied_index = view.applied_index,
-        .last_index = view.last_index,
-        .lost_index = view.lost_index,
-        .durable_index = view.durable_index,
-        .first_index = view.first_index,
-        .snapshot_index = view.snapshot_index,
-        .elections_total = view.elections,
-        .rewinds_total = n->rewinds_total,
-        .rewound_blocks_total = n->rewound_blocks_total,
-        .refused = n->refused.block,
-        .majority_head = n->refused.parent,
-        .chain = *(chain_id_is_known(named) ? named : &watch->chain),
-        .placement = watch->placement,
-        .placed_head = watch->placed_head,
-        .unproven = watch->unproven,
-        .kept_count = node_kept_count(n),
-        .kept_bytes = kept_is_on_disk(n) ? n->kept.disk.block_bytes : window_bytes(n->window),
-        .kept_limit_bytes = kept_is_on_disk(n) ? n->kept.disk.limit_bytes : n->config.window_bytes,
-        .kept_is_capped = kept_is_capped(n),
-        .commits_total = n->commits.ok_total,
-        .commits_failed_total = n->commits.failed_total,
-        .last_commit_us = n->commits.last_us,
-        .window_count = window_count(n->window),
-        .window_bytes = window_bytes(n->window),
-        .disk_bytes = storage_disk_bytes(n->storage),
-        .certificate_expires_s = (uint64_t)n->certificate_expires_s,
-        .tls_refused_total = peers_tls_refused_total(n->peers),
-        .level = node_level(n),
-        .highest_level = LEVEL_HIGHEST,
-        .head_valid = head != NULL,
-    };
+    const size_t used_bytes = page_consensus_bytes(view.membership->count);
+    struct page_consensus page; /* an initializer would clear the room for all servers */
+    memset(&page, 0, used_bytes);
+    page.state = view.state;
+    page.leader_ready = view.leader_ready;
+    page.term = view.term;
+    page.lease_end_ms = driver_lease_end_ms(n->driver);
+    page.transferring = view.transferring;
+    page.relay_opens_ms = last_block_relay_opens_ms(&n->last_block, view.term);
+    page.head_changed_ms = n->head_changed_ms;
+    page.commit_index = view.commit_index;
+    page.applied_index = view.applied_index;
+    page.last_index = view.last_index;
+    page.lost_index = view.lost_index;
+    page.durable_index = view.durable_index;
+    page.first_index = view.first_index;
+    page.snapshot_index = view.snapshot_index;
+    page.elections_total = view.elections;
+    page.rewinds_total = n->rewinds_total;
+    page.rewound_blocks_total = n->rewound_blocks_total;
+    page.refused = n->refused.block;
+    page.majority_head = n->refused.parent;
+    page.chain = *(chain_id_is_known(named) ? named : &watch->chain);
+    page.placement = watch->placement;
+    page.placed_head = watch->placed_head;
+    page.unproven = watch->unproven;
+    page.kept_count = node_kept_count(n);
+    page.kept_bytes = kept_is_on_disk(n) ? n->kept.disk.block_bytes : window_bytes(n->window);
+    page.kept_limit_bytes = kept_is_on_disk(n) ? n->kept.disk.limit_bytes : n->config.window_bytes;
+    page.kept_is_capped = kept_is_capped(n);
+    page.commits_total = n->commits.ok_total;
+    page.commits_failed_total = n->commits.failed_total;
+    page.last_commit_us = n->commits.last_us;
+    page.window_count = window_count(n->window);
+    page.window_bytes = window_bytes(n->window);
+    page.disk_bytes = storage_disk_bytes(n->storage);
+    page.certificate_expires_s = (uint64_t)n->certificate_expires_s;
+    page.tls_refused_total = peers_tls_refused_total(n->peers);
+    page.level = node_level(n);
+    page.highest_level = LEVEL_HIGHEST;
+    page.head_valid = head != NULL;
     uint64_t now_ns = clock_mono_ns();
     if (head != NULL)
         page.head = *head;
@@ -102,7 +103,7 @@ void publish_page(struct node *n)
     memcpy(page.self_addr, n->advertised, sizeof page.self_addr);
     memcpy(page.outside, n->formation.outside, sizeof page.outside);
     fill_servers(n, &view, &page);
-    page_publish(n->worker.page, &page, now_ns);
+    page_publish_part(n->worker.page, &page, used_bytes, now_ns);
     n->publisher.page_ns = now_ns;
 }
 

@@ -284,22 +284,46 @@ static void dispatch(struct http *h)
     }
 }
 
+/* Without a call, curl has nothing to do, and most turns of the loop have none. */
+static void wait_without_curl(struct curl_waitfd *fds, unsigned count, int timeout_ms)
+{
+    struct pollfd plain[1 + SOCKETS_MAX];
+    for (unsigned i = 0; i < count; i++)
+        plain[i] = (struct pollfd){.fd = fds[i].fd,
+                                   .events = (short)(((fds[i].events & CURL_WAIT_POLLIN) != 0 ? POLLIN : 0) |
+                                                     ((fds[i].events & CURL_WAIT_POLLOUT) != 0 ? POLLOUT : 0))};
+    if (poll(plain, count, timeout_ms) <= 0)
+        return;
+    for (unsigned i = 0; i < count; i++)
+        if (plain[i].revents != 0)
+            fds[i].revents = fds[i].events;
+}
+
+static void advance_calls(struct http *h)
+{
+    int running = 0;
+    if (h->first == NULL)
+        return;
+    curl_multi_perform(h->multi, &running);
+    dispatch(h);
+}
+
 void http_step(struct http *h, int fd, short events, int timeout_ms)
 {
     struct curl_waitfd fds[1 + SOCKETS_MAX] = {{.fd = fd}};
     unsigned own = fd >= 0;
-    int running = 0;
     if ((events & POLLIN) != 0)
         fds[0].events |= CURL_WAIT_POLLIN;
     if ((events & POLLOUT) != 0)
         fds[0].events |= CURL_WAIT_POLLOUT;
-    curl_multi_perform(h->multi, &running);
-    dispatch(h);
+    advance_calls(h);
     unsigned kept = watch_idle(h, fds + own);
-    curl_multi_poll(h->multi, fds, own + kept, timeout_ms, NULL);
+    if (h->first != NULL)
+        curl_multi_poll(h->multi, fds, own + kept, timeout_ms, NULL);
+    else
+        wait_without_curl(fds, own + kept, timeout_ms);
     bool is_lost = has_lost_one(h, fds + own, kept);
-    curl_multi_perform(h->multi, &running);
-    dispatch(h);
+    advance_calls(h);
     if (is_lost)
         h->lost(h->lost_ctx);
 }

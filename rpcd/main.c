@@ -13,20 +13,6 @@
 
 #define PROXY_ANSWER_MAX_BYTES (UINT64_C(64) << 20)
 
-static void on_beat(uv_timer_t *timer)
-{
-    const struct rpcd *app = timer->data;
-    page_beat(app->worker.page, clock_mono_ns());
-}
-
-/* Renews the heartbeat before the loop sleeps. The timer does so only when nothing else wakes the loop in time. */
-static void on_prepare(uv_prepare_t *prepare)
-{
-    uv_timer_t *beat = prepare->data;
-    on_beat(beat);
-    uv_timer_again(beat);
-}
-
 static void enter_sandbox(const struct config_rpcd *config)
 {
     struct sandbox_needs needs = {.serves = true};
@@ -63,8 +49,6 @@ static int build(struct rpcd *app)
 int main(void)
 {
     static struct rpcd app;
-    static uv_timer_t beat;
-    static uv_prepare_t prepare;
     const struct msg_empty page = {0};
     int code = worker_open(&app.worker, ROLE_RPCD, &app.config, sizeof app.config, sizeof page);
     if (code != 0)
@@ -76,13 +60,7 @@ int main(void)
         LOG_CRIT("rpcd cannot start: out of memory or file descriptors");
         return WORKER_EXIT_TRY_LATER;
     }
-    page_publish(app.worker.page, &page, clock_mono_ns());
-    uv_timer_init(&app.loop, &beat);
-    beat.data = &app;
-    uv_timer_start(&beat, on_beat, PAGE_BEAT_MS, PAGE_BEAT_MS);
-    uv_prepare_init(&app.loop, &prepare);
-    prepare.data = &beat;
-    uv_prepare_start(&prepare, on_prepare);
-    uv_run(&app.loop, UV_RUN_DEFAULT); /* until http_servers_exit */
+    page_publish(app.worker.page, &page, clock_mono_ns()); /* once: the supervisor goes by its pings */
+    uv_run(&app.loop, UV_RUN_DEFAULT);                     /* until http_servers_exit */
     return WORKER_EXIT_INTERNAL;
 }

@@ -160,6 +160,9 @@ static uint64_t turn(struct runtime *rt, uint64_t now_ns, uint64_t slept_ns)
     children_sweep_orphans(rt);
     send_certificates(rt, now_ns);
     uint64_t deadline_ns = conductor_tick(rt->conductor, now_ns);
+    /* Right after the conductor's record, so that consensus wakes up once for both. */
+    for (unsigned i = 0; i < CHILD_NODE; i++)
+        worker_channel_ping(&rt->channels[i], now_ns);
     stop_processes_advance(rt, now_ns);
     report_ready(rt);
     update_page(rt, now_ns);
@@ -172,7 +175,9 @@ static uint64_t turn(struct runtime *rt, uint64_t now_ns, uint64_t slept_ns)
     for (unsigned i = 0; i < CHILD_COUNT; i++)
         deadline_ns = earliest(deadline_ns, child_next_deadline(&rt->children[i]));
     deadline_ns = earliest(deadline_ns, stop_processes_deadline(rt));
-    deadline_ns = earliest(deadline_ns, now_ns + PAGE_BEAT_MS * MS_NS);
+    /* No message says that the page of consensus has changed. A leader looks at it once more between two pings. */
+    deadline_ns =
+        earliest(deadline_ns, now_ns + (rt->status.leader ? PAGE_BEAT_MS : WORKER_CHANNEL_PING_EVERY_MS) * MS_NS);
     deadline_ns = earliest(deadline_ns, service_manager_tick(&rt->service_manager, now_ns));
     return earliest(deadline_ns, flush_log(rt, now_ns));
 }

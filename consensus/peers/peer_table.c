@@ -43,7 +43,8 @@ void peers_tick(struct peers *p, uint64_t now_ms)
     }
     if (now_ms + RECORD_EARLY_MS < p->next_record_ms)
         return;
-    p->next_record_ms = now_ms + RECORD_PERIOD_MS;
+    /* An early record does not bring the next one forward: with heartbeats, every one would be early. */
+    p->next_record_ms = (now_ms > p->next_record_ms ? now_ms : p->next_record_ms) + RECORD_PERIOD_MS;
     send_records(p, now_ms);
     peers_close_silent(p, now_ms);
 }

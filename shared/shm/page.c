@@ -88,9 +88,14 @@ int page_fd(const struct page_writer *w)
 
 void page_publish(struct page_writer *w, const void *body, uint64_t now_mono_ns)
 {
+    page_publish_part(w, body, w->map_bytes - sizeof *w->shared, now_mono_ns);
+}
+
+void page_publish_part(struct page_writer *w, const void *body, size_t len, uint64_t now_mono_ns)
+{
     struct page_shared *s = w->shared;
     const unsigned char *src = body;
-    size_t words = s->body_bytes / 8;
+    size_t words = (len < s->body_bytes ? len : s->body_bytes) / 8;
     uint64_t sequence = atomic_load_explicit(&s->sequence, memory_order_relaxed);
     atomic_store_explicit(&s->sequence, sequence + 1, memory_order_relaxed);
     atomic_thread_fence(memory_order_release);

@@ -18,6 +18,8 @@ void page_free(struct page_writer *w);
 int page_fd(const struct page_writer *w); /* borrowed from the writer */
 /* Publishes a whole body and renews the heartbeat. */
 void page_publish(struct page_writer *w, const void *body, uint64_t now_mono_ns);
+/* The same for the first `len` bytes (a multiple of 8). The rest stays as it was. */
+void page_publish_part(struct page_writer *w, const void *body, size_t len, uint64_t now_mono_ns);
 /* Renews the heartbeat. Once a second, also publishes the CPU time and memory that the process uses. */
 void page_beat(struct page_writer *w, uint64_t now_mono_ns);
 

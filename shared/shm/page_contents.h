@@ -6,10 +6,12 @@
 #include "shared/proto/message_bodies.h"
 #include "shared/shm/duration_counts.h"
 
+#include <stddef.h>
 #include <stdint.h>
 
-/* A page whose heartbeat is older than this is stale, and reads as "not leader". Every turn of the owner's event loop
- * renews the heartbeat. An idle loop wakes up for it after PAGE_BEAT_MS, which is once between two pings (200 ms). */
+/* A page of consensus or healthd whose heartbeat is older than this is stale, and reads as "not leader" or "unknown".
+ * Every turn of the owner's event loop renews the heartbeat. An idle loop wakes up for it after PAGE_BEAT_MS, which is
+ * once between two pings (200 ms). */
 #define PAGE_STALE_MS 300
 #define PAGE_BEAT_MS 120
 
@@ -75,12 +77,19 @@ struct page_consensus {
     uint64_t tls_refused_total;     /* connections of other conductors */
     uint64_t level, highest_level;  /* what the cluster uses, and what this release knows */
     uint64_t membership_version;
-    uint64_t server_count;
-    struct page_server servers[CLUSTER_SERVERS_MAX];
     uint8_t cluster_id[8];            /* the part of the id that is not secret */
     char self_addr[SERVER_ADDR_SIZE]; /* this node's advertised address */
     char outside[TEXT_SIZE]; /* why this node is not a member, although it was one or is meant to be; else "" */
+    uint64_t server_count;
+    struct page_server servers[CLUSTER_SERVERS_MAX]; /* last: those beyond server_count are not written */
 };
+
+/* How much of the page is in use with so many servers. The room for the others is most of it. */
+static inline size_t page_consensus_bytes(uint64_t server_count)
+{
+    return offsetof(struct page_consensus, servers) +
+           (server_count < CLUSTER_SERVERS_MAX ? server_count : CLUSTER_SERVERS_MAX) * sizeof(struct page_server);
+}
 
 struct page_health {
     struct msg_health last;
@@ -159,6 +168,7 @@ struct page_supervisor {
 };
 
 _Static_assert(sizeof(struct page_consensus) % 8 == 0, "pages are copied in words");
+_Static_assert(sizeof(struct page_server) % 8 == 0, "pages are copied in words");
 _Static_assert(sizeof(struct page_health) % 8 == 0, "pages are copied in words");
 _Static_assert(sizeof(struct page_relay) % 8 == 0, "pages are copied in words");
 _Static_assert(sizeof(struct page_supervisor) % 8 == 0, "pages are copied in words");

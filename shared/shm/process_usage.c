@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
+#include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -18,10 +19,13 @@ static uint64_t count_own_fds(void)
 {
     static DIR *dir;
     uint64_t count = 0;
+    struct stat st;
     if (dir == NULL)
         dir = opendir("/proc/self/fd");
     if (dir == NULL)
         return 0;
+    if (fstat(dirfd(dir), &st) == 0 && st.st_size > 0) /* since Linux 6.2, this is the count */
+        return (uint64_t)st.st_size;
     rewinddir(dir);
     for (const struct dirent *e; (e = readdir(dir)) != NULL;)
         if (e->d_name[0] != '.')

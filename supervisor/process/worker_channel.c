@@ -181,18 +181,22 @@ static uint64_t pong_limit_ns(const struct worker_channel *w)
 
 static void check_heartbeat(struct worker_channel *w, uint64_t now_ns, uint64_t slept_ns)
 {
-    if (w->ping_sent_ns != 0) {
-        w->ping_sent_ns += slept_ns;
-        if (now_ns >= w->ping_sent_ns + pong_limit_ns(w))
-            child_request_kill(w->child, "it does not answer");
-    } else if (now_ns >= w->next_ping_ns) {
-        struct msg_ping ping = {.sequence = ++w->ping_sequence};
-        if (worker_channel_send(w, MSG_PING, 0, &ping, -1) == 0)
-            w->ping_sent_ns = now_ns;
-        /* Round down to a whole interval, so that one wake-up serves all workers. */
-        w->next_ping_ns =
-            now_ns - now_ns % (WORKER_CHANNEL_PING_EVERY_MS * MS_NS) + WORKER_CHANNEL_PING_EVERY_MS * MS_NS;
-    }
+    if (w->ping_sent_ns == 0)
+        return;
+    w->ping_sent_ns += slept_ns;
+    if (now_ns >= w->ping_sent_ns + pong_limit_ns(w))
+        child_request_kill(w->child, "it does not answer");
+}
+
+void worker_channel_ping(struct worker_channel *w, uint64_t now_ns)
+{
+    if (w->chan == NULL || w->child->state != LIFE_RUNNING || w->ping_sent_ns != 0 || now_ns < w->next_ping_ns)
+        return;
+    struct msg_ping ping = {.sequence = ++w->ping_sequence};
+    if (worker_channel_send(w, MSG_PING, 0, &ping, -1) == 0)
+        w->ping_sent_ns = now_ns;
+    /* Round down to a whole interval, so that one wake-up serves all workers. */
+    w->next_ping_ns = now_ns - now_ns % (WORKER_CHANNEL_PING_EVERY_MS * MS_NS) + WORKER_CHANNEL_PING_EVERY_MS * MS_NS;
 }
 
 void worker_channel_tick(struct worker_channel *w, uint64_t now_ns, uint64_t slept_ns)

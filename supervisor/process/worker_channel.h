@@ -50,10 +50,12 @@ void worker_channel_send_drain(struct worker_channel *w, uint64_t deadline_ns);
 /* Like chan_send. If the queue is full because the worker does not read it, the worker is killed. */
 int worker_channel_send(struct worker_channel *w, enum msg_type type, uint64_t request_id, const void *body, int fd);
 
-/* Sends PINGs and checks the answers. Call it once per turn of the loop. `slept_ns` is how much later than planned the
+/* Sends a PING if one is due. Call it in every turn of the loop. */
+void worker_channel_ping(struct worker_channel *w, uint64_t now_ns);
+/* Checks the answers. Call it once per turn of the loop. `slept_ns` is how much later than planned the
  * supervisor woke up; that time does not count against the worker. */
 void worker_channel_tick(struct worker_channel *w, uint64_t now_ns, uint64_t slept_ns);
-/* When worker_channel_tick must be called next. */
+/* When these two must be called next. */
 uint64_t worker_channel_next_deadline(const struct worker_channel *w);
 
 #endif

@@ -44,30 +44,20 @@ uint64_t clock_wall_ms(void)
     return the_world != NULL ? world_wall_ms(the_world) : 0;
 }
 
-/* Most of the page is room for servers that no cluster here has. Copies of it would be a tenth of a run. */
-static void copy_page(struct page_consensus *to, const struct page_consensus *from)
-{
-    const size_t rest = offsetof(struct page_consensus, servers) + sizeof from->servers;
-    uint64_t count = earlier(later(to->server_count, from->server_count), CLUSTER_SERVERS_MAX);
-    memcpy(to, from, offsetof(struct page_consensus, servers) + count * sizeof *from->servers);
-    memcpy((char *)to + rest, (const char *)from + rest, sizeof *from - rest);
-}
-
 /* One struct serves as writer and reader. */
-void page_publish(struct page_writer *p, const void *body, uint64_t now_mono_ns)
+void page_publish_part(struct page_writer *p, const void *body, size_t len, uint64_t now_mono_ns)
 {
-    copy_page(&p->body, body);
+    memcpy(&p->body, body, len);
     p->published = true;
     p->beat_ns = now_mono_ns;
 }
 
-/* The only reader is the supervisor, whose copy starts as zeros. */
 int page_read(const struct page_reader *r, void *ret_body, size_t len)
 {
     const struct page_writer *p = (const struct page_writer *)(const void *)r;
-    if (!p->published || len != sizeof p->body)
+    if (!p->published || len > sizeof p->body)
         return OC_ESTALE;
-    copy_page(ret_body, &p->body);
+    memcpy(ret_body, &p->body, earlier(len, page_consensus_bytes(p->body.server_count)));
     return 0;
 }
 

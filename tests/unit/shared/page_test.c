@@ -69,6 +69,12 @@ static void publishing_and_reading(void **state)
     assert_int_equal(page_read(r, back, 12), OC_ERANGE);
     assert_int_equal(page_read(r, back, sizeof back + 8), OC_ERANGE);
 
+    /* The writer, too, may leave the rest alone. */
+    page_publish_part(w, (const uint64_t[]){11}, 8, 2000 * MS);
+    assert_int_equal(page_read(r, back, sizeof back), 0);
+    assert_memory_equal(back, ((const uint64_t[]){11, 10, 3, 4}), sizeof back);
+    assert_int_equal(page_age_ms(r, 2001 * MS), 1);
+
     page_close(r);
     page_free(w);
     page_close(NULL);
