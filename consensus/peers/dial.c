@@ -8,9 +8,6 @@
 #include <stdio.h>
 #include <string.h>
 
-/* After a lost control connection, the peer must answer a new one within this time, or it counts as gone. */
-#define GONE_AFTER_MS 20
-#define GONE_AFTER_TLS_MS 60 /* a handshake takes one round trip more, and 1 ms of computing */
 #define RETRY_MIN_MS 20
 #define RETRY_MAX_MS 500
 #define RETRY_REFUSED_MS 1000
@@ -29,16 +26,16 @@ void dialer_close(struct dialer *d)
     hang_up(d);
     d->state = DIAL_WAIT;
     d->deadline_ms = UINT64_MAX;
-    d->gone_ms = 0;
+    d->is_suspect = false;
 }
 
-/* Call it when a dial failed: if it was urgent, the peer's process is gone. */
+/* Call it when a dial failed. A late answer is no evidence: a link may be slow. Raft's own timeout notices silence. */
 static void report_gone(struct dialer *d)
 {
     struct peers *p = d->peer->peers;
-    if (!d->gone_ms)
+    if (!d->is_suspect)
         return;
-    d->gone_ms = 0;
+    d->is_suspect = false;
     p->events.gone(p->events.ctx, d->peer->id);
 }
 
@@ -149,7 +146,7 @@ static void on_up(struct conn *c)
     d->hint.ss_family = AF_UNSPEC;
     d->state = DIAL_UP;
     d->addr_known = true;
-    d->gone_ms = 0;
+    d->is_suspect = false;
     d->backoff_ms = 0;
     d->last_rc = 0;
     if (!d->peer->is_plain)
@@ -219,7 +216,7 @@ static void dial(struct dialer *d)
         d->lookup = l;
 }
 
-void dialer_retry_now(struct dialer *d, bool urgent)
+void dialer_retry_now(struct dialer *d, bool is_suspect)
 {
     uint64_t now_ms = clock_mono_ms();
     /* The peer can be reached again, but TCP repeats a lost request to connect only after a second: start over. */
@@ -229,8 +226,7 @@ void dialer_retry_now(struct dialer *d, bool urgent)
     }
     if (d->state != DIAL_WAIT)
         return;
-    if (urgent)
-        d->gone_ms = now_ms + (d->peer->peers->certificates != NULL ? GONE_AFTER_TLS_MS : GONE_AFTER_MS);
+    d->is_suspect |= is_suspect;
     d->deadline_ms = now_ms; /* peers_tick will dial: the caller may be inside a callback */
 }
 
@@ -256,8 +252,6 @@ void dialer_tick(struct dialer *d, uint64_t now_ms)
         dial(d);
         return;
     }
-    if (d->gone_ms && now_ms >= d->gone_ms && d->state != DIAL_UP)
-        report_gone(d);
     if (d->state == DIAL_HELLO && is_overdue(d, now_ms)) {
         hang_up(d);
         dial_failed(d, UV_ETIMEDOUT);
@@ -266,6 +260,5 @@ void dialer_tick(struct dialer *d, uint64_t now_ms)
 
 uint64_t dialer_deadline_ms(const struct dialer *d)
 {
-    uint64_t deadline = d->state == DIAL_WAIT || d->state == DIAL_HELLO ? d->deadline_ms : UINT64_MAX;
-    return d->gone_ms && d->gone_ms < deadline ? d->gone_ms : deadline;
+    return d->state == DIAL_WAIT || d->state == DIAL_HELLO ? d->deadline_ms : UINT64_MAX;
 }

@@ -24,7 +24,7 @@ struct peers_events {
     /* Takes over msg's entry or snapshot. A negative code closes the connection. */
     int (*receive)(void *ctx, uint64_t from_id, struct wire_msg *msg);
     void (*connected)(void *ctx, uint64_t id); /* a new log connection to it is up */
-    /* Its process has ended: the control connection broke, and it did not answer a new one at once or was restarted. */
+    /* Its process has ended: the control connection broke, and a new one failed or reached another process. */
     void (*gone)(void *ctx, uint64_t id);
     /* While this server announces no cluster id: another server claims to lead a cluster with this server as a
      * member. */

@@ -54,7 +54,7 @@ struct dialer {
     enum frame_purpose purpose;
     enum dial_state state;
     uint64_t deadline_ms; /* in the states WAIT and HELLO */
-    uint64_t gone_ms;     /* until when the peer must answer a re-dial, or it counts as gone; 0: no re-dial */
+    bool is_suspect;      /* a control connection broke: if this dial fails, the peer counts as gone */
     uint64_t backoff_ms;
     unsigned attempt;
     uint64_t nonce; /* of the process it reached last */
@@ -234,8 +234,8 @@ bool hint_find(const struct peers *p, const char *host_port, const struct sockad
 
 /* ---- dial.c ---- */
 void dialer_close(struct dialer *d);
-/* Ends the wait for the next dial. With `urgent`, the peer counts as gone if it does not answer at once. */
-void dialer_retry_now(struct dialer *d, bool urgent);
+/* Ends the wait for the next dial. With is_suspect, the peer counts as gone if that dial fails. */
+void dialer_retry_now(struct dialer *d, bool is_suspect);
 /* Replaces the connection. This is no sign that the peer is gone. */
 void dialer_renew(struct dialer *d);
 void dialer_tick(struct dialer *d, uint64_t now_ms);

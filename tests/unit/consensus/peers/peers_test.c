@@ -254,27 +254,29 @@ static void test_gone_and_back(void **state)
     assert_true(run_until(&a.gone, gone + 1, WAIT_MS));
 }
 
-/* A member that is cut off and comes back is not gone, if it is the same process. A busy machine may let it come back
- * too late, most of all with TLS. */
+/* A member that is cut off and comes back is not gone, if it is the same process. Nor if it answers late, as over a
+ * long link. */
 static void test_cut_off_and_back(void **state)
 {
-    bool is_told = getenv("PEERS_TLS") == NULL;
     (void)state;
     connect_both();
-    run_for(50);
-    uint16_t port = port_of(&b);
-    for (unsigned i = 0; i < 5 && is_told; i++) {
+    const uint16_t port = port_of(&b);
+    for (unsigned late_ms = 0; late_ms <= 100; late_ms += 100) {
         run_for(100);
-        unsigned gone = a.gone, before = a.connected;
-        uint64_t nonce = b.self.process_nonce;
+        const unsigned before = a.connected;
+        const uint64_t nonce = b.self.process_nonce;
         side_close(&b);
         starts = nonce - 1;
         side_open(&b, "seq-1", 2, 7, port);
+        for (unsigned turn = 0; turn < 4; turn++) { /* too few for a handshake */
+            uv_run(&loop, UV_RUN_NOWAIT);
+            peers_tick(a.peers, clock_mono_ms());
+            usleep(late_ms * 1000);
+        }
         assert_true(run_until(&a.connected, before + 1, WAIT_MS));
         run_for(100);
-        is_told = a.gone != gone;
+        assert_int_equal(a.gone, 0);
     }
-    assert_false(is_told);
 }
 
 static unsigned probe_answers;
