@@ -26,6 +26,11 @@
 #define IDLE_NS UINT64_C(10000000)         /* after this long without a job the disk is idle */
 #define IDLE_STEP_NS UINT64_C(1000000)     /* between two steps of idle work */
 #define END_PERIOD_NS UINT64_C(1000000000) /* how often a busy disk saves the end of the log */
+/* If saving the end of the log takes this long, the disk is slow. It then rests from such work for ten times as long.
+ */
+#define SLOW_NS UINT64_C(100000000)
+#define REST_FACTOR 10
+#define REST_MAX_NS UINT64_C(10000000000)
 
 enum job_kind { JOB_APPEND, JOB_TRUNCATE, JOB_SNAPSHOT, JOB_INSTALL };
 
@@ -57,7 +62,8 @@ struct disk {
     /* used by the thread: */
     struct segments *segments;
     struct meta *end;
-    uint64_t end_ns; /* when `end` was last saved */
+    uint64_t end_ns;      /* when `end` was last saved */
+    uint64_t rest_end_ns; /* a slow disk does only jobs until then; 0: it is not slow */
     int dir_fd;
     uint64_t snapshot_bytes;
     uint64_t piece_ns; /* when the current piece of a snapshot was begun */
@@ -218,6 +224,16 @@ static void run_snapshot(struct disk *d, struct job *j)
         fail(d, rc, "cannot replace the log by a snapshot", j->snapshot->index);
 }
 
+/* On a slow disk, an entry that waits behind another write makes its block late. */
+static void save_end_and_rest(struct disk *d)
+{
+    const uint64_t began_ns = clock_mono_ns();
+    (void)save_log_end(d);
+    d->end_ns = clock_mono_ns();
+    const uint64_t took_ns = d->end_ns - began_ns, rest_ns = REST_FACTOR * took_ns;
+    d->rest_end_ns = took_ns < SLOW_NS ? 0 : d->end_ns + (rest_ns < REST_MAX_NS ? rest_ns : REST_MAX_NS);
+}
+
 /* When the disk is idle, saves the end of the log and then prepares the files for the next writes. It does so in small
  * steps, so that a new job never waits long. While the disk is busy, saves the end of the log once a second. With the
  * mutex held. */
@@ -225,16 +241,16 @@ static void use_idle_time(struct disk *d)
 {
     uint64_t pause = IDLE_NS;
     for (bool more = true; more; pause = IDLE_STEP_NS) {
-        for (uint64_t end = clock_mono_ns() + pause;
-             STAILQ_EMPTY(&d->waiting) && !d->stopping && clock_mono_ns() < end;)
+        const uint64_t end = d->rest_end_ns > clock_mono_ns() + pause ? d->rest_end_ns : clock_mono_ns() + pause;
+        while (STAILQ_EMPTY(&d->waiting) && !d->stopping && clock_mono_ns() < end)
             wait_until(d, end);
         bool is_idle = STAILQ_EMPTY(&d->waiting);
-        if (d->failed || d->stopping || (!is_idle && clock_mono_ns() - d->end_ns < END_PERIOD_NS))
+        bool is_due = clock_mono_ns() - d->end_ns >= END_PERIOD_NS && clock_mono_ns() >= d->rest_end_ns;
+        if (d->failed || d->stopping || (!is_idle && !is_due))
             return;
         pthread_mutex_unlock(&d->mutex);
-        (void)save_log_end(d);
-        d->end_ns = clock_mono_ns();
-        more = is_idle && segments_prepare(d->segments);
+        save_end_and_rest(d);
+        more = is_idle && (d->rest_end_ns != 0 || segments_prepare(d->segments));
         pthread_mutex_lock(&d->mutex);
         d->bytes = segments_bytes(d->segments) + d->snapshot_bytes;
     }
