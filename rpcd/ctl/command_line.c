@@ -107,6 +107,8 @@ static const struct option {
      "give up after this time (default: 60)"},
     {"--block-time", NULL, "MS", false, FIELD(block_time), "doctor, bench-disk",
      "the block time that the disk must keep up with (default: 2000; doctor asks op-node)"},
+    {"--heartbeat-timeout", NULL, "MS", false, FIELD(heartbeat_timeout), "doctor, bench-disk",
+     "the election timeout that a vote must fit into (default: 300; doctor asks the node)"},
     {"--dir", NULL, "DIR", true, FIELD(dir), "doctor", "also measure the disk of this directory"},
     {"--force", NULL, NULL, false, FIELD(is_forced), "remove, demote, adopt-head",
      "proceed even if the chain stops or acknowledged blocks are lost"},

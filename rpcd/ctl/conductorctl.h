@@ -43,9 +43,10 @@ struct ctl_request {
     const char *limit;   /* this and the next four: digits, or NULL */
     const char *since;
     const char *lines;
-    const char *timeout;        /* seconds */
-    const char *block_time;     /* milliseconds */
-    char *words[CTL_WORDS_MAX]; /* the arguments after the command */
+    const char *timeout;           /* seconds */
+    const char *block_time;        /* milliseconds */
+    const char *heartbeat_timeout; /* milliseconds */
+    char *words[CTL_WORDS_MAX];    /* the arguments after the command */
     unsigned word_count;
     char error[512];   /* the message of a usage error */
     bool is_dangerous; /* may interrupt sequencing: ask first */

@@ -150,6 +150,8 @@ def judging(c):
     # A disk that others use, too, may be slow: not what is tested here.
     assert "with a block every 60000 ms: good" in run(lead, "bench-disk", str(c.dir), "--block-time", "60000")
     assert "TOO SLOW" in run(lead, "bench-disk", str(c.dir), "--block-time", "0", code=4)
+    assert "election timeout of 0 ms: slow" in run(lead, "bench-disk", str(c.dir), "--block-time", "60000",
+                                                   "--heartbeat-timeout", "0", code=5)
     assert "cannot write to" in run(lead, "bench-disk", "/nonexistent", code=1)
     assert not list(c.dir.glob(".bench-disk*"))
     found = doctor(lead, 0)

@@ -72,23 +72,42 @@ int bench_measure(const char *dir, size_t bytes, struct bench_result *ret)
     return 0;
 }
 
-enum doctor_severity bench_judge(const struct bench_result *r, uint64_t block_time_ms)
+uint64_t bench_election_ms(const char *option, uint64_t of_node_ms)
+{
+    return option != NULL ? strtoull(option, NULL, 10) : of_node_ms != 0 ? of_node_ms : BENCH_ELECTION_DEFAULT_MS;
+}
+
+static enum doctor_severity judge_blocks(const struct bench_result *r, uint64_t block_time_ms)
 {
     return r->p99_us / 1000 >= block_time_ms  ? DOCTOR_ERROR
            : r->p99_us / 250 >= block_time_ms ? DOCTOR_WARNING
                                               : DOCTOR_OK;
 }
 
-static void print_text(const char *dir, const struct bench_result *r, uint64_t block_time_ms)
+static bool delays_elections(const struct bench_result *r, const struct pace *pace)
+{
+    return r->p50_us > limit_disk_ms(pace) * 1000;
+}
+
+enum doctor_severity bench_judge(const struct bench_result *r, const struct pace *pace)
+{
+    const enum doctor_severity severity = judge_blocks(r, pace->block_ms);
+    return severity == DOCTOR_OK && delays_elections(r, pace) ? DOCTOR_WARNING : severity;
+}
+
+static void print_text(const char *dir, const struct bench_result *r, const struct pace *pace)
 {
     static const char *const verdicts[] = {
         [DOCTOR_OK] = "good",
         [DOCTOR_WARNING] = "slow: one write in a hundred takes more than a quarter of a block time",
         [DOCTOR_ERROR] = "TOO SLOW: one write in a hundred takes longer than a block time"};
     printf("writing 128 KiB to %s takes %.2f ms (median) and %.2f ms (99th percentile)\n"
-           "with a block every %" PRIu64 " ms: %s\n",
-           dir, (double)r->p50_us / 1e3, (double)r->p99_us / 1e3, block_time_ms,
-           verdicts[bench_judge(r, block_time_ms)]);
+           "with a block every %" PRIu64 " ms: %s\n"
+           "with an election timeout of %" PRIu64 " ms: %s\n",
+           dir, (double)r->p50_us / 1e3, (double)r->p99_us / 1e3, pace->block_ms,
+           verdicts[judge_blocks(r, pace->block_ms)], pace->election_ms,
+           delays_elections(r, pace) ? "slow: the two writes of a vote take longer, and so does each failover"
+                                     : "good");
 }
 
 static void print_json(const size_t *sizes, const struct bench_result *r, size_t count)
@@ -105,8 +124,9 @@ int ctl_bench_disk(const struct ctl_request *req)
 {
     static const size_t all_sizes[] = {4 << 10, BENCH_BLOCK_BYTES, WRITE_MAX_BYTES};
     const size_t *sizes = req->is_json ? all_sizes : &all_sizes[1], count = req->is_json ? 3 : 1;
-    const uint64_t block_time_ms =
-        req->block_time != NULL ? strtoull(req->block_time, NULL, 10) : BENCH_BLOCK_TIME_DEFAULT_MS;
+    const struct pace pace = {.block_ms = req->block_time != NULL ? strtoull(req->block_time, NULL, 10)
+                                                                  : BENCH_BLOCK_TIME_DEFAULT_MS,
+                              .election_ms = bench_election_ms(req->heartbeat_timeout, 0)};
     const char *dir = req->words[0];
     struct bench_result results[3];
     enum doctor_severity worst = DOCTOR_OK;
@@ -116,12 +136,12 @@ int ctl_bench_disk(const struct ctl_request *req)
             fprintf(stderr, "conductorctl: cannot write to %s: %s\n", dir, strerror(-rc));
             return CTL_REFUSED;
         }
-        if (bench_judge(&results[i], block_time_ms) > worst)
-            worst = bench_judge(&results[i], block_time_ms);
+        if (bench_judge(&results[i], &pace) > worst)
+            worst = bench_judge(&results[i], &pace);
     }
     if (req->is_json)
         print_json(sizes, results, count);
     else
-        print_text(dir, results, block_time_ms);
+        print_text(dir, results, &pace);
     return doctor_exit_code(worst);
 }

@@ -76,20 +76,22 @@ static uint64_t find_block_time_ms(const struct ctl_request *req)
     return ms != 0 ? ms : BENCH_BLOCK_TIME_DEFAULT_MS;
 }
 
-static void check_disk(struct doctor_report *r, const struct ctl_request *req)
+static void check_disk(struct doctor_report *r, const struct ctl_request *req, const cJSON *status)
 {
     struct bench_result bench;
-    const uint64_t block_time_ms = find_block_time_ms(req);
+    const struct pace pace = {
+        .block_ms = find_block_time_ms(req),
+        .election_ms = bench_election_ms(req->heartbeat_timeout, field_number(status, "election_timeout_ms"))};
     int rc = bench_measure(req->dir, BENCH_BLOCK_BYTES, &bench);
     if (rc != 0)
         doctor_add(r, DOCTOR_ERROR, "disk", "name a directory on the disk of the Raft log that this user can write to",
                    "cannot write to %.200s: %s", req->dir, strerror(-rc));
     else
-        doctor_add(r, bench_judge(&bench, block_time_ms), "disk",
+        doctor_add(r, bench_judge(&bench, &pace), "disk",
                    "give --raft.storage.dir a local disk of its own, with power-loss protection",
                    "writing 128 KiB to %.100s takes %.2f ms (median) and %.2f ms (99th percentile), with a block every "
-                   "%" PRIu64 " ms",
-                   req->dir, (double)bench.p50_us / 1e3, (double)bench.p99_us / 1e3, block_time_ms);
+                   "%" PRIu64 " ms and an election timeout of %" PRIu64 " ms",
+                   req->dir, (double)bench.p50_us / 1e3, (double)bench.p99_us / 1e3, pace.block_ms, pace.election_ms);
 }
 
 int doctor_exit_code(enum doctor_severity worst)
@@ -108,10 +110,11 @@ int ctl_doctor(const struct ctl_request *req)
     doctor_judge_cluster(r, status);
     doctor_judge_l1(r, status);
     doctor_judge_evidence(r, status);
+    doctor_judge_disks(r, status);
     check_unproven(r, req, status);
     check_peers(r, req, status);
     if (req->dir != NULL)
-        check_disk(r, req);
+        check_disk(r, req, status);
     if (req->is_json)
         print_json(r);
     else

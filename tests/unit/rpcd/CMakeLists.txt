@@ -17,6 +17,7 @@ oc_add_unit_test(rpcd_batch SOURCES batch_test.c http_helper.c LIBS oc_rpcd)
 oc_add_unit_test(ctl_commands SOURCES ctl/conductorctl_test.c LIBS oc_ctl)
 oc_add_unit_test(ctl_doctor_evidence SOURCES ctl/doctor_evidence_test.c ${CMAKE_SOURCE_DIR}/tests/l1_attributes.c
                  LIBS oc_ctl oc_rpcd)
+oc_add_unit_test(ctl_doctor_disk SOURCES ctl/doctor_disk_test.c LIBS oc_ctl oc_rpcd)
 oc_add_unit_test(ctl_doctor_waits SOURCES ctl/doctor_waits_test.c LIBS oc_ctl oc_rpcd)
 oc_add_unit_test(ctl_secret SOURCES ctl/secret_test.c LIBS oc_ctl)
 oc_add_unit_test(ctl_pki SOURCES ctl/pki_test.c LIBS oc_ctl)
