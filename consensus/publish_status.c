@@ -61,6 +61,7 @@ void publish_page(struct node *n)
     page.leader_ready = view.leader_ready;
     page.term = view.term;
     page.lease_end_ms = driver_lease_end_ms(n->driver);
+    page.election_timeout_ms = n->config.election_timeout_ms;
     page.transferring = view.transferring;
     page.relay_opens_ms = last_block_relay_opens_ms(&n->last_block, view.term);
     page.head_changed_ms = n->head_changed_ms;
@@ -90,6 +91,7 @@ void publish_page(struct node *n)
     page.window_count = window_count(n->window);
     page.window_bytes = window_bytes(n->window);
     page.disk_bytes = storage_disk_bytes(n->storage);
+    page.disk_ms = driver_disk_ms(n->driver, clock_mono_ms());
     page.certificate_expires_s = (uint64_t)n->certificate_expires_s;
     page.tls_refused_total = peers_tls_refused_total(n->peers);
     page.level = node_level(n);

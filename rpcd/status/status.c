@@ -2,6 +2,7 @@
 
 #include "shared/base/clock.h"
 #include "shared/base/err.h"
+#include "shared/base/time_limits.h"
 
 #include <errno.h>
 #include <stddef.h>
@@ -65,6 +66,15 @@ bool status_read_leadership(const struct status *s, struct page_consensus *ret)
     return is_there;
 }
 
+/* After a standstill, consensus takes a moment to notice that it no longer leads. The followers wait longer than the
+ * lease lasts. That time counts here too, so that a leader on a busy machine does not deny that it leads. */
+static bool is_only_leader(const struct page_consensus *p)
+{
+    const uint64_t now_ms = clock_mono_ms();
+    const uint64_t spare_ms = limit_silence_ms(p->election_timeout_ms) - p->election_timeout_ms;
+    return p->leader_ready != 0 && now_ms - limit_shorter(now_ms, spare_ms) < p->lease_end_ms;
+}
+
 /* The page may hold garbage if its owner misbehaves: terminates every string and limits the count. */
 static bool read_consensus(const struct page_reader *page, struct page_consensus *ret)
 {
@@ -72,6 +82,7 @@ static bool read_consensus(const struct page_reader *page, struct page_consensus
     END(ret->leader_id);
     END(ret->leader_addr);
     END(ret->outside);
+    ret->leader_ready = is_only_leader(ret);
     if (ret->server_count > CLUSTER_SERVERS_MAX)
         ret->server_count = CLUSTER_SERVERS_MAX;
     for (uint64_t i = 0; i < ret->server_count; i++) {
@@ -168,5 +179,5 @@ bool status_answers_leader(const struct status *s)
     if (is_known && (supervisor.shutting_down != 0 || supervisor.lets_go != 0))
         return false;
     return (is_known && supervisor.overridden != 0) ||
-           (status_read_leadership(s, &consensus) && consensus.leader_ready != 0);
+           (status_read_leadership(s, &consensus) && is_only_leader(&consensus));
 }

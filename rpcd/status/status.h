@@ -35,6 +35,7 @@
  *   window          {payloads, bytes}
  *   cluster_id      hex, "" before the node is in a cluster
  *   level, highest_level    the entries and messages that the cluster uses, and that this release knows
+ *   election_timeout_ms, disk_ms    --raft.heartbeat-timeout, and how long a durable write takes here lately
  *   membership_version
  *   children        [{name, state, pid, incarnation, restarts}] for consensus, healthd, rpcd, relay, op-node
  *   flashblocks     {state, text, source, addr, port, clients, forwarded, discarded, slow_clients, silence_ms}; null
@@ -99,7 +100,8 @@ uint64_t status_leading_term(const struct status *s, uint64_t previous);
 /* What conductor_leader answers. It is false from the moment that op-conductor begins to shut down. An op-node that
  * stops before it has built its first block asks this once. If it leads, it waits for that block without a deadline,
  * even after SIGTERM, and nobody may be left to commit it. It is also false while the conductor stops a sequencer that
- * is not on the consensus head: that op-node would wait for a commit that is refused. */
+ * is not on the consensus head: that op-node would wait for a commit that is refused. And it is false whenever another
+ * node may lead already: after a standstill, and once the target of a transfer was told to stand. */
 bool status_answers_leader(const struct status *s);
 
 /* The JSON of conductor_status. */

@@ -272,6 +272,7 @@ static void put_consensus(struct text *o, const struct page_consensus *p, bool i
     text_put(o, ",\"kept\":{\"blocks\":%" PRIu64 ",\"bytes\":%" PRIu64 ",\"limit_bytes\":%" PRIu64 ",\"capped\":%s}",
              p->kept_count, p->kept_bytes, p->kept_limit_bytes, bool_text(p->kept_is_capped != 0));
     text_put(o, ",\"level\":%" PRIu64 ",\"highest_level\":%" PRIu64, p->level, p->highest_level);
+    text_put(o, ",\"election_timeout_ms\":%" PRIu64 ",\"disk_ms\":%" PRIu64, p->election_timeout_ms, p->disk_ms);
     hex_encode(p->cluster_id, sizeof p->cluster_id, hex);
     int id_len = memcmp(p->cluster_id, no_cluster, sizeof no_cluster) == 0 ? 0 : (int)sizeof hex;
     text_put(o,

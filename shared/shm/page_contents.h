@@ -34,13 +34,14 @@ struct page_server {
 
 struct page_consensus {
     uint32_t state;        /* enum raft_role */
-    uint32_t leader_ready; /* what conductor_leader answers */
+    uint32_t leader_ready; /* it leads, and has committed an entry of its term */
     uint64_t term;
     char leader_id[SERVER_ID_SIZE];
     char leader_addr[SERVER_ADDR_SIZE];
     uint64_t head_valid;
     struct block_id head;
-    uint64_t lease_end_ms; /* CLOCK_MONOTONIC; from then on, another node may lead */
+    uint64_t lease_end_ms; /* CLOCK_MONOTONIC: one election timeout after a majority last answered; 0: no lease */
+    uint64_t election_timeout_ms;
     uint64_t transferring;
     uint64_t relay_opens_ms; /* this leader has committed its last block: forward no flashblock before then */
     /* ---- read less often ---- */
@@ -73,6 +74,7 @@ struct page_consensus {
     uint64_t kept_limit_bytes; /* by the flag, or by the free space if that allows less */
     uint64_t kept_is_capped;   /* that limit has cost blocks that are still not safe */
     uint64_t disk_bytes;
+    uint64_t disk_ms;               /* how long a durable write takes lately */
     uint64_t certificate_expires_s; /* Unix time; 0: no TLS between conductors */
     uint64_t tls_refused_total;     /* connections of other conductors */
     uint64_t level, highest_level;  /* what the cluster uses, and what this release knows */

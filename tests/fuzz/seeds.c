@@ -222,6 +222,7 @@ static void add_sequencing_leader(void)
     const struct block_id head = make_block(10, 1);
     const struct page_consensus page = {.state = RAFT_ROLE_LEADER,
                                         .leader_ready = 1,
+                                        .lease_end_ms = UINT64_MAX,
                                         .term = 1,
                                         .leader_id = "a",
                                         .head_valid = 1,

@@ -391,6 +391,7 @@ void fixture_start_with_secret(struct fixture *f, const uint8_t jwt_secret[JWT_S
     send_page(f, ROLE_HEALTHD, 1, f->page_health);
     pthread_mutex_unlock(&f->lock);
     fixture_consensus_up(f);
+    f->body_cons.lease_end_ms = UINT64_MAX;
     fixture_set_raft(f, RAFT_ROLE_LEADER, true, "seq-0");
 }
 

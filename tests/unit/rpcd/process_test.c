@@ -132,7 +132,15 @@ static void expect_get(const char *path, int status, const char *body)
 static void test_probes(void **state)
 {
     (void)state;
+    /* The lease has ended, but the followers still wait. Then they no longer do. */
+    f.body_cons.election_timeout_ms = 60000;
+    f.body_cons.lease_end_ms = clock_mono_ms();
+    fixture_set_raft(&f, RAFT_ROLE_LEADER, true, "seq-0");
     expect_get("/leader", 503, "not the leader: its lease has ended\n");
+    f.body_cons.election_timeout_ms = 300;
+    f.body_cons.lease_end_ms = clock_mono_ms() - 150;
+    fixture_set_raft(&f, RAFT_ROLE_LEADER, true, "seq-0");
+    expect_get("/leader", 503, "not the leader\n");
     f.body_cons.lease_end_ms = UINT64_MAX;
     fixture_set_raft(&f, RAFT_ROLE_LEADER, true, "seq-0");
     expect_get("/leader", 200, "leader\n");

@@ -19,6 +19,7 @@ static void make_cluster(struct page_consensus *c)
     memset(c, 0, sizeof *c);
     c->state = RAFT_ROLE_LEADER;
     c->leader_ready = 1;
+    c->lease_end_ms = UINT64_MAX;
     c->server_count = 3;
     c->head_valid = 1;
     c->head.number = 100;
