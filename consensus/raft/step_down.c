@@ -82,7 +82,8 @@ static void end_term(struct driver *d, uint64_t wanted_id)
 {
     struct raft_event event = {.type = RAFT_TIMEOUT};
     d->ended.term = raft_current_term(&d->raft);
-    d->ended.heir_id = find_heir(d, wanted_id);
+    /* A target that was told to stand may be writing its vote. A second candidate would split the election. */
+    d->ended.heir_id = d->raft.leader_state.transferring ? raft_transferee(&d->raft) : find_heir(d, wanted_id);
     d->ended.stands_last = true;
     /* Before its first commit, a leader may not know where the heir's log ends. Most often, where its own did. */
     const uint64_t index =

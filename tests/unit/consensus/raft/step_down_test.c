@@ -72,6 +72,22 @@ static void a_voter_that_lacks_a_committed_entry_is_passed_over(void **state)
     end(w);
 }
 
+static void a_slow_target_that_was_told_to_stand_gets_no_rival(void **state)
+{
+    struct world *w = start_leader();
+    (void)state;
+    run_with_answers(w, 10, COMMITTED);
+    driver_set_peer_disk(w->driver, 3, 1500);
+    assert_int_equal(driver_transfer(w->driver, w->now, 3, false), 0);
+    for (unsigned i = 0; i < 10; i++) {
+        acknowledge(w, 2, COMMITTED);
+        advance(w, 100);
+    }
+    assert_int_equal(driver_step_down(w->driver, w->now, 3), 0);
+    assert_int_equal(count_sent(w, WIRE_TIMEOUT_NOW, 2), 0);
+    end(w);
+}
+
 static void it_votes_once_and_only_for_a_log_with_all_that_is_committed(void **state)
 {
     struct world *w = start_stuck_leader();
@@ -160,6 +176,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_heir_is_asked_to_stand_with_the_log_that_it_has),
         cmocka_unit_test(a_voter_that_lacks_a_committed_entry_is_passed_over),
+        cmocka_unit_test(a_slow_target_that_was_told_to_stand_gets_no_rival),
         cmocka_unit_test(it_votes_once_and_only_for_a_log_with_all_that_is_committed),
         cmocka_unit_test(an_entry_of_the_next_leader_makes_its_whole_log_count_again),
         cmocka_unit_test(it_does_not_disown_a_change_of_the_members),

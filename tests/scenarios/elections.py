@@ -1,0 +1,168 @@
+"""Elections and transfers on slow disks and long links, and leaders that no longer reach the others."""
+import contextlib
+import signal
+import socket
+import sys
+import threading
+import time
+
+from scene import ROOT, cl, scenario
+
+sys.path.insert(0, str(ROOT / "tests/chaos"))
+import links  # noqa: E402
+import slow_disk  # noqa: E402
+
+
+def begin_with_disks(s):
+    disks = {n: slow_disk.SlowDisk(n) for n in s.c.nodes}
+    s.begin()
+    return disks
+
+
+def slow_down(s, disks, nodes, write_ms):
+    """Returns when each of these nodes has measured it."""
+    for n in nodes:
+        disks[n].set(write_ms)
+    for n in nodes:
+        cl.wait_for(lambda n=n: n.try_status()["disk_ms"] >= write_ms, 20, f"{n.name} to notice its slow disk")
+    s.wait_moving(3)
+
+
+def term(node):
+    return node.call("conductor_status")["term"]
+
+
+def kill_leader_on_slow_disks(s, slow_count, write_ms, within_s):
+    disks = begin_with_disks(s)
+    lead = s.c.wait_sequencer()
+    slow_down(s, disks, [*s.others(lead), lead][:slow_count], write_ms)
+    s.cost("the leader dies", lead.kill_tree, lambda: s.c.wait_sequencer(30, not_this=lead), within_s)
+    for disk in disks.values():
+        disk.set(0)
+
+
+@scenario(form=False, block_time_ms=1000)
+def election_on_slow_disks(s):
+    """Each write takes 400 ms on every node, and the leader dies. Another one is elected."""
+    kill_leader_on_slow_disks(s, 3, 400, 6)
+
+
+@scenario(form=False, block_time_ms=1000)
+def election_needs_a_slow_voter(s):
+    """One follower takes 700 ms for a write, and the leader dies. The election waits for that follower's vote."""
+    kill_leader_on_slow_disks(s, 1, 700, 8)
+
+
+@scenario(form=False, block_time_ms=1000, nodes=5)
+def election_of_five_on_slow_disks(s):
+    """Five voters take 300 ms for a write, and the leader dies. The other four do not split their votes for ever."""
+    kill_leader_on_slow_disks(s, 5, 300, 6)
+
+
+@scenario(form=False, block_time_ms=1000)
+def transfer_on_slow_disks(s):
+    """Each write takes 300 ms. The leader goes on leading and says so, and doctor warns. An operator's transfer takes
+    one election. When the disks recover, the nodes notice."""
+    disks = begin_with_disks(s)
+    lead = s.c.wait_sequencer()
+    heir, before = s.others(lead)[0], term(lead)
+    slow_down(s, disks, s.c.nodes, 300)
+    s.leads_for(lead, 3)
+    assert f"{lead.name} takes" in lead.ctl("doctor", code=5)
+    refusal = s.cost("an operator's transfer", lambda: None, lambda: s.transfer(lead, heir), 5)
+    assert refusal is None, refusal
+    assert s.c.wait_sequencer() is heir and term(heir) == before + 1, s.leaders_text()
+    for disk in disks.values():
+        disk.set(0)
+    cl.wait_for(lambda: all(n.try_status()["disk_ms"] < 150 for n in s.c.nodes), 10, "the disks to count as fast")
+
+
+@scenario(form=False, payload_bytes=20_000)
+def leader_loses_large_packets(s):
+    """The leader's heartbeats pass, its blocks do not. No transfer can succeed, so it steps down."""
+    with contextlib.closing(links.ProxyLinks(s.c, cl.free_ports(3))) as net:
+        s.begin()
+        lead = s.c.wait_sequencer()
+        s.cost("the leader's link loses large packets", lambda: net.set_outgoing(lead.name, loses_large=True),
+               lambda: s.c.wait_sequencer(10, not_this=lead), 3)
+        s.leads_for(s.c.leader(), 3)
+        net.heal()
+        s.wait_caught_up(lead)
+        s.c.stop()
+
+
+@scenario(form=False)
+def leader_answer_after_a_freeze(s):
+    """The leader's machine stands still, and its links return later than it does. Another node leads by then, so the
+    old one never says that it leads."""
+    with contextlib.closing(links.ProxyLinks(s.c, cl.free_ports(3))) as net:
+        s.begin()
+        old = s.c.wait_sequencer()
+        old.kill_tree(signal.SIGSTOP)
+        net.set_around(old.name, blocked=True)
+        cl.wait_for(lambda: any(cl.answers(n, "conductor_leader") for n in s.others(old)), 10, "a new leader")
+        old.kill_tree(signal.SIGCONT)
+        end = time.monotonic() + 1
+        while time.monotonic() < end:
+            assert old.call("conductor_leader") is False
+            assert old.call("conductor_status")["leader_ready"] is False
+        net.heal()
+        s.wait_caught_up(old)
+        s.c.stop()
+
+
+class Firewall:
+    """Stands in front of a node's advertised port, and can end all connections to it."""
+
+    def __init__(self, node):
+        self.behind = ("127.0.0.1", node.advertised_port)
+        self.listener = socket.create_server(("127.0.0.1", 0))
+        self.sockets = []
+        node.advertised_port = self.listener.getsockname()[1]
+        threading.Thread(target=self.serve, daemon=True).start()
+
+    def serve(self):
+        with contextlib.suppress(OSError):
+            while True:
+                pair = [self.listener.accept()[0], socket.create_connection(self.behind)]
+                self.sockets += pair
+                for source, target in (pair, pair[::-1]):
+                    target.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+                    threading.Thread(target=self.copy, args=(source, target), daemon=True).start()
+
+    @staticmethod
+    def copy(source, target):
+        with contextlib.suppress(OSError):
+            while data := source.recv(1 << 16):
+                target.sendall(data)
+            target.shutdown(socket.SHUT_RDWR)
+
+    def reset(self):
+        old, self.sockets = self.sockets, []
+        for one in old:
+            with one, contextlib.suppress(OSError):
+                one.shutdown(socket.SHUT_RDWR)
+        return len(old)
+
+    def close(self):
+        with self.listener:
+            self.listener.shutdown(socket.SHUT_RDWR)
+        self.reset()
+
+
+@scenario(form=False)
+def reset_connections_on_a_long_link(s):
+    """A firewall resets the connections to the leader, at a round trip of 30 ms. Nobody stands for election."""
+    with contextlib.ExitStack() as stack:
+        net = stack.enter_context(contextlib.closing(links.ProxyLinks(s.c, cl.free_ports(3))))
+        firewalls = {n: stack.enter_context(contextlib.closing(Firewall(n))) for n in s.c.nodes}
+        s.begin()
+        lead = s.c.wait_sequencer()
+        before = term(lead)
+        for n in s.c.nodes:
+            net.set_outgoing(n.name, delay_ms=15)
+        for _ in range(3):
+            assert firewalls[lead].reset() > 0
+            s.leads_for(lead, 1)
+        assert term(lead) == before
+        s.c.stop()
