@@ -98,7 +98,7 @@ static enum driver_turn turn_of(const struct msg_self_record *record)
 {
     if (record->paused || record->reason == READY_STOPPED)
         return DRIVER_TURN_LAST;
-    return record->reason == READY_OK ? DRIVER_TURN_FIRST : DRIVER_TURN_LATER;
+    return record->goes_later != 0 ? DRIVER_TURN_LATER : DRIVER_TURN_FIRST;
 }
 
 /* The voter that should follow the present leader, if its priority is above `priority`. Else 0. */

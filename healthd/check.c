@@ -13,6 +13,9 @@ __attribute__((format(printf, 3, 4))) static void fail(struct check_verdict *v, 
                                                        const char *format, ...)
 {
     va_list args;
+    v->failing |= HEALTH_BIT(reason);
+    if (v->reason != HEALTH_OK)
+        return;
     int used = snprintf(v->text, sizeof v->text, "%s: ", health_reason_text(reason));
     v->reason = reason;
     va_start(args, format);
@@ -27,25 +30,24 @@ static uint64_t age_s(const struct check_facts *f, uint64_t timestamp)
 }
 
 /* The timestamp is 0 while op-node has no such head: after its start, and for a moment during a reset. */
-static bool check_age(struct check_verdict *v, enum health_reason reason, const char *which, uint64_t timestamp,
+static void check_age(struct check_verdict *v, enum health_reason reason, const char *which, uint64_t timestamp,
                       uint64_t seconds, uint64_t limit_ms)
 {
     if (seconds <= limit_ms / 1000)
-        return true;
+        return;
     if (timestamp == 0)
         fail(v, reason, "op-node has no %s head yet", which);
     else
         fail(v, reason, "the %s head is %llu s old, more than %llu s", which, (unsigned long long)seconds,
              (unsigned long long)limit_ms / 1000);
-    return false;
 }
 
 /* Also looks at how long the head has not moved, which works even if the clock is wrong. */
-static bool check_unsafe_head(const struct config_healthd *config, const struct check_facts *f, struct check_verdict *v)
+static void check_unsafe_head(const struct config_healthd *config, const struct check_facts *f, struct check_verdict *v)
 {
     uint64_t lag = age_s(f, f->unsafe_timestamp);
-    return check_age(v, HEALTH_UNSAFE_LAG, "unsafe", f->unsafe_timestamp, lag > f->head_still_s ? lag : f->head_still_s,
-                     config->unsafe_interval_ms);
+    check_age(v, HEALTH_UNSAFE_LAG, "unsafe", f->unsafe_timestamp, lag > f->head_still_s ? lag : f->head_still_s,
+              config->unsafe_interval_ms);
 }
 
 static bool tolerate_partial(const struct config_healthd *config, uint64_t wall_s, struct boost_tolerance *t)
@@ -78,26 +80,34 @@ static enum health_reason check_boost(const struct config_healthd *config, const
     }
 }
 
-static void check_other_rules(const struct config_healthd *config, const struct check_facts *f,
-                              struct boost_tolerance *tolerance, struct check_verdict *v)
+static void check_peers(const struct config_healthd *config, const struct check_facts *f, struct check_verdict *v)
 {
-    if (config->safe_enabled && !check_age(v, HEALTH_SAFE_LAG, "safe", f->safe_timestamp, age_s(f, f->safe_timestamp),
-                                           config->safe_interval_ms))
-        return;
     if (!f->peers.ok)
         fail(v, HEALTH_NODE_UNREACHABLE, "opp2p_peerStats: %s", f->peers.text);
     else if (f->peer_count < config->min_peer_count)
         fail(v, HEALTH_PEERS, "%llu peers are connected, fewer than %llu", (unsigned long long)f->peer_count,
              (unsigned long long)config->min_peer_count);
-    else if (config->el_p2p_enabled && !f->el_peers.ok)
+    if (config->el_p2p_enabled && !f->el_peers.ok)
         fail(v, HEALTH_EL_PEERS_ERROR, "execution client's peers: %s", f->el_peers.text);
     else if (config->el_p2p_enabled && f->el_peer_count < config->el_p2p_min_peer_count)
         fail(v, HEALTH_EL_PEERS, "the execution client has %llu peers, fewer than %llu",
              (unsigned long long)f->el_peer_count, (unsigned long long)config->el_p2p_min_peer_count);
-    else if (config->boost_enabled || config->boost_next_enabled) {
-        v->reason = check_boost(config, f, tolerance);
-        snprintf(v->text, sizeof v->text, "%s", health_reason_text(v->reason));
-    }
+}
+
+static void check_builder(const struct config_healthd *config, const struct check_facts *f,
+                          struct boost_tolerance *tolerance, struct check_verdict *v)
+{
+    /* An old head makes the builder's look old, too. That must not use up the tolerance. */
+    struct boost_tolerance copy = *tolerance;
+    enum health_reason reason =
+        check_boost(config, f, (v->failing & HEALTH_BIT(HEALTH_UNSAFE_LAG)) != 0 ? &copy : tolerance);
+    if (reason == HEALTH_OK)
+        return;
+    v->failing |= HEALTH_BIT(reason);
+    if (v->reason != HEALTH_OK)
+        return;
+    v->reason = reason;
+    snprintf(v->text, sizeof v->text, "%s", health_reason_text(reason));
 }
 
 bool check_lost_blocks(struct check_el_head *head, uint64_t node_number, uint64_t el_number)
@@ -118,24 +128,22 @@ bool check_knows_loss(const struct check_el_head *head)
 void check_evaluate(const struct config_healthd *config, const struct check_facts *f, struct boost_tolerance *tolerance,
                     struct check_verdict *v)
 {
-    v->reason = HEALTH_OK;
-    v->text[0] = '\0';
-    v->only_old_head = false;
+    *v = (struct check_verdict){.reason = HEALTH_OK};
     if (!f->sync.ok) {
         fail(v, HEALTH_NODE_UNREACHABLE, "optimism_syncStatus: %s", f->sync.text);
-    } else if (config->supervisor_rpc[0] != '\0' && !f->supervisor.ok) {
+        return;
+    }
+    if (config->supervisor_rpc[0] != '\0' && !f->supervisor.ok)
         fail(v, HEALTH_SUPERVISOR_UNREACHABLE, "supervisor_syncStatus: %s", f->supervisor.text);
-    } else if (f->el_gone) {
+    if (f->el_gone) {
         fail(v, HEALTH_EL_GONE, "%s", f->el_text);
     } else if (f->el_lost) {
         fail(v, HEALTH_EL_LOST, "the execution client has lost blocks that op-node has");
-    } else if (!check_unsafe_head(config, f, v)) {
-        /* Would the node be healthy otherwise? This question must not use up the tolerance. */
-        struct check_verdict others = {.reason = HEALTH_OK};
-        struct boost_tolerance copy = *tolerance;
-        check_other_rules(config, f, &copy, &others);
-        v->only_old_head = others.reason == HEALTH_OK;
-    } else {
-        check_other_rules(config, f, tolerance, v);
     }
+    check_unsafe_head(config, f, v);
+    if (config->safe_enabled)
+        check_age(v, HEALTH_SAFE_LAG, "safe", f->safe_timestamp, age_s(f, f->safe_timestamp), config->safe_interval_ms);
+    check_peers(config, f, v);
+    if (config->boost_enabled || config->boost_next_enabled)
+        check_builder(config, f, tolerance, v);
 }

@@ -41,7 +41,7 @@ struct boost_tolerance {
 struct check_verdict {
     enum health_reason reason; /* HEALTH_OK: healthy */
     char text[TEXT_SIZE];      /* "" when healthy */
-    bool only_old_head;        /* HEALTH_UNSAFE_LAG, and no other rule fails */
+    uint32_t failing;          /* all rules that fail: see HEALTH_BIT */
 };
 
 /* What the last looks at the execution client's head found. Starts zeroed. */
@@ -57,7 +57,8 @@ bool check_lost_blocks(struct check_el_head *head, uint64_t node_number, uint64_
 /* The same, as the last look found it. */
 bool check_knows_loss(const struct check_el_head *head);
 
-/* The first rule that fails determines the verdict. */
+/* The first rule that fails names the verdict. The others are checked, too: a fault that all nodes share must not hide
+ * one of this node alone. */
 void check_evaluate(const struct config_healthd *config, const struct check_facts *facts,
                     struct boost_tolerance *tolerance, struct check_verdict *ret);
 

@@ -31,6 +31,7 @@ struct monitor {
     bool clock_distrusted;
     bool el_seen;              /* the execution client has answered before */
     unsigned el_silent_checks; /* in a row */
+    bool was_el_useless;       /* at the last pulse, it did not answer or had lost blocks */
     bool light_wanted;
     bool full_wanted;
     struct check_el_head el_head;
@@ -54,7 +55,6 @@ static void emit(struct monitor *m, bool full, uint64_t now_ns)
 {
     struct msg_health *h = &m->page.last;
     h->is_full_check = full;
-    h->el_useless &= h->sequencer_active == NODE_YES; /* nobody looks after it any more */
     h->sequence++;
     h->checked_mono_ns = now_ns;
     m->health(m->ctx, &m->page);
@@ -224,7 +224,7 @@ static void take_full(struct monitor *m, const struct round_facts *f, uint64_t n
     log_verdict(m, &v);
     h->healthy = v.reason == HEALTH_OK;
     h->reason = v.reason;
-    h->only_old_head = v.only_old_head;
+    h->failing = v.failing;
     memcpy(h->text, v.text, sizeof h->text);
     h->node_reachable = f->check.sync.ok;
     /* If op-node has answered a command since the round began, it is not gone. */
@@ -278,7 +278,7 @@ static void on_round(void *ctx, enum round_kind kind, const struct round_facts *
     }
 }
 
-/* Reports only changes. The supervisor knows whether blocks go on, and a full check finds out more. */
+/* Reports only that op-node has fallen silent. For all else, a full check finds out more. */
 static void on_pulse(void *ctx, enum round_kind kind, const struct round_facts *f)
 {
     struct monitor *m = ctx;
@@ -293,12 +293,11 @@ static void on_pulse(void *ctx, enum round_kind kind, const struct round_facts *
                         (f->status.l1_head.number != 0 && !block_id_equal(&f->status.l1_head, &h->l1_head)));
     if (m->el_head.lost_count == 1)
         m->next_pulse_ns = 0; /* look again at once */
-    if (!has_fallen_silent && is_useless == (h->el_useless != 0))
+    m->full_wanted |= has_fallen_silent || (is_useless && !m->was_el_useless);
+    m->was_el_useless = is_useless;
+    if (!has_fallen_silent)
         return;
-    m->full_wanted |= has_fallen_silent || is_useless;
-    if (has_fallen_silent)
-        h->node_reachable = 0;
-    h->el_useless = is_useless;
+    h->node_reachable = 0;
     emit(m, false, clock_mono_ns());
 }
 
@@ -387,7 +386,6 @@ void monitor_node_event(struct monitor *m, bool up, uint32_t incarnation, uint64
     h->node_incarnation = incarnation;
     h->node_reachable = 0;
     h->node_gone = !up;
-    h->el_useless = 0;
     h->conductor_enabled = NODE_DONT_KNOW;
     h->sequencer_active = up ? NODE_DONT_KNOW : NODE_NO;
     if (up) {
@@ -399,7 +397,7 @@ void monitor_node_event(struct monitor *m, bool up, uint32_t incarnation, uint64
     }
     h->healthy = 0;
     h->reason = HEALTH_NODE_UNREACHABLE;
-    h->only_old_head = 0;
+    h->failing = HEALTH_BIT(HEALTH_NODE_UNREACHABLE);
     snprintf(h->text, sizeof h->text, "%s: op-node has exited", health_reason_text(HEALTH_NODE_UNREACHABLE));
     emit(m, true, now_ns);
 }

@@ -215,8 +215,8 @@ void peers_send_block(struct peers *p, uint64_t id, uint64_t number, struct entr
 
 void peers_set_record(struct peers *p, const struct msg_self_record *record)
 {
-    bool is_news =
-        !p->record.valid || memcmp(&p->record.record, record, offsetof(struct msg_self_record, wall_ms)) != 0;
+    bool is_news = !p->record.valid || p->record.record.fitness.ability != record->fitness.ability ||
+                   memcmp(&p->record.record, record, offsetof(struct msg_self_record, wall_ms)) != 0;
     p->record.valid = true;
     p->record.record = *record;
     p->record_ms = clock_mono_ms();

@@ -50,18 +50,36 @@ static inline uint64_t limit_shorter(uint64_t a, uint64_t b)
     return a < b ? a : b;
 }
 
+/* The pause after so many failures in a row. It doubles with each. */
+static inline uint64_t limit_backoff_ms(unsigned failures, uint64_t first_ms, uint64_t max_ms)
+{
+    uint64_t ms = first_ms;
+    for (; failures > 1 && ms < max_ms; failures--)
+        ms *= 2;
+    return limit_shorter(ms, max_ms);
+}
+
+/* Without a leader for this long, people are told. */
+static inline uint64_t limit_no_leader_ms(const struct pace *p)
+{
+    return limit_longer(3 * p->election_ms, PACE_ANSWER_MS);
+}
+
+/* A new leader waits this long for its first health check. */
+#define LIMIT_FIRST_CHECK_MS (3 * PACE_ANSWER_MS)
 /* A health check counts for this long. A full one may take two answers' time. */
 static inline uint64_t limit_verdict_ms(const struct pace *p)
 {
-    return limit_longer(2 * p->check_ms, 3 * PACE_ANSWER_MS);
+    return limit_longer(2 * p->check_ms, LIMIT_FIRST_CHECK_MS);
 }
 
 /* ---- progress ---- */
 
-/* A leader without a block for this long is late. It has missed one block, and may have waited for consensus. */
-static inline uint64_t limit_late_ms(const struct pace *p)
+/* A leader without a block for this long is late. It has missed one block, and may have waited for consensus.
+ * disk_ms is for a write on the fastest other voter: no leader could commit sooner. */
+static inline uint64_t limit_late_ms(const struct pace *p, uint64_t disk_ms)
 {
-    return 2 * p->block_ms + p->election_ms;
+    return 2 * p->block_ms + p->election_ms + 2 * disk_ms;
 }
 
 /* So long may a leader try that is known to need time. It has then seen a new L1 block. */
@@ -142,6 +160,9 @@ static inline uint64_t limit_disk_ms(const struct pace *p)
 #define LIMIT_LAST_GOSSIP_MS (2 * PACE_ANSWER_MS)
 /* Within this time, op-node shows a block of any sequencer that runs. */
 #define LIMIT_WATCH_MS (PACE_USUAL_BLOCK_MS + 2 * PACE_ANSWER_MS)
+/* A new cluster's turn is as long as a watch. It may start only at the beginning, so that the next one sees its block.
+ */
+#define LIMIT_TURN_OPEN_MS (PACE_ANSWER_MS / 2)
 /* Another sequencer counts as running for this long after its last block, because its cluster may be failing over. */
 #define LIMIT_RIVAL_MS LIMIT_NO_BLOCK_MS
 

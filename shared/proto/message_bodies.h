@@ -289,6 +289,11 @@ enum health_reason {
     HEALTH_REASON_COUNT
 };
 
+/* Peers are told these bits, so a reason keeps its number. */
+#define HEALTH_BIT(reason) (UINT32_C(1) << (reason))
+#define HEALTH_BITS_BUILDER                                                                                            \
+    (HEALTH_BIT(HEALTH_BOOST_UNREACHABLE) | HEALTH_BIT(HEALTH_BOOST_PARTIAL) | HEALTH_BIT(HEALTH_BOOST_UNHEALTHY))
+
 enum node_tristate { NODE_NO, NODE_YES, NODE_DONT_KNOW };
 
 struct msg_health {
@@ -300,9 +305,7 @@ struct msg_health {
     uint32_t el_syncing;        /* enum node_tristate */
     uint32_t node_incarnation;  /* of the managed op-node; 0 when not managed */
     uint32_t is_full_check;     /* 0: only what a control call reports has changed */
-    uint32_t only_old_head;     /* HEALTH_UNSAFE_LAG is the only problem */
     uint32_t node_gone;         /* op-node refused or closed the connections of the last full check */
-    uint32_t el_useless;        /* while op-node sequences: its client does not answer, or has lost blocks */
     uint32_t failing;           /* all rules that fail, not only the first: a bit for each enum health_reason */
     uint64_t sequence;
     uint64_t checked_mono_ns;

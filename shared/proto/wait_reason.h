@@ -4,6 +4,12 @@
 
 #include "shared/proto/message_bodies.h"
 
+/* A reason not to act before that time. All zero: there is none. */
+struct wait {
+    enum wait_reason reason;
+    uint64_t until_ns;
+};
+
 struct wait_reason_words {
     const char *name;   /* in JSON: "safe_head" */
     const char *phrase; /* follows "waits for" */

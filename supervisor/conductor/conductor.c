@@ -1,35 +1,33 @@
-/* The conductor's entry points. After each event, the conductor decides what to do (decide.h) and does it. */
+/* The conductor's entry points. Each event goes to its observer. Then the conductor decides, acts, and publishes. */
 #include "supervisor/conductor/conductor.h"
 
 #include "shared/base/err.h"
 #include "shared/base/log.h"
-#include "shared/proto/ready_reason.h"
 #include "supervisor/conductor/conductor_internal.h"
 
 #include <stdlib.h>
-#include <string.h>
-
-/* More decisions than this after one event are an endless loop. */
-#define DECISIONS_MAX 8
-#define LOOK_AGAIN_NS (100 * MS_NS)
-#define STANDSTILL_NS (1000 * MS_NS)
 
 /* ---- life ---- */
+
+static int send_for_sequencer(void *ctx, enum proc_role to, enum msg_type type, uint64_t request_id, const void *body,
+                              int fd)
+{
+    struct conductor *c = ctx;
+    if (sequencer_lets_go(&c->sequencer)) /* op-node will ask whether it leads */
+        report_page(c);
+    return conductor_send(c, to, type, request_id, body, fd);
+}
 
 struct conductor *conductor_new(const struct options *opts, const struct conductor_io *io, uint64_t now_ns)
 {
     struct conductor *c = calloc(1, sizeof *c);
     if (c == NULL)
         return NULL;
-    c->opts = opts;
     c->io = *io;
-    c->now_ns = c->wake_ns = now_ns;
-    c->next_request_id = 1;
-    c->operators.pause = opts->paused ? PAUSE_ASKED : PAUSE_NONE;
-    c->sequencer.state = opts->node_argv == NULL && !opts->raft_witness ? SEQUENCER_UNKNOWN : SEQUENCER_DOWN;
-    c->node.was_idle = conductor_manages_node(c); /* a managed op-node starts with its sequencer stopped */
-    c->lead.since_ns = c->lead.leaderless_ns = c->rpcd.down_ns = now_ns;
-    c->report.record_due_ns = now_ns;
+    facts_init(&c->facts, opts, now_ns);
+    c->sequencer.facts = &c->facts;
+    c->sequencer.port = (struct sequencer_port){c, send_for_sequencer, news_take_outcome};
+    c->wait.until_ns = c->report.record_due_ns = now_ns;
     c->report.last.healthy = 1; /* like the Go op-conductor: not leader, healthy, not active */
     return c;
 }
@@ -42,7 +40,7 @@ void conductor_free(struct conductor *c)
 void conductor_set_page(struct conductor *c, enum proc_role role, const struct page_reader *reader)
 {
     if (role == ROLE_CONSENSUS)
-        c->page = reader;
+        c->facts.cluster.page = reader;
 }
 
 const struct page_supervisor *conductor_page(const struct conductor *c)
@@ -50,124 +48,47 @@ const struct page_supervisor *conductor_page(const struct conductor *c)
     return &c->status;
 }
 
-bool conductor_manages_node(const struct conductor *c)
+const struct msg_leadership *conductor_leadership(const struct conductor *c)
 {
-    return c->opts->node_argv != NULL;
+    return &c->facts.cluster.last;
 }
 
-int conductor_send(struct conductor *c, enum proc_role to, enum msg_type type, uint64_t request_id, const void *body,
-                   int fd)
-{
-    return c->io.send(c->io.ctx, to, type, request_id, body, fd);
-}
+/* ---- around each event ---- */
 
-/* ---- consensus's page ---- */
-
-void conductor_refresh_view(struct conductor *c)
+static void take_time(struct conductor *c, uint64_t now_ns)
 {
-    bool had_head = c->view.head_valid;
-    struct block_id before = c->view.head;
-    const struct chain_id chain = c->view.chain;
-    c->view_valid = c->page != NULL && page_read(c->page, &c->view, sizeof c->view) == 0;
-    if (!c->view_valid)
-        memset(&c->view, 0, sizeof c->view);
-    /* A foreign op-node stays so while consensus is down, or has not applied its log again. */
-    if (c->head_moved_ns != 0 && !c->view.head_valid && !chain_id_is_known(&c->view.chain))
-        c->view.chain = chain;
-    /* Shared memory may hold garbage if consensus crashed: cap the count and terminate every string. */
-    if (c->view.server_count > CLUSTER_SERVERS_MAX)
-        c->view.server_count = CLUSTER_SERVERS_MAX;
-    for (unsigned i = 0; i < CLUSTER_SERVERS_MAX; i++) {
-        c->view.servers[i].id[SERVER_ID_SIZE - 1] = '\0';
-        c->view.servers[i].addr[SERVER_ADDR_SIZE - 1] = '\0';
-    }
-    rival_look_at_members(c);
-    if (!c->view.head_valid)
+    uint64_t passed_ns = facts_take_time(&c->facts, now_ns, c->io.wall_ms(c->io.ctx));
+    if (passed_ns == 0)
         return;
-    if (!had_head || !block_id_equal(&before, &c->view.head))
-        c->progress_ns = c->head_moved_ns = c->now_ns;
-    if (had_head && c->view.head.number < before.number) /* who failed on the old head may do well on this one */
-        c->choices.bad_leaders.count = 0;
-    c->lead.last.head_valid = 1;
-    c->lead.last.head = c->view.head;
+    LOG_WARN("The supervisor stood still", LOG_U("ms", passed_ns / MS_NS));
+    contacts_note_standstill(&c->contacts, passed_ns);
+    tenure_allow(&c->tenure, now_ns);
+    sequencer_on_standstill(&c->sequencer, passed_ns);
 }
 
-const struct page_server *conductor_next_other(const struct conductor *c, const struct page_server *s)
+static void look(struct conductor *c)
 {
-    const struct page_server *end = c->view.servers + c->view.server_count;
-    for (s = s == NULL ? c->view.servers : s + 1; s < end; s++)
-        if (strcmp(s->id, c->opts->server_id) != 0)
-            return s;
-    return NULL;
+    facts_read_page(&c->facts);
+    fence_look_at_members(&c->fence, &c->facts);
 }
 
-const struct page_server *conductor_find_member(const struct conductor *c, const char *id)
+static void tell_clock(struct conductor *c)
 {
-    for (unsigned i = 0; i < c->view.server_count; i++)
-        if (strcmp(c->view.servers[i].id, id) == 0)
-            return &c->view.servers[i];
-    return NULL;
+    struct facts *f = &c->facts;
+    const struct msg_clock m = {.is_trusted = !f->clock.is_wrong, .offset_ms = f->clock.offset_ms};
+    if (f->healthd_up && f->cluster.view_valid && !f->clock.healthd_knows &&
+        conductor_send(c, ROLE_HEALTHD, MSG_CLOCK, 0, &m, -1) == 0)
+        clock_note_told(&f->clock, f->now_ns);
 }
 
-/* ---- decisions ---- */
-
-/* Returns whether another decision may follow. */
-static bool carry_out(struct conductor *c, const struct decide_input *in, const struct decide_output *out,
-                      const struct msg_transfer *target)
-{
-    if (out->action != DECIDE_NOTHING) {
-        events_note_decision(c, in, out, target->target_id);
-        LOG_DEBUG("decided", LOG_U("action", out->action), LOG_S("why", out->why), LOG_U("term", c->lead.last.term));
-    }
-    switch (out->action) {
-    case DECIDE_START:
-    case DECIDE_ADOPT:
-        work_begin(c, EVENT_WANT_START, &(struct work){.is_adoption = out->action == DECIDE_ADOPT});
-        return true;
-    case DECIDE_RESTART:
-        work_begin(c, EVENT_WANT_RESTART, &(struct work){.is_on_own_head = true});
-        return true;
-    case DECIDE_STOP:
-        work_begin(c, EVENT_WANT_STOP, &(struct work){0});
-        return true;
-    case DECIDE_TRANSFER:
-        LOG_WARN("handing leadership over", LOG_S("server", c->opts->server_id), LOG_S("to", target->target_id),
-                 LOG_S("reason", out->why), LOG_S("state", ready_reason_words(in->reason)->sentence));
-        handover_begin(c, target, 0, 0);
-        return true;
-    case DECIDE_PERMIT:
-        permit_grant(c, c->node.health.checked_mono_ns);
-        return c->permit.state == PERMIT_HELD;
-    default:
-        return false;
-    }
-}
-
-/* Decides and acts until there is nothing left to do, then publishes the new state. */
 static void run(struct conductor *c)
 {
-    struct decide_output out;
-    struct decide_input in;
-    struct msg_transfer target;
-    unsigned decisions = 0;
-    bool more;
-    clock_check(c);
-    place_update(&c->place, &c->node.health, &c->view, c->now_ns);
-    work_on_time(c);
-    events_record_changes(c);
+    tell_clock(c);
+    facts_update_place(&c->facts);
     operator_on_time(c);
-    leave_on_time(c);
-    feed_on_time(c);
-    operator_pause_beside_rival(c);
-    do {
-        decide_gather_input(c, &in, &target);
-        out = decide_next(&in);
-        more = carry_out(c, &in, &out, &target);
-    } while (more && ++decisions < DECISIONS_MAX);
-    if (c->permit.state == PERMIT_HELD)
-        c->permit.held_ns = c->now_ns;
-    /* Try again soon if there were too many decisions, or if the permit could not be granted. */
-    c->wake_ns = more || out.action == DECIDE_PERMIT ? c->now_ns + LOOK_AGAIN_NS : out.wake_ns;
+    sequencer_on_time(&c->sequencer);
+    events_record_changes(c);
+    carry_out_decisions(c);
     report_page(c);
     report_record(c);
     events_record_changes(c);
@@ -175,40 +96,35 @@ static void run(struct conductor *c)
 
 /* ---- events ---- */
 
-/* This process wakes up several times a second. After a longer gap, it was stopped or starved of CPU, and the messages
- * of its workers still wait in their channels. So the gap does not count towards deadlines: otherwise, the workers
- * would seem to be late. */
-static void enter(struct conductor *c, uint64_t now_ns)
+static void on_leadership(struct conductor *c, const struct msg_leadership *m)
 {
-    uint64_t passed_ns = now_ns - c->now_ns;
-    if (passed_ns > STANDSTILL_NS) {
-        LOG_WARN("The supervisor stood still", LOG_U("ms", passed_ns / MS_NS));
-        c->node.verdict_ns += passed_ns;
-        c->progress_ns += passed_ns;
-        c->work.deadline_ns += passed_ns;
-        if (c->rpcd.down_ns != 0)
-            c->rpcd.down_ns += passed_ns;
-        contact_note_standstill(c, passed_ns);
-    }
-    c->now_ns = now_ns;
+    news_take_leadership(c, cluster_take_leadership(&c->facts.cluster, m, c->facts.now_ns));
+    if (m->fresh_bootstrap != 0 && c->facts.orders.resumed_ns != 0)
+        (void)conductor_send(c, ROLE_CONSENSUS, MSG_RELEASE_HOLD, 0, &(struct msg_empty){0}, -1);
+}
+
+static void on_head_event(struct conductor *c, const struct msg_head_event *m)
+{
+    events_note_head(c, m);
+    if (m->kind == HEAD_REWOUND)
+        tenure_note_rewind(&c->tenure, c->facts.now_ns);
+    sequencer_on_head_event(&c->sequencer, m);
 }
 
 int conductor_on_message(struct conductor *c, uint64_t now_ns, struct chan_msg *msg)
 {
     int rc = 0;
-    enter(c, now_ns);
-    conductor_refresh_view(c);
+    take_time(c, now_ns);
+    look(c);
     switch (msg->type) {
     case MSG_LEADERSHIP:
-        leadership_on_message(c, msg->body);
+        on_leadership(c, msg->body);
         break;
     case MSG_EXPORT_RESULT:
-        if (!feed_on_export_result(c, msg))
-            start_on_export_result(c, msg);
+        sequencer_on_export_result(&c->sequencer, msg);
         break;
     case MSG_HEAD_EVENT:
-        events_note_head(c, msg->body);
-        permit_on_head_event(c, msg->body);
+        on_head_event(c, msg->body);
         break;
     case MSG_REPAIR:
         events_note_repair(c, msg->body);
@@ -217,14 +133,17 @@ int conductor_on_message(struct conductor *c, uint64_t now_ns, struct chan_msg *
         c->question = *(const struct msg_question *)msg->body;
         (void)conductor_send(c, ROLE_HEALTHD, MSG_HEALTH_QUESTION, 0, &c->question, -1);
         break;
+    case MSG_LAST_BLOCK_DONE:
+        sequencer_on_last_block(&c->sequencer, msg->body);
+        break;
     case MSG_TRANSFER_RESULT:
-        handover_on_transfer_result(c, msg);
+        sequencer_on_transfer_result(&c->sequencer, msg);
         break;
     case MSG_HEALTH:
-        op_node_on_health(c, msg->body);
+        news_take_health(c, msg->body);
         break;
     case MSG_NODE_RESULT:
-        work_on_node_result(c, msg);
+        news_take_node_result(c, msg);
         break;
     case MSG_ADMIN:
         operator_on_message(c, msg);
@@ -239,100 +158,94 @@ int conductor_on_message(struct conductor *c, uint64_t now_ns, struct chan_msg *
     return rc;
 }
 
+static void tell_process(struct conductor *c)
+{
+    const struct op_node *n = &c->facts.node;
+    const struct msg_node_event body = {.up = n->sequencer != SEQUENCER_DOWN, .node_incarnation = n->incarnation};
+    if (n->is_managed)
+        (void)conductor_send(c, ROLE_HEALTHD, MSG_NODE_EVENT, 0, &body, -1);
+}
+
 static void on_consensus_worker(struct conductor *c, bool up)
 {
-    const struct work_result ended = {.rc = OC_ECLOSED, .text = "the consensus worker ended during the transfer"};
-    c->consensus_up = up;
-    c->lead.leaderless_ns = c->now_ns;
-    if (up)
-        return;
-    work_handle(c, EVENT_CONSENSUS_DOWN, &ended);
-    leadership_on_consensus_down(c);
+    const struct leadership_news news = cluster_take_worker(&c->facts.cluster, up, c->facts.now_ns);
+    if (!up)
+        sequencer_on_event(&c->sequencer, EVENT_CONSENSUS_DOWN);
+    news_take_leadership(c, news);
 }
 
 static void on_healthd_worker(struct conductor *c, bool up)
 {
-    c->healthd_up = up;
-    clock_on_healthd(c);
-    if (up) {
-        op_node_tell_healthd(c);
-        if (c->question.l1_news != 0)
-            (void)conductor_send(c, ROLE_HEALTHD, MSG_HEALTH_QUESTION, 0, &c->question, -1);
+    facts_take_healthd(&c->facts, up);
+    if (!up) {
+        sequencer_on_event(&c->sequencer, EVENT_HEALTHD_DOWN);
         return;
     }
-    /* The next healthd counts from zero, so it could not show that L1 has changed since op-node went back. */
-    c->node.health.left_count = 0;
-    c->place.went_back = c->place.went_back_from = (struct block_id){0};
-    if (c->node.health.facts.endpoint_state != L1_ENDPOINT_NONE)
-        c->node.health.facts.endpoint_state = L1_ENDPOINT_SILENT;
-    /* The last health check still counts for a while (readiness_expires_ns), but the sequencer may start or stop. */
-    work_on_event(c, EVENT_HEALTHD_DOWN);
-    work_learn(c, NEWS_SILENCE);
+    tell_process(c);
+    if (c->question.l1_news != 0)
+        (void)conductor_send(c, ROLE_HEALTHD, MSG_HEALTH_QUESTION, 0, &c->question, -1);
 }
 
 void conductor_on_worker(struct conductor *c, uint64_t now_ns, enum proc_role role, bool up)
 {
-    enter(c, now_ns);
-    conductor_refresh_view(c);
-    if (role == ROLE_CONSENSUS && up != c->consensus_up)
+    take_time(c, now_ns);
+    look(c);
+    if (role == ROLE_CONSENSUS && up != c->facts.cluster.is_up)
         on_consensus_worker(c, up);
-    else if (role == ROLE_HEALTHD && up != c->healthd_up)
+    else if (role == ROLE_HEALTHD && up != c->facts.healthd_up)
         on_healthd_worker(c, up);
     else if (role == ROLE_RPCD)
-        rpcd_health_note(&c->rpcd, up, now_ns);
+        rpcd_health_note(&c->facts.rpcd, up, now_ns);
     c->report.record_due_ns = now_ns;
     run(c);
 }
 
 void conductor_on_node(struct conductor *c, uint64_t now_ns, bool up, uint32_t incarnation)
 {
-    enter(c, now_ns);
-    conductor_refresh_view(c);
-    op_node_on_process(c, up, incarnation);
+    take_time(c, now_ns);
+    look(c);
+    op_node_take_process(&c->facts.node, up, incarnation);
+    tell_process(c);
+    sequencer_on_process(&c->sequencer, up);
     run(c);
 }
 
-static uint64_t sooner(uint64_t a_ns, uint64_t b_ns)
+static uint64_t find_wake_ns(const struct conductor *c)
 {
-    return a_ns < b_ns ? a_ns : b_ns;
+    return limit_shorter(limit_shorter(c->wait.until_ns, c->report.record_due_ns), sequencer_wake_ns(&c->sequencer));
 }
 
 uint64_t conductor_tick(struct conductor *c, uint64_t now_ns)
 {
-    enter(c, now_ns);
-    if (now_ns >= c->report.record_due_ns || now_ns >= c->wake_ns || now_ns >= work_wake_ns(c) ||
-        c->sequencer.work == WORK_SUCCESSOR) {
-        conductor_refresh_view(c);
+    bool is_due = now_ns >= find_wake_ns(c) || c->sequencer.step == WORK_SUCCESSOR;
+    take_time(c, now_ns);
+    if (is_due) {
+        look(c);
         run(c);
     }
-    uint64_t wake_ns = sooner(sooner(c->wake_ns, c->report.record_due_ns), work_wake_ns(c));
-    uint64_t expires_ns = readiness_expires_ns(c);
-    return expires_ns > now_ns ? sooner(expires_ns, wake_ns) : wake_ns;
+    return find_wake_ns(c);
 }
 
 void conductor_begin_shutdown(struct conductor *c, uint64_t now_ns)
 {
-    enter(c, now_ns);
-    conductor_refresh_view(c);
-    if (c->is_shutting_down) {
-        work_on_event(c, EVENT_NOT_NEEDED);
+    struct facts *f = &c->facts;
+    take_time(c, now_ns);
+    look(c);
+    if (f->orders.is_shutting_down) {
+        sequencer_on_event(&c->sequencer, EVENT_NOT_NEEDED);
         return;
     }
-    LOG_INFO("stopping OpConductor", LOG_S("server", c->opts->server_id), LOG_B("leader", leadership_is_ours(c)));
-    c->is_shutting_down = true;
+    LOG_INFO("stopping OpConductor", LOG_S("server", f->opts->server_id),
+             LOG_B("leader", cluster_is_led_here(&f->cluster)));
+    f->orders.is_shutting_down = true;
     report_page(c); /* before op-node is told to stop: see status_answers_leader() */
     /* Until consensus has run, op-node may as well be of another chain, or the leader's. */
-    if (c->operators.pause != PAUSE_NONE || c->operators.stopped || !c->lead.is_told) {
-        work_on_event(c, EVENT_CANCEL);
+    if (facts_is_left_alone(f) || !f->cluster.is_told) {
+        sequencer_on_event(&c->sequencer, EVENT_CANCEL);
         c->io.stop_finished(c->io.ctx);
         return;
     }
-    handover_begin_to_best(c, 0, 0);
+    carry_out_leaving(c, 0, 0);
     report_page(c);
     report_record(c);
-}
-
-const struct msg_leadership *conductor_leadership(const struct conductor *c)
-{
-    return &c->lead.last;
 }

@@ -2,13 +2,11 @@
 #include "supervisor/conductor/conductor_internal.h"
 
 #include "shared/base/log.h"
+#include "supervisor/conductor/decide/fitness.h"
+#include "supervisor/conductor/decide/readiness.h"
 
 #include <stdio.h>
 #include <string.h>
-
-#define RECORD_INTERVAL_NS (200 * MS_NS)
-/* So many blocks may be on their way to op-node. To catch up with more could cost a slot. */
-#define PRIORITY_LAG_MAX_BLOCKS 2
 
 /* The eight states of the Go op-conductor, and their names in its log. */
 static unsigned find_state(const struct page_supervisor *s, char *ret_text, size_t size)
@@ -27,27 +25,29 @@ static void note_state(struct conductor *c)
     unsigned now = find_state(&c->status, now_text, sizeof now_text);
     if (now == before)
         return;
-    LOG_INFO("state changed", LOG_S("server", c->opts->server_id), LOG_S("prev_state", before_text),
+    LOG_INFO("state changed", LOG_S("server", c->facts.opts->server_id), LOG_S("prev_state", before_text),
              LOG_S("new_state", now_text));
     c->status.state_changes_total[now]++;
 }
 
 void report_page(struct conductor *c)
 {
+    const struct facts *f = &c->facts;
+    const struct situation situation = conductor_situation(c);
     struct page_supervisor *s = &c->status;
-    s->paused = c->operators.pause != PAUSE_NONE;
-    s->stopped = c->operators.stopped;
-    s->overridden = c->operators.overridden;
-    s->node_managed = conductor_manages_node(c);
-    s->shutting_down = c->is_shutting_down;
-    s->lets_go = (c->sequencer.work == WORK_STOP || c->sequencer.work == WORK_STOP_FIRST) && leadership_is_ours(c) &&
-                 c->permit.state != PERMIT_HELD;
-    s->leader = leadership_is_ours(c);
+    s->paused = f->orders.pause != PAUSE_NONE;
+    s->stopped = f->orders.stopped;
+    s->overridden = f->orders.overridden;
+    s->node_managed = f->node.is_managed;
+    s->shutting_down = f->orders.is_shutting_down;
+    s->lets_go = sequencer_lets_go(&c->sequencer);
+    s->leader = cluster_is_led_here(&f->cluster);
     /* Like in the Go op-conductor, op-node counts as healthy before its first check, but not after it has exited. */
     s->healthy =
-        c->node.is_checked ? c->node.is_healthy : c->node.incarnation == 0 || c->sequencer.state != SEQUENCER_DOWN;
-    s->active = sequencer_as_told(c->sequencer.state);
-    s->ready_reason = readiness_for_people(c);
+        f->node.is_checked ? f->node.is_healthy : f->node.incarnation == 0 || f->node.sequencer != SEQUENCER_DOWN;
+    s->active = sequencer_as_told(f->node.sequencer);
+    s->ready_reason = readiness_for_people(&situation);
+    s->wait_reason = c->wait.reason;
     if (memcmp(s, &c->report.last, sizeof *s) == 0)
         return;
     note_state(c);
@@ -57,26 +57,28 @@ void report_page(struct conductor *c)
 
 void report_record(struct conductor *c)
 {
+    const struct facts *f = &c->facts;
+    const struct situation situation = conductor_situation(c);
+    const uint64_t interval_ns = PACE_REPORT_MS * MS_NS;
     struct msg_self_record r = {
-        .reason = readiness_for_peers(c),
-        .paused = c->operators.pause != PAUSE_NONE,
-        .sequencing = c->sequencer.state == SEQUENCER_RUNS,
-        .health_unknown = c->now_ns >= readiness_expires_ns(c),
-        .unsafe_head = c->node.health.unsafe_head,
+        .reason = readiness_for_peers(&situation),
+        .paused = f->orders.pause != PAUSE_NONE,
+        .sequencing = f->node.sequencer == SEQUENCER_RUNS,
+        .health_unknown = f->now_ns >= facts_verdict_ends_ns(f),
+        .unsafe_head = f->node.health.unsafe_head,
         .wall_ms = c->report.record.wall_ms,
-        .unsafe_origin = c->node.health.unsafe_origin,
-        .safe_head = c->node.health.safe_head,
+        .unsafe_origin = f->node.health.unsafe_origin,
+        .safe_head = f->node.health.safe_head,
     };
-    place_report(&c->place, &c->node.health, &r);
-    if (r.reason == READY_OK && c->node.lag_blocks <= PRIORITY_LAG_MAX_BLOCKS)
-        r.priority = c->opts->raft_priority;
-    if (c->now_ns < c->report.record_due_ns && memcmp(&r, &c->report.record, sizeof r) == 0)
+    place_report(&f->place, &f->node.health, &r);
+    fitness_report(&situation, &r);
+    if (f->now_ns < c->report.record_due_ns && memcmp(&r, &c->report.record, sizeof r) == 0)
         return;
     /* Consensus is pinged at multiples of this interval, too, so it wakes up only once for both. */
-    c->report.record_due_ns = c->now_ns - c->now_ns % RECORD_INTERVAL_NS + RECORD_INTERVAL_NS;
-    if (!c->consensus_up)
+    c->report.record_due_ns = f->now_ns - f->now_ns % interval_ns + interval_ns;
+    if (!f->cluster.is_up)
         return;
-    r.wall_ms = c->io.wall_ms(c->io.ctx);
+    r.wall_ms = f->wall_ms;
     c->report.record = r;
     (void)conductor_send(c, ROLE_CONSENSUS, MSG_SELF_RECORD, 0, &r, -1);
 }

@@ -1,18 +1,19 @@
 #include "supervisor/conductor/record_events.h"
 
-#include "shared/base/err.h"
+#include "shared/base/log.h"
 #include "shared/proto/ready_reason.h"
 #include "supervisor/conductor/conductor_internal.h"
+#include "supervisor/conductor/decide/readiness.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
-void events_put(struct conductor *c, struct event_record *r)
+static void events_put(struct conductor *c, struct event_record *r)
 {
-    r->term = c->lead.last.term;
+    r->term = c->facts.cluster.last.term;
     if (c->io.record != NULL)
-        c->io.record(c->io.ctx, c->now_ns, r);
+        c->io.record(c->io.ctx, c->facts.now_ns, r);
 }
 
 /* ---- what changed ---- */
@@ -27,28 +28,30 @@ static bool has_changed(struct conductor *c, enum event_kind kind, uint64_t stat
 
 static void record_leadership(struct conductor *c)
 {
-    bool is_ours = leadership_is_ours(c);
-    const char *id = is_ours ? c->opts->server_id : c->lead.last.leader_id;
-    bool elected = !is_ours && strcmp(id, c->opts->server_id) == 0;
+    const struct facts *f = &c->facts;
+    bool is_ours = cluster_is_led_here(&f->cluster);
+    const char *id = is_ours ? f->opts->server_id : f->cluster.last.leader_id;
+    bool elected = !is_ours && strcmp(id, f->opts->server_id) == 0;
     bool is_other = strcmp(c->events.leader_id, id) != 0;
     /* Without a leader, do not record every new term. */
-    if (!has_changed(c, RECORDED_LEADERSHIP, *id != '\0' ? c->lead.last.term * 2 + is_ours : 0) && !is_other)
+    if (!has_changed(c, RECORDED_LEADERSHIP, *id != '\0' ? f->cluster.last.term * 2 + is_ours : 0) && !is_other)
         return;
     event_copy_text(c->events.leader_id, sizeof c->events.leader_id, id);
     struct event_record r = event_record_make(RECORDED_LEADERSHIP, id,
-                                              !c->consensus_up ? "consensus is down"
-                                              : elected        ? "elected, not ready yet"
-                                                               : "");
+                                              !f->cluster.is_up ? "consensus is down"
+                                              : elected         ? "elected, not ready yet"
+                                                                : "");
     r.code = is_ours;
-    r.head = c->lead.last.head;
+    r.head = f->cluster.last.head;
     events_put(c, &r);
 }
 
 static void record_health(struct conductor *c)
 {
-    const struct msg_health *h = &c->node.health;
-    bool is_healthy = c->node.is_healthy;
-    uint64_t state = !c->node.is_checked ? 0 : is_healthy ? 1 : 2 + h->reason;
+    const struct facts *f = &c->facts;
+    const struct msg_health *h = &f->node.health;
+    bool is_healthy = f->node.is_healthy;
+    uint64_t state = !f->node.is_checked ? 0 : is_healthy ? 1 : 2 + h->reason;
     if (!has_changed(c, RECORDED_HEALTH, state) || state == 0)
         return;
     struct event_record r =
@@ -62,9 +65,11 @@ static void record_health(struct conductor *c)
 
 static void record_node(struct conductor *c)
 {
-    bool is_known = c->events.told[RECORDED_SEQ_SEEN] != 0, has_permit = c->permit.state == PERMIT_HELD;
-    enum node_tristate active = sequencer_as_told(c->sequencer.state);
-    enum ready_reason ready = readiness_for_people(c);
+    const struct facts *f = &c->facts;
+    const struct situation situation = conductor_situation(c);
+    bool is_known = c->events.told[RECORDED_SEQ_SEEN] != 0, has_permit = situation.doing.has_permit;
+    enum node_tristate active = sequencer_as_told(f->node.sequencer);
+    enum ready_reason ready = readiness_for_people(&situation);
     struct event_record r;
     if (has_changed(c, RECORDED_READY, (uint64_t)ready + 1)) {
         r = event_record_make(RECORDED_READY, "", ready_reason_words(ready)->sentence);
@@ -76,35 +81,79 @@ static void record_node(struct conductor *c)
         (is_known || active == NODE_YES)) {
         r = event_record_make(RECORDED_SEQ_SEEN, "", "");
         r.code = active == NODE_YES;
-        r.head = c->node.health.unsafe_head;
+        r.head = f->node.health.unsafe_head;
         events_put(c, &r);
     }
     if (has_changed(c, RECORDED_PERMIT, has_permit)) {
         r = event_record_make(RECORDED_PERMIT, "", "");
         r.code = has_permit;
         if (has_permit)
-            r.head = c->lead.last.head;
+            r.head = f->cluster.last.head;
         events_put(c, &r);
     }
 }
 
 static void record_membership(struct conductor *c)
 {
+    const struct facts *f = &c->facts;
     char list[CLUSTER_SERVERS_MAX * (SERVER_ID_SIZE + 16)] = "";
     size_t used = 0;
-    if (!c->view_valid || !has_changed(c, RECORDED_MEMBERSHIP, c->view.membership_version))
+    if (!f->cluster.view_valid || !has_changed(c, RECORDED_MEMBERSHIP, f->cluster.view.membership_version))
         return;
-    for (unsigned i = 0; i < c->view.server_count; i++) {
-        const struct page_server *s = &c->view.servers[i];
+    for (unsigned i = 0; i < f->cluster.view.server_count; i++) {
+        const struct page_server *s = &f->cluster.view.servers[i];
         int n = snprintf(list + used, sizeof list - used, "%s%s %s", i > 0 ? ", " : "", s->id,
                          s->suffrage == SUFFRAGE_VOTER ? "voter" : "standby");
 
         used += n > 0 ? (size_t)n : 0;
     }
     struct event_record r = event_record_make(RECORDED_MEMBERSHIP, "", "");
-    r.count = c->view.membership_version;
+    r.count = f->cluster.view.membership_version;
     event_copy_text(r.detail, sizeof r.detail, list);
     events_put(c, &r);
+}
+
+static void record_contacts(struct conductor *c)
+{
+    struct contact_news news[CLUSTER_SERVERS_MAX];
+    unsigned count = contacts_check(&c->contacts, &c->facts.cluster, c->facts.now_ns, news);
+    for (const struct contact_news *n = news; n < news + count; n++) {
+        struct event_record r = event_record_make(RECORDED_CONTACT, n->member->id, "");
+        const struct log_attr peer = LOG_S("peer", n->member->id), address = LOG_S("address", n->member->addr);
+        r.code = !n->is_silent;
+        r.duration_us = n->silence_ns / 1000;
+        events_put(c, &r);
+        if (n->is_silent)
+            LOG_WARN("Lost contact with another conductor", peer, address, LOG_U("silent_ms", n->silence_ns / MS_NS));
+        else
+            LOG_INFO("Back in contact with another conductor", peer, address,
+                     LOG_U("silent_ms", n->silence_ns / MS_NS));
+    }
+}
+
+static void log_clock(struct conductor *c)
+{
+    const struct clock_check *clock = &c->facts.clock;
+    if (clock->stays_wrong == c->events.is_clock_wrong)
+        return;
+    c->events.is_clock_wrong = clock->stays_wrong;
+    if (!clock->stays_wrong)
+        LOG_INFO("This machine's clock agrees with its peers again");
+    else
+        LOG_WARN("This machine's clock disagrees with its peers. Until it is corrected, health checks ignore the age "
+                 "of blocks",
+                 LOG_I("ahead_ms", clock->offset_ms));
+}
+
+/* An operator who has just resumed this node expects blocks. */
+static void log_turn(struct conductor *c)
+{
+    bool waits = c->wait.reason == WAIT_TURN;
+    if (waits && !c->events.waits_for_turn)
+        LOG_INFO("The sequencer starts later, in case other servers have also formed a new cluster",
+                 LOG_U("seconds",
+                       (c->wait.until_ns - limit_shorter(c->facts.now_ns, c->wait.until_ns)) / (1000 * MS_NS) + 1));
+    c->events.waits_for_turn = waits;
 }
 
 void events_note_repair(struct conductor *c, const struct msg_repair *m)
@@ -119,33 +168,37 @@ void events_record_changes(struct conductor *c)
 {
     record_leadership(c);
     record_membership(c);
-    contact_check(c);
+    record_contacts(c);
+    log_clock(c);
+    log_turn(c);
     record_health(c);
     record_node(c);
 }
 
 /* ---- decisions ---- */
 
-static void describe_inputs(const struct decide_input *in, char *buf, size_t size)
+static void describe_inputs(const struct conductor *c, const struct decide_input *in, char *buf, size_t size)
 {
-    static const char *const standings[STANDING_COUNT] = {"outsider", "follower", "deposed",
-                                                          "cut-off",  "leader",   "named"};
-    static const char *const orders[ORDER_COUNT] = {"sequence", "pause", "new-cluster", "shutdown"};
+    static const char *const standings[STANDING_COUNT] = {"outsider", "follower", "deposed", "cut-off", "leader"};
+    static const char *const orders[ORDER_COUNT] = {"sequence", "pause", "shutdown"};
     static const char *const sequencers[SEQUENCER_STATE_COUNT] = {"down", "idle", "unknown", "may-run", "runs"};
-    static const char *const works[WORK_COUNT] = {"none",       "export",   "start",    "stop",
-                                                  "stop-first", "transfer", "successor"};
+    static const char *const works[WORK_COUNT] = {"none",       "export",     "start",    "stop",
+                                                  "last-block", "stop-first", "transfer", "successor"};
     static const char *const permits[DECIDE_PERMIT_COUNT] = {"none", "earned", "given"};
-    static const char *const targets[CHOOSE_CLASS_COUNT] = {"none", "last", "fallback", "ready"};
+    const struct situation s = conductor_situation(c);
+    uint64_t block_ns = c->facts.progress.block_ns;
 
     snprintf(buf, size,
-             "leadership=%s order=%s sequencer=%s ready=\"%s\" work=%s permit=%s target=%s start-failures=%u%s",
+             "leadership=%s order=%s sequencer=%s ready=\"%s\" work=%s permit=%s last-block-ms=%" PRIu64
+             " start-failures=%u%s",
              standings[in->standing], orders[in->order], sequencers[in->sequencer],
-             ready_reason_words(in->reason)->sentence, works[in->work], permits[in->permit], targets[in->target],
-             in->start_failures, in->healthd_up ? "" : " healthd=down");
+             ready_reason_words(readiness_of_node(&s))->sentence, works[c->sequencer.step], permits[in->permit],
+             block_ns != 0 ? (in->now_ns - block_ns) / MS_NS : 0, c->sequencer.start.failures,
+             in->may_command ? "" : " healthd=down");
 }
 
 void events_note_decision(struct conductor *c, const struct decide_input *in, const struct decide_output *out,
-                          const char *target)
+                          const struct page_server *heir)
 {
     static const char *const names[DECIDE_ACTION_COUNT] = {
         [DECIDE_NOTHING] = "none",
@@ -158,20 +211,20 @@ void events_note_decision(struct conductor *c, const struct decide_input *in, co
     };
     struct event_record r = event_record_make(RECORDED_DECISION, names[out->action], out->why);
 
-    describe_inputs(in, r.detail, sizeof r.detail);
-    if (out->action == DECIDE_TRANSFER) {
+    describe_inputs(c, in, r.detail, sizeof r.detail);
+    if (heir != NULL) {
         size_t len = strlen(r.subject);
-        snprintf(r.subject + len, sizeof r.subject - len, " to %.*s", (int)(sizeof r.subject - 16), target);
+        snprintf(r.subject + len, sizeof r.subject - len, " to %.*s", (int)(sizeof r.subject - 16), heir->id);
     }
-    r.head = c->lead.last.head;
+    r.head = c->facts.cluster.last.head;
     events_put(c, &r);
 }
 
 /* ---- operations ---- */
 
-static const char *describe_origin(const struct conductor *c)
+static const char *describe_origin(const struct conductor *c, uint32_t asked_verb)
 {
-    switch (c->work.asked_verb) {
+    switch (asked_verb) {
     case ADMIN_TRANSFER:
     case ADMIN_TRANSFER_TO:
         return "an operator's transfer";
@@ -181,16 +234,24 @@ static const char *describe_origin(const struct conductor *c)
     case ADMIN_STOP:
         return "an operator stops the conductor";
     default:
-        return c->is_shutting_down ? "op-conductor is shutting down" : "decided here";
+        return c->facts.orders.is_shutting_down ? "op-conductor is shutting down" : "decided here";
     }
 }
 
-void events_note_sequencer(struct conductor *c, enum event_kind kind, const struct msg_node_result *res,
-                           const char *err)
+static struct event_record make_outcome(const struct conductor *c, enum event_kind kind, const char *subject,
+                                        const struct outcome *o)
 {
-    struct event_record r = event_record_make(kind, "", err != NULL ? err : "");
-    r.duration_us = (c->now_ns - c->work.begun_ns) / 1000;
-    r.code = err != NULL ? (res != NULL && res->rc != NODE_OK ? (int32_t)res->rc : -1) : 0;
+    struct event_record r = event_record_make(kind, subject, o->text);
+    r.code = o->rc;
+    r.duration_us = (c->facts.now_ns - o->work->begun_ns) / 1000;
+    return r;
+}
+
+void events_note_sequencer(struct conductor *c, enum event_kind kind, const struct outcome *o)
+{
+    const struct msg_node_result *res = o->node;
+    struct event_record r = make_outcome(c, kind, "", o);
+    r.code = o->has_failed ? (res != NULL && res->rc != NODE_OK ? (int32_t)res->rc : -1) : 0;
     if (res != NULL) {
         r.head = res->head;
         r.count = res->posted_count;
@@ -200,22 +261,17 @@ void events_note_sequencer(struct conductor *c, enum event_kind kind, const stru
     events_put(c, &r);
 }
 
-void events_note_transfer(struct conductor *c, int rc, const char *text)
+void events_note_transfer(struct conductor *c, const struct outcome *o)
 {
-    const char *id = c->work.target.target_id;
-    struct event_record r = event_record_make(RECORDED_TRANSFER, *id != '\0' ? id : "the most up-to-date voter", text);
-    r.code = rc;
-    r.duration_us = (c->now_ns - c->work.begun_ns) / 1000;
-    event_copy_text(r.detail, sizeof r.detail, describe_origin(c));
+    const char *id = o->work->handover.target.target_id;
+    struct event_record r = make_outcome(c, RECORDED_TRANSFER, *id != '\0' ? id : "the most up-to-date voter", o);
+    event_copy_text(r.detail, sizeof r.detail, describe_origin(c, o->work->handover.asked_verb));
     events_put(c, &r);
 }
 
-void events_note_successor(struct conductor *c, bool seen)
+void events_note_successor(struct conductor *c, const struct outcome *o)
 {
-    struct event_record r = event_record_make(RECORDED_TAKEN_OVER, c->work.target.target_id,
-                                              seen ? "" : "no other node started sequencing in time");
-    r.code = seen ? 0 : OC_EDEADLINE;
-    r.duration_us = (c->now_ns - c->work.begun_ns) / 1000;
+    struct event_record r = make_outcome(c, RECORDED_TAKEN_OVER, o->work->handover.target.target_id, o);
     events_put(c, &r);
 }
 

@@ -5,6 +5,7 @@
 
 #include "shared/events/event_record.h"
 #include "supervisor/conductor/decide/decide.h"
+#include "supervisor/conductor/sequencer/sequencer.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -12,23 +13,21 @@
 struct conductor;
 
 struct event_history {
-    uint64_t told[EVENT_KIND_COUNT]; /* the last recorded state of each kind; 0: none */
-    char leader_id[SERVER_ID_SIZE];  /* as last recorded */
+    uint64_t told[EVENT_KIND_COUNT];     /* the last recorded state of each kind; 0: none */
+    char leader_id[SERVER_ID_SIZE];      /* as last recorded */
+    bool is_clock_wrong, waits_for_turn; /* as last logged */
 };
 
-/* Adds the term and the time, and records the event. */
-void events_put(struct conductor *c, struct event_record *r);
 /* Records what changed since the last call. */
 void events_record_changes(struct conductor *c);
-/* Records a decision and its inputs. `target` is used for handovers only. */
+/* Records a decision and its inputs. heir: NULL unless it is a handover. */
 void events_note_decision(struct conductor *c, const struct decide_input *in, const struct decide_output *out,
-                          const char *target);
-/* A start, an adoption or a stop ended. `res` is op-node's answer, or NULL; `err` is NULL on success. */
-void events_note_sequencer(struct conductor *c, enum event_kind kind, const struct msg_node_result *res,
-                           const char *err);
-void events_note_transfer(struct conductor *c, int rc, const char *text);
+                          const struct page_server *heir);
+/* A start, an adoption or a stop ended. */
+void events_note_sequencer(struct conductor *c, enum event_kind kind, const struct outcome *o);
+void events_note_transfer(struct conductor *c, const struct outcome *o);
 /* The wait for another node to sequence after a handover has ended. */
-void events_note_successor(struct conductor *c, bool seen);
+void events_note_successor(struct conductor *c, const struct outcome *o);
 void events_note_repair(struct conductor *c, const struct msg_repair *m);
 void events_note_head(struct conductor *c, const struct msg_head_event *m);
 /* An operator's request to the supervisor, or its refusal. */

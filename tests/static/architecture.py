@@ -4,6 +4,7 @@
 * each executable links only the libraries on its own list;
 * no folder includes another worker's headers;
 * inside a worker, each room includes only the rooms that stand below it;
+* the conductor's observers and decisions have no effects, and the time limits of decisions stand in one header;
 * the supervisor's symbols contain nothing that blocks, resolves names or parses what came from a network;
 * only consensus/raft and the configuration codec see the Raft library;
 * every file over 600 lines is on a short list with its reason.
@@ -47,11 +48,13 @@ MAY_KNOW = {
     "supervisor/config": set(),
     "supervisor/output": set(),
     "supervisor/process": {"supervisor/config", "supervisor/output"},
-    "supervisor/conductor": {"supervisor/config", "supervisor/conductor/observe", "supervisor/conductor/decide",
-                             "supervisor/conductor/sequencer"},
+    # The conductor's data flows one way: observe, fence, decide, sequencer.
+    "supervisor/conductor": {"supervisor/config", "supervisor/conductor/observe", "supervisor/conductor/fence",
+                             "supervisor/conductor/decide", "supervisor/conductor/sequencer"},
     "supervisor/conductor/observe": {"supervisor/config"},
-    "supervisor/conductor/decide": {"supervisor/config", "supervisor/conductor/sequencer"},
-    "supervisor/conductor/sequencer": {"supervisor/config"},
+    "supervisor/conductor/fence": {"supervisor/conductor/observe"},
+    "supervisor/conductor/decide": {"supervisor/conductor/observe", "supervisor/conductor/fence"},
+    "supervisor/conductor/sequencer": {"supervisor/conductor/observe", "supervisor/conductor/decide"},
     "rpcd/status": set(),
     "rpcd/access": set(),
     "rpcd/rpc": {"rpcd/access", "rpcd/status"},
@@ -64,17 +67,19 @@ MAY_KNOW = {
     "rpcd/ctl/pki": {"rpcd/ctl"},
     "rpcd/ctl/show": {"rpcd/ctl"},
 }
-# The circles. A request's handler works on its worker's state, and answers through its channels. The rooms of the conductor
-# share its state.
+# The circles. A request's handler works on its worker's state, and answers through its channels.
 UPWARDS = {
     "consensus/requests": {"consensus/node.h", "consensus/dispatch_messages.h"},
     "consensus/formation": {"consensus/node.h", "consensus/dispatch_messages.h"},
     "consensus/kept": {"consensus/node.h"},
     "rpcd/methods": {"rpcd/rpcd.h", "rpcd/channels.h"},
-    "supervisor/conductor/observe": {"supervisor/conductor/conductor_internal.h"},
-    "supervisor/conductor/decide": {"supervisor/conductor/conductor_internal.h"},
-    "supervisor/conductor/sequencer": {"supervisor/conductor/conductor_internal.h"},
 }
+# These only look and judge: they send nothing, log nothing and read no clock.
+PURE = re.compile(r"supervisor/conductor/(observe|fence|decide)/")
+EFFECTS = re.compile(r'#include "shared/(base/log|base/clock|ipc/\w+)\.h"')
+# Their time limits stand in shared/base/time_limits.h.
+DECIDES = re.compile(r"supervisor/conductor/|consensus/(head/|silent_supervisor|requests/(move_head|leader_view|ask_healthd))")
+TIME_LIMIT = re.compile(r"#define \w+_(NS|MS|S)\b|\b\d+ \* MS_NS\b(?<!1000 \* MS_NS)")
 
 
 def libraries(path):
@@ -134,6 +139,15 @@ def check_includes(errors):
                 errors.append(f"{rel} includes the Raft library: only the driver and its codec may")
 
 
+def check_decisions(errors):
+    for path in sources(*FOLDERS):
+        rel, text = path.relative_to(ROOT).as_posix(), path.read_text()
+        if PURE.match(rel) and (m := EFFECTS.search(text)):
+            errors.append(f"{rel} has {m.group(0)}: this folder only returns what it finds")
+        if DECIDES.match(rel) and (m := TIME_LIMIT.search(text)):
+            errors.append(f"{rel} has a time limit of its own ({m.group(0)}): derive it in shared/base/time_limits.h")
+
+
 def check_lengths(errors):
     listed = {}
     for line in (ROOT / "tests/static/long_files.txt").read_text().splitlines():
@@ -156,6 +170,7 @@ def main():
     check_links(bin_dir, errors)
     check_supervisor_symbols(bin_dir, errors)
     check_includes(errors)
+    check_decisions(errors)
     check_lengths(errors)
     for e in errors:
         print(f"architecture: {e}")

@@ -3,35 +3,54 @@
 struct course course_choose(const struct course_input *in)
 {
     enum course_way astray = in->leads && !in->sequences ? WAY_OWN_HEAD : WAY_WAIT;
-    bool holds = !in->leads || in->now_ns < in->went_back_ns + COURSE_HOLD_NS;
+    enum course_way join = in->has_gone_back ? WAY_REJOIN : WAY_JOIN;
+    bool holds = !in->leads || in->now_ns < in->went_back_ns + LIMIT_COMPARE_MS * MS_NS;
     switch (in->placement) {
     case PLACED_TOO_DEEP:
         astray = WAY_WAIT;
         /* fall through */
     case PLACED_IN_DOUBT:
-        if (in->now_ns >= in->went_back_ns + COURSE_NOTICE_NS)
+        if (in->now_ns >= in->went_back_ns + LIMIT_NOTICE_MS * MS_NS)
             break;
         /* If the blocks are dead, the sequencer leaves them again, and then its block is news. That takes time, so a
-         * voter that is ready goes first. A running sequencer would drop each block before its status shows it. So it
-         * is stopped first, as for a start on its own head. */
+         * voter that is ready goes first. */
         if (!holds && in->is_outdated)
-            astray = in->sequences ? WAY_OWN_HEAD : WAY_JOIN;
+            astray = WAY_REJOIN;
         return (struct course){.way = astray, .reason = holds ? READY_COMPARING : READY_OTHER_BRANCH};
     case PLACED_LEFT:
         return (struct course){.way = WAY_WAIT};
     case PLACED_DOOMED: /* a leader goes on, because its sequencer notices the reorg when it begins a block */
-        return (struct course){
-            .way = in->leads ? WAY_JOIN : WAY_WAIT,
-            .reason = in->leads && in->now_ns >= in->placed_ns + COURSE_NOTICE_NS ? READY_OTHER_BRANCH : READY_OK,
-            .must_reset = true};
+        return (struct course){.way = in->leads ? join : WAY_WAIT,
+                               .reason = in->leads && in->now_ns >= in->placed_ns + LIMIT_NOTICE_MS * MS_NS
+                                             ? READY_OTHER_BRANCH
+                                             : READY_OK,
+                               .must_reset = true};
     case PLACED_DEAD: /* after a refused commit, a sequencer does not look at L1 again until it is started anew */
         return (struct course){.way = in->leads && in->has_new_l1_head ? WAY_OWN_HEAD : astray,
                                .reason = READY_OTHER_BRANCH,
                                .must_reset = true};
     case PLACED_ELSEWHERE:
-        return (struct course){.way = in->leads ? WAY_JOIN : WAY_WAIT, .reason = READY_OTHER_BRANCH};
+        return (struct course){.way = in->leads ? join : WAY_WAIT, .reason = READY_OTHER_BRANCH};
     case PLACED_ON_CHAIN:
         break;
     }
-    return (struct course){.way = WAY_JOIN};
+    return (struct course){.way = join};
+}
+
+struct course course_of(const struct facts *f)
+{
+    const struct msg_health *h = &f->node.health;
+    const struct course_input in = {
+        .now_ns = f->now_ns,
+        .placement = f->place.placement,
+        .placed_ns = limit_longer(f->place.since_ns, f->cluster.since_ns),
+        .went_back_ns = f->place.went_back_ns,
+        .leads = cluster_is_led_here(&f->cluster),
+        .sequences = f->node.sequencer == SEQUENCER_RUNS,
+        .has_gone_back = hash_is_known(h->unsafe_head.hash) && block_id_equal(&h->unsafe_head, &f->place.went_back) &&
+                         facts_head(f) != NULL && h->unsafe_head.number < facts_head(f)->number,
+        .is_outdated = place_is_outdated(&f->place, h),
+        .has_new_l1_head = !block_id_equal(&f->place.began_on, &h->facts.node_l1.head),
+    };
+    return course_choose(&in);
 }

@@ -5,17 +5,13 @@
 #ifndef OC_SUPERVISOR_CONDUCTOR_DECIDE_COURSE_H
 #define OC_SUPERVISOR_CONDUCTOR_DECIDE_COURSE_H
 
-#include "shared/proto/message_bodies.h"
-
-/* A leader whose op-node went back waits this long for evidence. Then another node may go on from the old head. */
-#define COURSE_HOLD_NS UINT64_C(3000000000)
-/* op-node asks for L1's head every 12 s, and then resets. After this time, one that went back without proof gets the
- * blocks again, and a leader that has not left blocks that must go gives way. */
-#define COURSE_NOTICE_NS UINT64_C(30000000000)
+#include "supervisor/conductor/observe/facts.h"
 
 enum course_way {
-    WAY_JOIN,     /* give op-node the blocks that it lacks */
-    WAY_WAIT,     /* give it none, and start nothing */
+    WAY_JOIN,   /* give op-node the blocks that it lacks */
+    WAY_REJOIN, /* the same, but stop its sequencer first: if they are dead, it would drop each before its status shows
+                   it */
+    WAY_WAIT,   /* give it none, and start nothing */
     WAY_OWN_HEAD, /* start its sequencer anew where it stands: so it shows its origin, or leaves dead blocks */
     WAY_COUNT
 };
@@ -27,6 +23,7 @@ struct course_input {
     uint64_t went_back_ns;
     bool leads;
     bool sequences;
+    bool has_gone_back;   /* it stands where it went back to */
     bool is_outdated;     /* see place_is_outdated */
     bool has_new_l1_head; /* since its sequencer was last started on its own head */
 };
@@ -38,5 +35,11 @@ struct course {
 };
 
 struct course course_choose(const struct course_input *in);
+struct course course_of(const struct facts *f);
+
+static inline bool course_gives_blocks(enum course_way way)
+{
+    return way == WAY_JOIN || way == WAY_REJOIN;
+}
 
 #endif

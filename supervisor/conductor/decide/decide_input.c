@@ -1,126 +1,229 @@
-/* Collects the input of the conductor's decisions (decide.h). */
-#include "supervisor/conductor/conductor_internal.h"
+/* Turns the situation into the input of the next decision (decide.h). */
+#include "supervisor/conductor/decide/decide.h"
 
-#include <string.h>
+#include "supervisor/conductor/decide/fitness.h"
+#include "supervisor/conductor/decide/readiness.h"
 
-enum choose_class decide_choose_target(const struct conductor *c, struct msg_transfer *ret)
+/* ---- the sequencer ---- */
+
+static enum decide_order find_order(const struct facts *f)
 {
-    unsigned index = 0;
-    bool sequences = c->sequencer.state == SEQUENCER_RUNS && c->place.placement != PLACED_DEAD;
-    /* A leader that is ahead does not try, so even a voter that has failed is better. */
-    bool is_idle = leadership_is_ours(c) && !sequences && c->permit.state != PERMIT_HELD && c->ahead_failures == 0 &&
-                   c->operators.pause == PAUSE_NONE && !c->operators.stopped;
-    enum choose_class class = choose_target(&c->view, c->opts->server_id, &c->choices, c->now_ns, is_idle, &index);
-    if (class != CHOOSE_NONE) {
-        memcpy(ret->target_id, c->view.servers[index].id, sizeof ret->target_id);
-        memcpy(ret->target_addr, c->view.servers[index].addr, sizeof ret->target_addr);
-    }
-    return class;
+    if (f->orders.is_shutting_down)
+        return ORDER_SHUT_DOWN;
+    return facts_is_left_alone(f) && !fence_is_left_over(f) ? ORDER_PAUSE : ORDER_SEQUENCE;
 }
 
-struct course decide_course(const struct conductor *c)
+static enum course_way find_way(const struct situation *s)
 {
-    const struct course_input in = {
-        .now_ns = c->now_ns,
-        .placement = c->place.placement,
-        .placed_ns = max_ns(c->place.since_ns, c->lead.since_ns),
-        .went_back_ns = c->place.went_back_ns,
-        .leads = leadership_is_ours(c),
-        .sequences = c->sequencer.state == SEQUENCER_RUNS,
-        .is_outdated = place_is_outdated(&c->place, &c->node.health),
-        .has_new_l1_head = !block_id_equal(&c->place.began_on, &c->node.health.facts.node_l1.head),
-    };
-    return course_choose(&in);
-}
-
-static enum course_way find_way(const struct conductor *c)
-{
-    const struct msg_health *h = &c->node.health;
-    enum course_way way = decide_course(c).way;
-    if (c->permit.state == PERMIT_GIVING_BACK && h->status_ns < c->permit.unexplained_ns)
+    const struct facts *f = s->facts;
+    const struct msg_health *h = &f->node.health;
+    enum course_way way = course_of(f).way;
+    if (s->doing.gives_back && h->status_ns < s->doing.unexplained_ns)
         return WAY_WAIT;
     /* The sequencer runs on another head only when consensus has said where that is. */
-    return way == WAY_OWN_HEAD && !block_id_equal(&c->view.placed_head, &h->unsafe_head) ? WAY_WAIT : way;
+    return way == WAY_OWN_HEAD && !block_id_equal(&f->cluster.view.placed_head, &h->unsafe_head) ? WAY_WAIT : way;
 }
 
-static enum decide_standing find_standing(const struct conductor *c)
+/* Until when no permit is given, because the execution client has lost its head. */
+static uint64_t client_head_ns(const struct facts *f)
 {
-    if (rival_is_left_over(c))
-        return STANDING_FOLLOWER;
-    if (leadership_is_ours(c))
-        return c->lead.last.asked != 0 ? STANDING_NAMED : STANDING_LEADER;
-    return leadership_is_elsewhere(c) ? STANDING_FOLLOWER : c->lead.standing;
+    return f->node.client_lost_ns != 0 ? f->node.client_lost_ns + LIMIT_NO_BLOCK_MS * MS_NS : 0;
 }
 
-static enum decide_order find_order(const struct conductor *c)
+static enum decide_permit find_permit(const struct situation *s)
 {
-    if (c->is_shutting_down)
-        return ORDER_SHUT_DOWN;
-    if ((c->operators.pause == PAUSE_NONE && !c->operators.stopped) || rival_is_left_over(c))
-        return ORDER_SEQUENCE;
-    return c->lead.last.fresh_bootstrap != 0 && !c->lead.others_led ? ORDER_NEW_CLUSTER : ORDER_PAUSE;
-}
-
-static enum decide_remedy find_remedy(const struct conductor *c, enum ready_reason reason)
-{
-    const struct msg_health *h = &c->node.health;
-    bool is_gone = reason == READY_NODE_DOWN
-                       ? h->node_gone != 0
-                       : reason == READY_UNHEALTHY && (h->reason == HEALTH_EL_GONE || h->reason == HEALTH_EL_LOST);
-    if (reason == READY_NO_RPC || (c->checked_since && is_gone) || readiness_is_stuck(c))
-        return REMEDY_NONE;
-    if (reason == READY_UNHEALTHY && h->reason == HEALTH_UNSAFE_LAG && c->lead.last.head_valid &&
-        readiness_can_catch_up(c))
-        return REMEDY_START;
-    return REMEDY_TIME;
-}
-
-static enum decide_permit find_permit(const struct conductor *c)
-{
-    const struct msg_health *h = &c->node.health;
-    if (c->permit.state == PERMIT_HELD)
+    const struct facts *f = s->facts;
+    const struct msg_health *h = &f->node.health;
+    if (s->doing.has_permit)
         return PERMIT_GIVEN;
-    if (rival_may_own_sequencer(c) || c->permit.state == PERMIT_GIVING_BACK ||
-        c->now_ns < c->permit.withheld_until_ns || !c->node.is_checked || c->sequencer.state != SEQUENCER_RUNS ||
-        h->sequencer_active != NODE_YES || h->checked_mono_ns < c->lead.since_ns)
+    if (fence_doubts_sequencer(f) || s->doing.gives_back || f->now_ns < client_head_ns(f) || !f->node.is_checked ||
+        f->node.sequencer != SEQUENCER_RUNS || h->sequencer_active != NODE_YES ||
+        h->checked_mono_ns < f->cluster.since_ns || facts_ownership(f).reason == READY_OTHER_CHAIN ||
+        (h->conductor_enabled == NODE_NO && !facts_is_left_alone(f)))
         return NO_PERMIT;
-    return !c->lead.last.head_valid || block_id_equal(&h->unsafe_head, &c->lead.last.head) ? PERMIT_EARNED : NO_PERMIT;
+    return facts_head(f) == NULL || block_id_equal(&h->unsafe_head, facts_head(f)) ? PERMIT_EARNED : NO_PERMIT;
 }
 
-void decide_gather_input(const struct conductor *c, struct decide_input *ret, struct msg_transfer *ret_target)
+/* Then the next command only brings blocks, and starts nothing. */
+static bool is_far_behind(const struct situation *s)
 {
-    /* A committed block ends the hold-down early. */
-    uint64_t grace_ns = max_ns(2 * c->opts->health_interval_ms * MS_NS, DECIDE_GRACE_NS);
-    bool has_moved = c->lead.last.head_valid && c->lead.last.head.number > c->hold_down.head_number;
-    memset(ret_target, 0, sizeof *ret_target);
-    *ret = (struct decide_input){
-        .now_ns = c->now_ns,
-        .standing = find_standing(c),
-        .standing_since_ns = c->lead.since_ns,
-        .order = find_order(c),
-        .healthd_up = op_node_takes_commands(c),
-        .way = find_way(c),
-        .reason = readiness_of_node(c),
-        .sequencer = c->sequencer.state,
-        .work = c->sequencer.work,
-        .work_deadline_ns = c->work.deadline_ns,
-        .permit = find_permit(c),
-        .start_failures = c->start.failures,
-        .is_ahead = c->ahead_failures > 0,
-        .grace_until_ns = c->started_ns != 0 ? c->started_ns + grace_ns : 0,
-        .progress_ns = c->progress_ns,
-        .head_moved_ns = c->head_moved_ns,
-        .node_moved_ns = c->node.moved_ns,
-        .target = decide_choose_target(c, ret_target),
+    const struct facts *f = s->facts;
+    /* op-node's head is reported late. */
+    uint64_t next = limit_longer(f->node.health.unsafe_head.number + 1, s->doing.next_number);
+    return facts_head(f) != NULL && facts_head(f)->number >= next + EXPORT_BLOCKS_MAX && facts_can_catch_up(f);
+}
+
+static struct wait wait_for_fence(const struct situation *s)
+{
+    return fence_hold_start(s->fence, s->facts, !s->doing.has_tried_start && !is_far_behind(s));
+}
+
+static struct wait wait_for_first_check(const struct facts *f)
+{
+    bool is_unknown = f->now_ns >= facts_verdict_ends_ns(f) && f->node.sequencer != SEQUENCER_RUNS;
+    return (struct wait){WAIT_HEALTH_CHECK, is_unknown ? f->cluster.since_ns + LIMIT_FIRST_CHECK_MS * MS_NS : 0};
+}
+
+/* The first of them that is not over. */
+static struct wait first_wait(const struct wait *waits, size_t count, uint64_t now_ns)
+{
+    for (size_t i = 0; i < count; i++)
+        if (now_ns < waits[i].until_ns)
+            return waits[i];
+    return (struct wait){0};
+}
+
+static struct wait find_start_wait(const struct situation *s)
+{
+    const struct facts *f = s->facts;
+    enum ready_reason reason = readiness_of_node(s);
+    bool is_useless = f->node.sequencer == SEQUENCER_DOWN || reason == READY_CONDUCTOR_DISABLED;
+    /* Blocks that op-node gets back restore the client's head. */
+    bool lacks_head = f->node.sequencer == SEQUENCER_RUNS && !s->doing.gives_back;
+    const struct wait waits[] = {
+        {WAIT_OP_NODE, is_useless ? DECIDE_NEVER : 0},
+        wait_for_first_check(f),
+        wait_for_fence(s),
+        {WAIT_CLIENT_HEAD, lacks_head ? client_head_ns(f) : 0},
+        {facts_is_ahead(f) ? WAIT_ADOPTION : WAIT_RETRY, s->doing.start_retry_ns},
     };
-    const struct page_server *target = conductor_find_member(c, ret_target->target_id);
-    ret->is_target_ahead = target != NULL && target->record.unsafe_head.number > c->view.head.number;
-    ret->remedy = find_remedy(c, ret->reason);
-    ret->not_before_ns[DECIDE_START] = ret->not_before_ns[DECIDE_ADOPT] = ret->not_before_ns[DECIDE_RESTART] =
-        max_ns(c->start.not_before_ns, rival_start_waits_ns(c));
-    ret->not_before_ns[DECIDE_STOP] = c->stop.not_before_ns;
-    ret->not_before_ns[DECIDE_TRANSFER] = max_ns(c->transfer.not_before_ns, has_moved ? 0 : c->hold_down.until_ns);
-    /* The permit is withheld until the execution client has its head again. Do not wait for that while op-node gets
-     * blocks back: they restore that head. */
-    ret->not_before_ns[DECIDE_PERMIT] = c->permit.state == PERMIT_GIVING_BACK ? 0 : c->permit.withheld_until_ns;
+    return first_wait(waits, sizeof waits / sizeof waits[0], f->now_ns);
+}
+
+static struct wait find_block_wait(const struct situation *s)
+{
+    const struct facts *f = s->facts;
+    uint64_t late_ns = fitness_due_from_ns(s) + facts_late_ns(f);
+    uint64_t until_ns = f->now_ns < late_ns ? late_ns : fitness_tried_ns(s);
+    if (facts_is_building(f))
+        return (struct wait){WAIT_NONE, until_ns};
+    if (facts_is_at_safe_lag(f))
+        return (struct wait){WAIT_SAFE_HEAD, until_ns};
+    if (facts_is_left_alone(f))
+        return (struct wait){WAIT_OPERATOR, until_ns};
+    return (struct wait){f->now_ns < late_ns ? WAIT_BLOCK : WAIT_BETTER_VOTER, until_ns};
+}
+
+/* ---- leadership ---- */
+
+static const struct page_server *find_heir(const struct situation *s, const struct rank_scale *scale, bool is_asked,
+                                           struct rank *ret_rank)
+{
+    const struct facts *f = s->facts;
+    /* A voter on other blocks would do no better than an op-node that is only being restarted. The chain waits for that
+     * once, not once for each leader. */
+    const struct rank_filter filter = {
+        .self_id = f->cluster.self_id,
+        .no_astray = !is_asked && f->now_ns < f->progress.moved_ns + LIMIT_NO_BLOCK_MS * MS_NS,
+        .no_ahead = !is_asked && facts_is_ahead(f),
+        .failed_places = s->tenure->failed_places,
+    };
+    return rank_find_best(scale, &filter, ret_rank);
+}
+
+const struct page_server *decide_find_heir(const struct situation *s, bool is_asked)
+{
+    const struct rank_scale scale = fitness_scale(s->facts);
+    struct rank rank;
+    return find_heir(s, &scale, is_asked, &rank);
+}
+
+/* While the conductor is paused, the operator controls the sequencer. But if that builds nothing, the chain would stand
+ * still. A new cluster is still being set up, unless another node has led it. */
+static bool is_kept_by_operator(const struct situation *s)
+{
+    const struct facts *f = s->facts;
+    bool may_run = f->node.sequencer == SEQUENCER_RUNS ||
+                   (f->node.sequencer > SEQUENCER_IDLE && readiness_of_node(s) != READY_NODE_DOWN);
+    return (f->cluster.last.fresh_bootstrap != 0 && !f->cluster.others_led) ||
+           (may_run && f->now_ns < fitness_tried_ns(s));
+}
+
+/* Returns the grounds on which another voter outranks this leader. */
+static unsigned find_grounds(const struct situation *s, enum ability *ret_ability)
+{
+    const struct facts *f = s->facts;
+    const struct rank_scale scale = fitness_scale(f);
+    struct rank own = fitness_rank(s, &scale), best;
+    if (facts_is_left_alone(f))
+        own.ability = f->now_ns < fitness_tried_ns(s) ? ABILITY_MAYBE : ABILITY_NONE;
+    *ret_ability = own.ability;
+    if (facts_is_left_alone(f) && is_kept_by_operator(s))
+        return 0;
+    return find_heir(s, &scale, false, &best) != NULL ? rank_outranks(&best, &own) : 0;
+}
+
+struct tenure_look decide_look(const struct situation *s)
+{
+    const struct facts *f = s->facts;
+    bool sequences = f->node.sequencer == SEQUENCER_RUNS;
+    bool is_fenced = !facts_is_left_alone(f) && !s->doing.has_permit && f->now_ns < wait_for_fence(s).until_ns;
+    enum ability ability;
+    unsigned grounds = find_grounds(s, &ability);
+    return (struct tenure_look){
+        .is_excused = is_fenced || (sequences && facts_is_at_safe_lag(f)),
+        .needs_time = fitness_needs_time(s),
+        .sequences = sequences,
+        .has_succeeded = f->progress.in_a_row == LIMIT_BLOCKS_IN_A_ROW && f->progress.age_s == 0 &&
+                         f->progress.head.number >= s->tenure->begin_number + LIMIT_BLOCKS_IN_A_ROW,
+        .tried_as = ability == ABILITY_TRIED ? fitness_looks(s) : ABILITY_NONE,
+        .grounds = grounds,
+    };
+}
+
+/* Reasons for a leader to stay for a moment, although another voter looks better. */
+static struct wait find_kept(const struct situation *s)
+{
+    const struct facts *f = s->facts;
+    const struct known_cluster *k = &f->cluster;
+    const struct wait waits[] = {
+        {WAIT_BLOCK, k->last.asked != 0 ? k->since_ns + LIMIT_START_MS * MS_NS : 0},
+        facts_is_left_alone(f) ? (struct wait){0} : wait_for_first_check(f),
+        {WAIT_EVIDENCE, course_of(f).reason == READY_COMPARING ? f->place.went_back_ns + LIMIT_COMPARE_MS * MS_NS : 0},
+        /* Another leader would build on the old head, beside blocks that a majority may have. */
+        {WAIT_ADOPTION, facts_is_ahead(f) && !facts_is_left_alone(f) ? fitness_tried_ns(s) : 0},
+    };
+    return first_wait(waits, sizeof waits / sizeof waits[0], f->now_ns);
+}
+
+static struct give_way find_give_way(const struct situation *s, const struct decide_input *decided)
+{
+    const struct facts *f = s->facts;
+    struct give_way_input in = {
+        .now_ns = f->now_ns,
+        .pace = facts_pace(f),
+        .outranked_ns = s->tenure->outranked_ns,
+        .is_lost = fitness_is_lost(s),
+        .is_about_to_start =
+            !s->tenure->has_started && f->node.sequencer != SEQUENCER_RUNS && decided->start.reason == WAIT_NONE,
+        .kept = find_kept(s),
+        .transfers = s->tenure->transfers,
+        .transfer_ns = s->tenure->transfer_ns,
+    };
+    in.grounds = find_grounds(s, &in.ability);
+    return give_way_judge(&in);
+}
+
+struct decide_input decide_gather_input(const struct situation *s)
+{
+    const struct facts *f = s->facts;
+    struct decide_input in = {
+        .now_ns = f->now_ns,
+        .standing = fence_is_left_over(f) ? STANDING_FOLLOWER : f->cluster.standing,
+        .standing_since_ns = f->cluster.since_ns,
+        .order = find_order(f),
+        .sequencer = f->node.sequencer,
+        .step = s->doing.step,
+        .has_started = s->tenure->has_started,
+        .may_command = facts_may_command(f),
+        .stop = {WAIT_RETRY, s->doing.stop_retry_ns},
+    };
+    if (in.standing != STANDING_LEADER)
+        return in;
+    in.way = find_way(s);
+    in.permit = find_permit(s);
+    in.start = find_start_wait(s);
+    in.block = find_block_wait(s);
+    in.give_way = find_give_way(s, &in);
+    return in;
 }

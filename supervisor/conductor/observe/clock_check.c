@@ -1,16 +1,7 @@
 #include "supervisor/conductor/observe/clock_check.h"
 
-#include "shared/base/log.h"
-#include "supervisor/conductor/conductor_internal.h"
-
 #include <stdlib.h>
 #include <string.h>
-
-/* Longer than one late record counts. */
-#define LOG_AFTER_NS (2000 * MS_NS)
-/* healthd repeats its check when it hears that the clock is wrong. A result that arrives sooner than this may come from
- * a check that began before. */
-#define SETTLE_NS (500 * MS_NS)
 
 static void insert_sorted(int64_t *values, unsigned count, int64_t v)
 {
@@ -40,53 +31,37 @@ bool clock_compare(const struct page_consensus *page, const char *self_id, uint6
 
 bool clock_is_trusted(int64_t offset_ms, bool was_trusted)
 {
-    return llabs(offset_ms) <= (was_trusted ? CLOCK_DISTRUST_MS : CLOCK_TRUST_MS);
+    return (uint64_t)llabs(offset_ms) <= (was_trusted ? LIMIT_CLOCK_MS : RECORD_MAX_AGE_MS);
 }
 
-/* Logs a change only when it lasts. After this machine stood still or was cut off, it reads old records first, and its
- * clock seems to be ahead for a moment. */
-static void log_lasting_change(struct conductor *c, int64_t offset_ms)
+void clock_take_page(struct clock_check *clock, const struct known_cluster *k, uint64_t wall_ms, uint64_t now_ns)
 {
-    if (c->clock.is_wrong == c->clock.is_logged || c->now_ns < c->clock.changed_ns + LOG_AFTER_NS)
+    if (!k->view_valid)
         return;
-    c->clock.is_logged = c->clock.is_wrong;
-    if (!c->clock.is_logged)
-        LOG_INFO("This machine's clock agrees with its peers again");
-    else
-        LOG_WARN("This machine's clock disagrees with its peers. Until it is corrected, health checks ignore the age "
-                 "of blocks",
-                 LOG_I("ahead_ms", offset_ms));
-}
-
-void clock_check(struct conductor *c)
-{
-    struct msg_clock m = {0};
-    bool is_wrong = c->clock.is_wrong;
-    if (!c->view_valid)
-        return;
-    if (clock_compare(&c->view, c->opts->server_id, c->io.wall_ms(c->io.ctx), &m.offset_ms))
-        is_wrong = !clock_is_trusted(m.offset_ms, !is_wrong);
-    else
-        c->clock.changed_ns = c->now_ns; /* without peers, nothing confirms the last verdict */
-    if (is_wrong != c->clock.is_wrong) {
-        c->clock.is_wrong = is_wrong;
-        c->clock.healthd_knows = false;
-        c->clock.changed_ns = c->now_ns;
+    if (!clock_compare(&k->view, k->self_id, wall_ms, &clock->offset_ms)) {
+        clock->changed_ns = now_ns; /* without peers, nothing confirms the last verdict */
+    } else if (clock_is_trusted(clock->offset_ms, !clock->is_wrong) == clock->is_wrong) {
+        clock->is_wrong = !clock->is_wrong;
+        clock->healthd_knows = false;
+        clock->changed_ns = now_ns;
     }
-    log_lasting_change(c, m.offset_ms);
-    if (c->clock.healthd_knows || !c->healthd_up)
-        return;
-    m.is_trusted = !is_wrong;
-    c->clock.healthd_knows = conductor_send(c, ROLE_HEALTHD, MSG_CLOCK, 0, &m, -1) == 0;
-    c->clock.told_ns = c->now_ns;
+    if (now_ns >= clock->changed_ns + LIMIT_CONTACT_MS * MS_NS)
+        clock->stays_wrong = clock->is_wrong;
 }
 
-void clock_on_healthd(struct conductor *c)
+void clock_take_healthd(struct clock_check *clock)
 {
-    c->clock.healthd_knows = !c->clock.is_wrong;
+    clock->healthd_knows = !clock->is_wrong;
 }
 
-bool clock_misled_healthd(const struct conductor *c)
+void clock_note_told(struct clock_check *clock, uint64_t now_ns)
 {
-    return c->clock.is_wrong && (!c->clock.healthd_knows || c->now_ns < c->clock.told_ns + SETTLE_NS);
+    clock->healthd_knows = true;
+    clock->told_ns = now_ns;
+}
+
+bool clock_misled_healthd(const struct clock_check *clock, uint64_t now_ns)
+{
+    /* healthd repeats its check when it is told. A result that comes at once may be that of an earlier check. */
+    return clock->is_wrong && (!clock->healthd_knows || now_ns < clock->told_ns + LIMIT_WORKER_MS * MS_NS);
 }

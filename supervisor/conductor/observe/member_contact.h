@@ -1,23 +1,27 @@
-/* Notices when another member falls silent, and when it is heard from again. */
+/* Notices when another member falls silent, and when it is heard from again. Pure. */
 #ifndef OC_SUPERVISOR_CONDUCTOR_OBSERVE_MEMBER_CONTACT_H
 #define OC_SUPERVISOR_CONDUCTOR_OBSERVE_MEMBER_CONTACT_H
 
-#include "shared/proto/message_bodies.h"
+#include "supervisor/conductor/observe/cluster.h"
 
-#include <stdbool.h>
-#include <stdint.h>
-
-struct conductor;
-
-struct member_contact {
-    char id[SERVER_ID_SIZE];
-    uint64_t heard_ns;
-    bool is_silent; /* as last logged */
+struct contacts {
+    struct member_contact {
+        char id[SERVER_ID_SIZE];
+        uint64_t heard_ns;
+        bool is_silent;
+    } of[CLUSTER_SERVERS_MAX]; /* in the order of consensus's page */
 };
 
-/* Logs and records what changed since the last call. */
-void contact_check(struct conductor *c);
+struct contact_news {
+    const struct page_server *member;
+    bool is_silent;
+    uint64_t silence_ns;
+};
+
+/* Returns for how many members it has changed since the last call. */
+unsigned contacts_check(struct contacts *contacts, const struct known_cluster *k, uint64_t now_ns,
+                        struct contact_news ret[CLUSTER_SERVERS_MAX]);
 /* This process stood still for passed_ns. This time does not count as silence of the other members. */
-void contact_note_standstill(struct conductor *c, uint64_t passed_ns);
+void contacts_note_standstill(struct contacts *contacts, uint64_t passed_ns);
 
 #endif

@@ -1,8 +1,5 @@
 #include "supervisor/conductor/observe/op_node_place.h"
 
-/* Long enough for two other op-nodes to lead, notice a reorg and reset, one after the other. */
-#define WENT_BACK_VALID_NS UINT64_C(120000000000)
-
 void place_note_back(struct place *p, const struct msg_health *h, uint64_t now_ns)
 {
     p->is_repeated = block_id_equal(&p->went_back, &h->left_for) && p->l1_breaks == h->l1_breaks &&
@@ -15,12 +12,22 @@ void place_note_back(struct place *p, const struct msg_health *h, uint64_t now_n
     p->l1_breaks = h->l1_breaks;
 }
 
+void place_forget_back(struct place *p)
+{
+    p->went_back = p->went_back_from = (struct block_id){0};
+}
+
+void place_note_start(struct place *p, const struct block_id *l1_head)
+{
+    p->began_on = *l1_head;
+}
+
 void place_update(struct place *p, const struct msg_health *h, const struct page_consensus *page, uint64_t now_ns)
 {
     enum placement placement = page->placement <= PLACED_ELSEWHERE ? (enum placement)page->placement : PLACED_ON_CHAIN;
     /* On another branch of L1, the blocks may be good again. If they are not, op-node leaves them again. */
-    if (now_ns >= p->went_back_ns + WENT_BACK_VALID_NS || h->l1_breaks != p->l1_breaks)
-        p->went_back = p->went_back_from = (struct block_id){0};
+    if (now_ns >= p->went_back_ns + LIMIT_WENT_BACK_MS * MS_NS || h->l1_breaks != p->l1_breaks)
+        place_forget_back(p);
     /* Consensus hears of a lower head a moment later. Until then, op-node must not get the blocks back. */
     if (hash_is_known(h->unsafe_head.hash) && !block_id_equal(&page->placed_head, &h->unsafe_head)) {
         if (block_id_equal(&h->unsafe_head, &p->went_back))

@@ -18,7 +18,10 @@ struct place {
 
 /* op-node has gone back from h->left_head to h->left_for. */
 void place_note_back(struct place *p, const struct msg_health *h, uint64_t now_ns);
-/* Call it before each decision. */
+void place_forget_back(struct place *p);
+/* Its sequencer was started on its own head, when it had that L1 head. */
+void place_note_start(struct place *p, const struct block_id *l1_head);
+/* Call it when op-node's head or the page may have changed. */
 void place_update(struct place *p, const struct msg_health *h, const struct page_consensus *page, uint64_t now_ns);
 
 /* Whether the sequencer's block would be better evidence if op-node went back once more. Only a reset makes it forget

@@ -5,13 +5,6 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* A restart takes 50 ms. An rpcd that is down for longer than this will not be back soon. */
-#define RPCD_HEALTH_DOWN_NS UINT64_C(1000000000)
-/* If rpcd ends twice within this time, it does not count as stable … */
-#define RPCD_HEALTH_PAIR_NS UINT64_C(3000000000)
-/* … until it has run for this long. */
-#define RPCD_HEALTH_STEADY_NS UINT64_C(10000000000)
-
 struct rpcd_life {
     uint64_t down_ns;          /* since when rpcd is down; 0: it is up */
     uint64_t ended_ns;         /* when rpcd last ended; 0: never */

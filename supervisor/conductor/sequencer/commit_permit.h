@@ -11,12 +11,7 @@
 #ifndef OC_SUPERVISOR_CONDUCTOR_SEQUENCER_COMMIT_PERMIT_H
 #define OC_SUPERVISOR_CONDUCTOR_SEQUENCER_COMMIT_PERMIT_H
 
-#include "shared/proto/message_bodies.h"
-
-#include <stdbool.h>
 #include <stdint.h>
-
-struct conductor;
 
 enum permit_state {
     PERMIT_NONE,
@@ -38,21 +33,12 @@ enum permit_event {
 
 struct permit {
     enum permit_state state;
-    uint64_t held_ns;           /* when it was last HELD; 0: never */
-    uint64_t refused_ns;        /* when consensus last refused a payload */
-    uint64_t unexplained_ns;    /* when it first did: only a later status shows where op-node went, and why */
-    uint64_t left_number;       /* in GIVING_BACK: the lowest block that op-node left */
-    uint64_t withheld_until_ns; /* no permit before this time, because the execution client lost its head */
+    uint64_t held_ns;        /* when it was last HELD; 0: never */
+    uint64_t refused_ns;     /* when consensus last refused a payload */
+    uint64_t unexplained_ns; /* when it first did: only a later status shows where op-node went, and why */
+    uint64_t left_number;    /* in GIVING_BACK: the lowest block that op-node left */
 };
 
 enum permit_state permit_next(enum permit_state state, enum permit_event event);
-
-/* Updates the permit, and tells consensus. `why` is logged when the permit is suspended. */
-void permit_on_event(struct conductor *c, enum permit_event event, const char *why);
-/* Suspends the permit if consensus refused a payload. Ignores other events. */
-void permit_on_head_event(struct conductor *c, const struct msg_head_event *m);
-/* Grants the permit because a check that began at looked_ns found op-node on the consensus head. Does nothing if
- * consensus refused a payload after that. */
-void permit_grant(struct conductor *c, uint64_t looked_ns);
 
 #endif

@@ -1,0 +1,45 @@
+#include "supervisor/conductor/decide/give_way.h"
+
+/* Nodes learn of L1 at different times, and a disk has its bad moments. */
+#define SLOW_GROUNDS (GROUND_BIT(GROUND_L1) | GROUND_BIT(GROUND_DISK))
+
+static const char *explain(const struct give_way_input *in)
+{
+    static const char *const by_ability[ABILITY_COUNT] = {
+        [ABILITY_NONE] = "it cannot sequence, and another voter may",
+        [ABILITY_TRIED] = "it commits no blocks, and another voter may",
+        [ABILITY_MAYBE] = "it cannot build now, and another voter can",
+        [ABILITY_DOUBTED] = "it had to give way a short time ago, and another voter did not",
+        [ABILITY_SHAKY] = "it may not go on building, and another voter can",
+    };
+    static const char *const by_ground[GROUND_COUNT] = {
+        [GROUND_CHECKS] = "it fails more health checks than another voter",
+        [GROUND_HEAD] = "its head is old, and it does not catch up",
+        [GROUND_L1] = "its L1 head or its safe head is behind that of another voter",
+        [GROUND_BUILDER] = "the builder of another voter is healthier",
+        [GROUND_DISK] = "its disk is slow, and that of another voter is not",
+    };
+    unsigned first = (unsigned)__builtin_ctz(in->grounds);
+    return first == GROUND_ABILITY ? by_ability[in->ability] : by_ground[first];
+}
+
+struct give_way give_way_judge(const struct give_way_input *in)
+{
+    bool is_urgent = in->ability <= ABILITY_MAYBE || in->is_lost;
+    if (in->grounds == 0)
+        return (struct give_way){.why = ""};
+    /* Each failed transfer stops the sequencer for a moment. A leader that builds can afford to try less often. */
+    uint64_t pause_ms = is_urgent ? limit_backoff_ms(in->transfers, LIMIT_RETRY_MS, LIMIT_TRANSFER_MS)
+                                  : limit_backoff_ms(in->transfers, LIMIT_DOUBT_FIRST_MS, LIMIT_DOUBT_MAX_MS);
+    uint64_t settle_ms = (in->grounds & ~SLOW_GROUNDS) != 0 ? limit_settle_ms(&in->pace)
+                                                            : limit_longer(limit_settle_ms(&in->pace), LIMIT_NOTICE_MS);
+    const struct wait waits[] = {
+        {in->kept.reason, in->ability > ABILITY_NONE ? in->kept.until_ns : 0},
+        {WAIT_RETRY, in->transfers > 0 ? in->transfer_ns + pause_ms * MS_NS : 0},
+        {WAIT_LASTING_FAULT, is_urgent || in->is_about_to_start ? 0 : in->outranked_ns + settle_ms * MS_NS},
+    };
+    for (size_t i = 0; i < sizeof waits / sizeof waits[0]; i++)
+        if (in->now_ns < waits[i].until_ns)
+            return (struct give_way){.why = "", .wait = waits[i]};
+    return (struct give_way){.is_due = true, .is_urgent = is_urgent, .why = explain(in)};
+}

@@ -1,0 +1,149 @@
+#include "supervisor/conductor/decide/ranking.h"
+
+#include <string.h>
+
+#define BUILDER_DOWN (HEALTH_BIT(HEALTH_BOOST_UNREACHABLE) | HEALTH_BIT(HEALTH_BOOST_UNHEALTHY))
+#define NAMED_CHECKS (HEALTH_BITS_BUILDER | HEALTH_BIT(HEALTH_UNSAFE_LAG) | HEALTH_BIT(HEALTH_SAFE_LAG))
+
+/* An earlier release only says why it is not ready. */
+static struct fitness guess_fitness(const struct msg_self_record *r)
+{
+    switch (r->reason) {
+    case READY_OK:
+        return (struct fitness){.ability = ABILITY_FULL};
+    case READY_HELD_DOWN:
+        return (struct fitness){.ability = ABILITY_DOUBTED};
+    case READY_UNKNOWN:
+    case READY_UNHEALTHY:
+    case READY_LAGGING:
+    case READY_COMPARING:
+    case READY_OTHER_BRANCH:
+        return (struct fitness){.ability = ABILITY_MAYBE};
+    default:
+        return (struct fitness){.ability = ABILITY_NONE};
+    }
+}
+
+static bool is_heard_voter(const struct page_server *s)
+{
+    return s->suffrage == SUFFRAGE_VOTER && s->contact_age_ms <= RECORD_MAX_AGE_MS &&
+           s->record_age_ms <= RECORD_MAX_AGE_MS;
+}
+
+static const struct page_server *end_of_servers(const struct page_consensus *page)
+{
+    return page->servers + limit_shorter(page->server_count, CLUSTER_SERVERS_MAX);
+}
+
+struct rank_scale rank_scale_of(const struct page_consensus *page, bool leads, const struct pace *pace)
+{
+    struct rank_scale scale = {
+        .page = page, .knows_head = leads && page->head_valid, .disk_max_ms = limit_disk_ms(pace)};
+    for (const struct page_server *s = page->servers; s < end_of_servers(page); s++)
+        if (is_heard_voter(s) && s->record.fitness.ability > ABILITY_NONE)
+            scale.l1_timestamp = limit_longer(scale.l1_timestamp, s->record.fitness.l1_timestamp);
+    return scale;
+}
+
+static uint64_t head_distance(const struct page_consensus *page, uint64_t number)
+{
+    if (!page->head_valid) /* the highest head is the nearest */
+        return UINT64_MAX - number;
+    return number > page->head.number ? number - page->head.number : page->head.number - number;
+}
+
+struct rank rank_of(const struct msg_self_record *record, const struct rank_scale *scale)
+{
+    bool is_told = record->fitness.ability != ABILITY_UNTOLD;
+    const struct fitness f = is_told ? record->fitness : guess_fitness(record);
+    struct rank r = {.ability = (enum ability)f.ability,
+                     .is_ahead = scale->knows_head && record->unsafe_head.number > scale->page->head.number,
+                     .failures = f.failures,
+                     .priority = record->priority,
+                     .distance = head_distance(scale->page, record->unsafe_head.number)};
+    bool lacks_l1 = is_told && scale->l1_timestamp > f.l1_timestamp &&
+                    scale->l1_timestamp - f.l1_timestamp > LIMIT_NOTICE_MS / 1000;
+    r.is_astray = r.is_ahead || record->reason == READY_OTHER_BRANCH;
+    if (r.is_astray && r.ability > ABILITY_MAYBE && r.ability != ABILITY_SHAKY)
+        r.ability = ABILITY_MAYBE;
+    r.flaws[GROUND_ABILITY] = ABILITY_FULL - r.ability;
+    r.flaws[GROUND_CHECKS] = (unsigned)__builtin_popcount(f.failing & ~NAMED_CHECKS);
+    r.flaws[GROUND_HEAD] = r.is_astray ? 2 : f.is_behind != 0;
+    r.flaws[GROUND_L1] = (unsigned)lacks_l1 + ((f.failing & HEALTH_BIT(HEALTH_SAFE_LAG)) != 0);
+    r.flaws[GROUND_BUILDER] = (f.failing & BUILDER_DOWN) != 0 ? 2 : (f.failing & HEALTH_BITS_BUILDER) != 0;
+    r.flaws[GROUND_DISK] = record->disk_ms > scale->disk_max_ms;
+    return r;
+}
+
+/* Below zero: `a` is better. */
+static int compare(uint64_t a, uint64_t b)
+{
+    return (a > b) - (a < b);
+}
+
+static int compare_flaws(const struct rank *a, const struct rank *b)
+{
+    for (unsigned g = 0; g < GROUND_COUNT; g++)
+        if (a->flaws[g] != b->flaws[g])
+            return compare(a->flaws[g], b->flaws[g]);
+    return 0;
+}
+
+unsigned rank_outranks(const struct rank *a, const struct rank *b)
+{
+    unsigned grounds = 0;
+    if (a->ability != b->ability)
+        return a->ability > b->ability ? GROUND_BIT(GROUND_ABILITY) : 0;
+    if (a->ability != ABILITY_FULL || compare_flaws(a, b) >= 0)
+        return 0;
+    for (unsigned g = 0; g < GROUND_COUNT; g++)
+        grounds |= a->flaws[g] < b->flaws[g] ? GROUND_BIT(g) : 0;
+    return grounds;
+}
+
+struct candidate {
+    const struct page_server *server;
+    struct rank rank;
+    bool has_failed;
+};
+
+static bool goes_first(const struct page_consensus *page, const struct candidate *a, const struct candidate *b)
+{
+    const struct rank *x = &a->rank, *y = &b->rank;
+    const int order[] = {
+        compare(y->ability, x->ability),
+        compare(a->has_failed, b->has_failed),
+        /* Consensus does not begin below the head of any member. */
+        page->head_valid ? 0 : compare(x->distance, y->distance),
+        /* When nobody is known to be able, they take turns. */
+        x->ability > ABILITY_MAYBE ? 0 : compare(x->failures, y->failures),
+        compare_flaws(x, y),
+        compare(x->failures, y->failures),
+        compare(y->priority, x->priority),
+        compare(x->distance, y->distance),
+    };
+    for (size_t i = 0; i < sizeof order / sizeof order[0]; i++)
+        if (order[i] != 0)
+            return order[i] < 0;
+    return strcmp(a->server->id, b->server->id) < 0;
+}
+
+const struct page_server *rank_find_best(const struct rank_scale *scale, const struct rank_filter *filter,
+                                         struct rank *ret_rank)
+{
+    const struct page_consensus *page = scale->page;
+    struct candidate best = {0};
+    for (const struct page_server *s = page->servers; s < end_of_servers(page); s++) {
+        if (!is_heard_voter(s) || s->record.paused || strcmp(s->id, filter->self_id) == 0 ||
+            (filter->other_id != NULL && strcmp(s->id, filter->other_id) == 0))
+            continue;
+        const struct candidate c = {s, rank_of(&s->record, scale), (filter->failed_places >> (s - page->servers)) & 1};
+        if (c.rank.ability == ABILITY_NONE || (filter->no_astray && c.rank.is_astray) ||
+            (filter->no_ahead && c.rank.is_ahead))
+            continue;
+        if (best.server == NULL || goes_first(page, &c, &best))
+            best = c;
+    }
+    *ret_rank = best.rank;
+    return best.server;
+}

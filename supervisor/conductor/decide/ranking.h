@@ -1,0 +1,62 @@
+/* The one ranking of nodes as leaders. Every node ranks itself and the others by it, from the same records: a leader to
+ * find an heir, and a follower to know whether it goes first in an election. Pure.
+ *
+ * It only compares. So a fault that all nodes share changes nothing. */
+#ifndef OC_SUPERVISOR_CONDUCTOR_DECIDE_RANKING_H
+#define OC_SUPERVISOR_CONDUCTOR_DECIDE_RANKING_H
+
+#include "shared/shm/page_contents.h"
+
+#include <stdbool.h>
+#include <stdint.h>
+
+/* What nodes are compared by, most important first. */
+enum ground {
+    GROUND_ABILITY, /* see enum ability */
+    GROUND_CHECKS,  /* how many health checks fail that are not named below */
+    GROUND_HEAD,    /* it is current or catching up, or it is behind, or on other blocks */
+    GROUND_L1,      /* its L1 head is far behind that of another voter; its safe head is old */
+    GROUND_BUILDER, /* healthy, partial, unhealthy */
+    GROUND_DISK,    /* too slow for the election timeout */
+    GROUND_COUNT
+};
+
+#define GROUND_BIT(ground) (1U << (ground))
+
+struct rank {
+    enum ability ability;
+    unsigned flaws[GROUND_COUNT]; /* fewer are better */
+    bool is_astray;               /* its op-node is on blocks that consensus does not have */
+    bool is_ahead;                /* because they are above the head */
+    /* These choose among equals, but are no reason to hand over: */
+    unsigned failures;
+    uint64_t priority;
+    uint64_t distance; /* of its head from that of consensus */
+};
+
+/* What ranks are measured against. */
+struct rank_scale {
+    const struct page_consensus *page;
+    bool knows_head;       /* only a leader does: gossip may bring a follower a block before consensus does */
+    uint64_t l1_timestamp; /* the newest of any voter */
+    uint64_t disk_max_ms;
+};
+
+struct rank_scale rank_scale_of(const struct page_consensus *page, bool leads, const struct pace *pace);
+struct rank rank_of(const struct msg_self_record *record, const struct rank_scale *scale);
+/* The grounds on which `a` is better, as bits. 0: it is no better on the whole. Flaws count only between nodes that are
+ * fully able: among the others, they do not tell who would build. */
+unsigned rank_outranks(const struct rank *a, const struct rank *b);
+
+/* Whom a search leaves out. */
+struct rank_filter {
+    const char *self_id, *other_id; /* other_id may be NULL */
+    bool no_astray, no_ahead;
+    uint32_t failed_places; /* transfers to them have failed, so they come last among the equally able */
+};
+
+/* The best voter that is heard, and may be able to build. NULL: there is none. */
+const struct page_server *rank_find_best(const struct rank_scale *scale, const struct rank_filter *filter,
+                                         struct rank *ret_rank);
+
+#endif

@@ -1,0 +1,37 @@
+#include "supervisor/conductor/fence/foreign_blocks.h"
+
+#include "shared/base/time_limits.h"
+
+void foreign_blocks_look(struct foreign_blocks *b, uint64_t now_ns, uint64_t number, uint64_t derived, bool is_ours)
+{
+    bool is_first = b->since_ns == 0, has_risen = number > b->number;
+    if (is_first)
+        b->since_ns = now_ns;
+    if (is_ours)
+        b->ours_ns = now_ns;
+    if (derived >= b->last_number) /* the safe head follows a derived block a moment later */
+        b->first_ns = b->last_ns = 0;
+    if (!has_risen)
+        return;
+    b->number = number;
+    if (is_first || number <= derived)
+        return;
+    b->moved_ns = now_ns;
+    if (b->ours_ns != 0 && now_ns < b->ours_ns + LIMIT_LAST_GOSSIP_MS * MS_NS)
+        return;
+    if (b->last_ns == 0 || now_ns > b->last_ns + (LIMIT_WATCH_MS + PACE_ANSWER_MS) * MS_NS)
+        b->first_ns = now_ns;
+    b->last_ns = now_ns;
+    b->last_number = number;
+}
+
+bool foreign_blocks_show_rival(const struct foreign_blocks *b, uint64_t now_ns)
+{
+    /* Blocks that arrive all at once only show that op-node has caught up. */
+    return b->last_ns >= b->first_ns + PACE_ANSWER_MS * MS_NS && now_ns < b->last_ns + LIMIT_RIVAL_MS * MS_NS;
+}
+
+uint64_t foreign_blocks_quiet_ns(const struct foreign_blocks *b, uint64_t from_ns)
+{
+    return limit_longer(b->last_ns, b->since_ns != 0 ? b->since_ns : from_ns) + LIMIT_WATCH_MS * MS_NS;
+}

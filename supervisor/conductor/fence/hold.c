@@ -1,0 +1,96 @@
+/* Holds a new cluster back until an operator wants it, and no other sequencer runs. */
+#include "supervisor/conductor/fence/fence.h"
+
+bool fence_doubts_sequencer(const struct facts *f)
+{
+    bool is_new = f->cluster.last.fresh_bootstrap != 0 || (f->orders.pause != PAUSE_NONE && facts_head(f) == NULL);
+    return is_new && !f->node.was_idle;
+}
+
+bool fence_is_left_over(const struct facts *f)
+{
+    return f->cluster.last.fresh_bootstrap != 0 && f->cluster.last.other_cluster == OTHER_CLUSTER_NEWER;
+}
+
+static bool old_cluster_runs(const struct facts *f)
+{
+    return f->cluster.last.fresh_bootstrap != 0 && f->cluster.last.other_cluster >= OTHER_CLUSTER_OLDER;
+}
+
+static bool is_all_safe(const struct block_id *unsafe_head, const struct block_id *safe_head)
+{
+    bool is_known = !block_id_equal(unsafe_head, &(struct block_id){0}); /* not while op-node starts */
+    return is_known && unsafe_head->number <= safe_head->number;
+}
+
+/* Initial members start together: when the cluster has blocks, when an operator has resumed one of them, or by
+ * --raft.start-active. That flag tends to stay in a configuration. So it counts only while no op-node has an unsafe
+ * block, which a sequencer would have built. And it waits for all members if a missing one could be running an older
+ * cluster with the optional members. */
+static bool may_start_with_cluster(const struct facts *f)
+{
+    const struct known_cluster *k = &f->cluster;
+    const struct msg_health *h = &f->node.health;
+    bool is_new_chain = k->view.server_count > 0 && f->node.is_checked && h->node_reachable &&
+                        is_all_safe(&h->unsafe_head, &h->safe_head);
+    bool needs_all = f->opts->listed.count > f->opts->listed.initial_count;
+    bool is_resumed = k->last.is_unstarted == 0;
+    for (const struct page_server *s = NULL; (s = cluster_next_other(k, s)) != NULL;) {
+        bool is_heard = s->record_age_ms != UINT64_MAX;
+        is_resumed |= is_heard && !s->record.paused && member_list_find(&f->opts->listed, s->id) != NULL;
+        if (s->record.reason != READY_WITNESS)
+            is_new_chain &=
+                is_heard ? is_all_safe(&s->record.unsafe_head, &s->record.safe_head) : s->is_placeholder && !needs_all;
+    }
+    return k->last.leader_id[0] != '\0' && (is_resumed || (f->opts->start_active && is_new_chain));
+}
+
+struct hold fence_hold(const struct fence *fence, const struct facts *f)
+{
+    const struct known_cluster *k = &f->cluster;
+    bool is_new = k->last.fresh_bootstrap != 0, was_resumed = f->orders.resumed_ns != 0;
+    switch (f->orders.pause) {
+    case PAUSE_NONE:
+        if (k->last.is_unstarted != 0 && !was_resumed)
+            return (struct hold){PAUSE_UNSTARTED, "not in a running cluster yet"};
+        if (is_new && !was_resumed)
+            return (struct hold){PAUSE_HELD, "new cluster"};
+        /* An operator must decide which cluster is right. A rival that falls silent may come back. */
+        if (cluster_is_led_here(k) && fence_knows_rival(fence, f))
+            return (struct hold){PAUSE_HELD, NULL};
+        break;
+    case PAUSE_HELD:
+        if (!is_new && cluster_is_led_elsewhere(k))
+            return (struct hold){PAUSE_NONE, "member of another cluster"};
+        break;
+    case PAUSE_UNSTARTED:
+        if (may_start_with_cluster(f) && !fence_knows_rival(fence, f) && !old_cluster_runs(f))
+            return (struct hold){PAUSE_NONE, "its cluster starts"};
+        break;
+    case PAUSE_ASKED:
+        break;
+    }
+    return (struct hold){f->orders.pause, ""};
+}
+
+struct resume_verdict fence_judge_resume(const struct fence *fence, const struct facts *f, uint64_t asked_ns)
+{
+    /* The operator may have stopped the rival just before. So only a block that was built afterwards refuses the
+     * request. Without one, the rival is forgotten, or this cluster's first block shows that it has taken over. */
+    const uint64_t news_ns = asked_ns + LIMIT_LAST_GOSSIP_MS * MS_NS;
+    if (f->orders.pause == PAUSE_NONE)
+        return (struct resume_verdict){0};
+    if (fence_knows_rival(fence, f))
+        return (struct resume_verdict){
+            .is_open = fence->foreign.last_ns < news_ns && f->now_ns < news_ns + LIMIT_RIVAL_MS * MS_NS,
+            .refusal = "op-node receives blocks that no member of this cluster builds: another sequencer is running. "
+                       "Add this server to that sequencer's cluster (run conductorctl add-voter there), or stop that "
+                       "sequencer"};
+    return (struct resume_verdict){
+        .is_open = f->now_ns < fence_watch_ends_ns(fence, f, asked_ns),
+        .refusal = old_cluster_runs(f)
+                       ? "other servers of this server's old cluster are running: add this server there "
+                         "(conductorctl add-voter). Only if that cluster has lost its majority for good, "
+                         "stop them and empty their storage directories"
+                       : NULL};
+}

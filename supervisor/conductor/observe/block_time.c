@@ -1,0 +1,25 @@
+#include "supervisor/conductor/observe/block_time.h"
+
+#include <stdbool.h>
+
+/* Timestamps have whole seconds, so the mean of more blocks is better. But a chain may change its block time. */
+#define MEAN_OF_BLOCKS 64
+#define SECONDS_MAX 3600
+
+void block_time_take_head(struct block_time *t, uint64_t number, uint64_t timestamp)
+{
+    uint64_t blocks = number - t->from_number, seconds = timestamp - t->from_timestamp;
+    if (number == 0 || timestamp == 0) /* op-node has no head, or the genesis block, which may be of any age */
+        return;
+    bool goes_on = t->from_number != 0 && number >= t->from_number && seconds < SECONDS_MAX;
+    if (goes_on && blocks > 0 && seconds > 0 && (blocks >= t->blocks || blocks >= MEAN_OF_BLOCKS)) {
+        /* Several blocks share a second. Rather too long a time than too short. */
+        uint64_t ms = seconds * 1000 + (seconds < blocks ? 500 : 0);
+        t->ms = (ms + blocks - 1) / blocks;
+        t->blocks = blocks;
+    }
+    if (!goes_on || blocks >= MEAN_OF_BLOCKS) {
+        t->from_number = number;
+        t->from_timestamp = timestamp;
+    }
+}

@@ -1,0 +1,104 @@
+#include "supervisor/conductor/observe/cluster.h"
+
+#include <string.h>
+
+void cluster_read_page(struct known_cluster *k)
+{
+    const struct chain_id chain = k->view.chain;
+    k->view_valid = k->page != NULL && page_read(k->page, &k->view, sizeof k->view) == 0;
+    if (!k->view_valid)
+        memset(&k->view, 0, sizeof k->view);
+    /* A foreign op-node stays so while consensus is down, or has not applied its log again. */
+    if (k->has_had_head && !k->view.head_valid && !chain_id_is_known(&k->view.chain))
+        k->view.chain = chain;
+    /* Shared memory may hold garbage if consensus crashed: cap the count and terminate every string. */
+    if (k->view.server_count > CLUSTER_SERVERS_MAX)
+        k->view.server_count = CLUSTER_SERVERS_MAX;
+    for (unsigned i = 0; i < k->view.server_count; i++) {
+        k->view.servers[i].id[SERVER_ID_SIZE - 1] = '\0';
+        k->view.servers[i].addr[SERVER_ADDR_SIZE - 1] = '\0';
+    }
+    if (!k->view.head_valid)
+        return;
+    k->has_had_head = true;
+    k->last.head_valid = 1;
+    k->last.head = k->view.head;
+}
+
+/* Returns whether this node has led until now. */
+static bool depose(struct known_cluster *k, uint64_t now_ns)
+{
+    if (!cluster_is_led_here(k))
+        return false;
+    k->standing = STANDING_DEPOSED;
+    k->since_ns = now_ns;
+    return true;
+}
+
+struct leadership_news cluster_take_leadership(struct known_cluster *k, const struct msg_leadership *m, uint64_t now_ns)
+{
+    struct leadership_news news = {0};
+    bool is_new_term = m->term != k->last.term;
+    k->is_told = true;
+    k->last = *m;
+    k->last.leader_id[SERVER_ID_SIZE - 1] = '\0';
+    if (*k->last.leader_id != '\0') {
+        k->leaderless_ns = 0;
+        memcpy(k->leader_id, k->last.leader_id, sizeof k->leader_id);
+    } else if (k->leaderless_ns == 0) {
+        k->leaderless_ns = now_ns;
+    }
+    if (m->leader_ready == 0 || is_new_term)
+        news.is_lost = depose(k, now_ns);
+    if (cluster_is_led_elsewhere(k)) {
+        k->standing = STANDING_FOLLOWER;
+        k->others_led = true;
+    } else if (m->leader_ready != 0 && !cluster_is_led_here(k)) {
+        k->standing = STANDING_LEADER;
+        k->since_ns = now_ns;
+        news.is_won = true;
+    } else if (k->standing == STANDING_FOLLOWER) {
+        k->standing = STANDING_OUTSIDER;
+    }
+    return news;
+}
+
+struct leadership_news cluster_take_worker(struct known_cluster *k, bool is_up, uint64_t now_ns)
+{
+    struct leadership_news news = {0};
+    k->is_up = is_up;
+    k->leaderless_ns = now_ns;
+    if (is_up)
+        return news;
+    news.is_lost = depose(k, now_ns);
+    k->standing = k->standing > STANDING_FOLLOWER ? STANDING_CUT_OFF : STANDING_OUTSIDER;
+    memset(&k->last, 0, sizeof k->last);
+    return news;
+}
+
+struct leadership_news cluster_take_transfer(struct known_cluster *k, uint64_t now_ns)
+{
+    return (struct leadership_news){.is_lost = depose(k, now_ns)};
+}
+
+bool cluster_is_led_elsewhere(const struct known_cluster *k)
+{
+    return *k->last.leader_id != '\0' && strcmp(k->last.leader_id, k->self_id) != 0;
+}
+
+const struct page_server *cluster_next_other(const struct known_cluster *k, const struct page_server *s)
+{
+    const struct page_server *end = k->view.servers + k->view.server_count;
+    for (s = s == NULL ? k->view.servers : s + 1; s < end; s++)
+        if (strcmp(s->id, k->self_id) != 0)
+            return s;
+    return NULL;
+}
+
+const struct page_server *cluster_find_member(const struct known_cluster *k, const char *id)
+{
+    for (unsigned i = 0; i < k->view.server_count; i++)
+        if (strcmp(k->view.servers[i].id, id) == 0)
+            return &k->view.servers[i];
+    return NULL;
+}

@@ -1,0 +1,61 @@
+/* What consensus says: who leads, who the members are, and what they report. */
+#ifndef OC_SUPERVISOR_CONDUCTOR_OBSERVE_CLUSTER_H
+#define OC_SUPERVISOR_CONDUCTOR_OBSERVE_CLUSTER_H
+
+#include "shared/shm/page.h"
+#include "shared/shm/page_contents.h"
+
+#include <stdbool.h>
+#include <stdint.h>
+
+/* This node's place in the cluster. */
+enum standing {
+    STANDING_OUTSIDER, /* nobody is known to lead, and this node has not led last */
+    STANDING_FOLLOWER, /* another node leads */
+    STANDING_DEPOSED,  /* this node led last, and nobody is known to lead now */
+    STANDING_CUT_OFF,  /* as DEPOSED, but only because its consensus worker ended */
+    STANDING_LEADER,
+    STANDING_COUNT
+};
+
+struct known_cluster {
+    const char *self_id;
+    bool is_up;                     /* the consensus worker */
+    const struct page_reader *page; /* its status page */
+    struct page_consensus view;     /* the latest contents of that */
+    bool view_valid;
+    bool has_had_head;
+    struct msg_leadership last; /* its newest message, with the head of the page */
+    enum standing standing;
+    uint64_t since_ns;              /* when this node last won or lost leadership */
+    uint64_t leaderless_ns;         /* since when no leader is known; 0: a leader is known */
+    bool is_told;                   /* consensus has run since this process started */
+    bool others_led;                /* another node has led since this process started */
+    char leader_id[SERVER_ID_SIZE]; /* the last known leader, which may be this node */
+};
+
+/* Both can happen between two messages, in this order. */
+struct leadership_news {
+    bool is_lost, is_won;
+};
+
+void cluster_read_page(struct known_cluster *k);
+struct leadership_news cluster_take_leadership(struct known_cluster *k, const struct msg_leadership *m,
+                                               uint64_t now_ns);
+struct leadership_news cluster_take_worker(struct known_cluster *k, bool is_up, uint64_t now_ns);
+/* A transfer has succeeded. Consensus reports the new leader only later. */
+struct leadership_news cluster_take_transfer(struct known_cluster *k, uint64_t now_ns);
+
+static inline bool cluster_is_led_here(const struct known_cluster *k)
+{
+    return k->standing == STANDING_LEADER;
+}
+
+/* Whether another node is known to lead. */
+bool cluster_is_led_elsewhere(const struct known_cluster *k);
+/* Returns NULL when no such member is known. */
+const struct page_server *cluster_find_member(const struct known_cluster *k, const char *id);
+/* Iterates over the other members: pass NULL to get the first. Returns NULL at the end. */
+const struct page_server *cluster_next_other(const struct known_cluster *k, const struct page_server *s);
+
+#endif

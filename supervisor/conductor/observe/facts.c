@@ -1,0 +1,147 @@
+#include "supervisor/conductor/observe/facts.h"
+
+void facts_init(struct facts *f, const struct options *opts, uint64_t now_ns)
+{
+    f->opts = opts;
+    f->now_ns = f->cluster.since_ns = f->cluster.leaderless_ns = f->rpcd.down_ns = now_ns;
+    f->orders.pause = opts->paused ? PAUSE_ASKED : PAUSE_NONE;
+    f->cluster.self_id = opts->server_id;
+    f->node.is_managed = opts->node_argv != NULL;
+    f->node.sequencer = f->node.is_managed || opts->raft_witness ? SEQUENCER_DOWN : SEQUENCER_UNKNOWN;
+    f->node.was_idle = f->node.is_managed; /* a managed op-node starts with its sequencer stopped */
+}
+
+uint64_t facts_take_time(struct facts *f, uint64_t now_ns, uint64_t wall_ms)
+{
+    uint64_t passed_ns = now_ns - f->now_ns;
+    f->now_ns = now_ns;
+    f->wall_ms = wall_ms;
+    if (passed_ns <= LIMIT_STANDSTILL_MS * MS_NS)
+        return 0;
+    f->node.verdict_ns += passed_ns;
+    if (f->rpcd.down_ns != 0)
+        f->rpcd.down_ns += passed_ns;
+    return passed_ns;
+}
+
+void facts_read_page(struct facts *f)
+{
+    cluster_read_page(&f->cluster);
+    progress_take_page(&f->progress, &f->cluster.view, facts_late_ns(f), f->now_ns);
+    clock_take_page(&f->clock, &f->cluster, f->wall_ms, f->now_ns);
+    facts_update_place(f);
+}
+
+void facts_update_place(struct facts *f)
+{
+    place_update(&f->place, &f->node.health, &f->cluster.view, f->now_ns);
+}
+
+struct op_node_news facts_take_health(struct facts *f, const struct msg_health *h)
+{
+    const struct op_node_news news =
+        op_node_take_health(&f->node, h, facts_head(f), clock_misled_healthd(&f->clock, f->now_ns), f->now_ns);
+    uint64_t now_s = f->wall_ms / 1000;
+    bool is_old = op_node_fails(&f->node, HEALTH_UNSAFE_LAG) && facts_is_building(f) && now_s > h->unsafe_timestamp;
+    if (news.has_verdict)
+        progress_take_age(&f->progress, is_old ? now_s - h->unsafe_timestamp : 0, f->now_ns);
+    if (news.has_left_blocks)
+        place_note_back(&f->place, h, f->now_ns);
+    return news;
+}
+
+void facts_take_healthd(struct facts *f, bool is_up)
+{
+    f->healthd_up = is_up;
+    clock_take_healthd(&f->clock);
+    if (is_up)
+        return;
+    op_node_take_healthd_down(&f->node);
+    place_forget_back(&f->place); /* the next healthd could not show that L1 has changed since */
+}
+
+/* ---- what follows from several of them ---- */
+
+struct pace facts_pace(const struct facts *f)
+{
+    struct pace p = {f->node.block_time.ms, f->opts->election_timeout_ms, f->opts->health_interval_ms};
+    /* Until blocks show their pace, only the operator has said how long a running sequencer may take. */
+    uint64_t allowed_ms = f->node.sequencer == SEQUENCER_RUNS ? f->opts->unsafe_interval_ms : 0;
+    if (p.block_ms == 0)
+        p.block_ms = limit_longer(PACE_USUAL_BLOCK_MS, limit_shorter(allowed_ms, LIMIT_TRIED_MAX_MS) / 2);
+    return p;
+}
+
+uint64_t facts_late_ns(const struct facts *f)
+{
+    const struct pace pace = facts_pace(f);
+    uint64_t disk_ms = UINT64_MAX;
+    for (const struct page_server *s = NULL; (s = cluster_next_other(&f->cluster, s)) != NULL;)
+        if (s->suffrage == SUFFRAGE_VOTER && s->record_age_ms <= RECORD_MAX_AGE_MS)
+            disk_ms = limit_shorter(disk_ms, limit_shorter(s->record.disk_ms, LIMIT_TRY_MS));
+    return limit_late_ms(&pace, disk_ms != UINT64_MAX ? disk_ms : 0) * MS_NS;
+}
+
+bool facts_is_building(const struct facts *f)
+{
+    return cluster_is_led_here(&f->cluster) && f->node.sequencer >= SEQUENCER_MAY_RUN &&
+           f->node.health.node_gone == 0 && f->progress.block_ns > f->cluster.since_ns &&
+           f->now_ns < f->progress.block_ns + facts_late_ns(f);
+}
+
+uint64_t facts_verdict_ends_ns(const struct facts *f)
+{
+    const struct pace pace = facts_pace(f);
+    return f->node.is_checked ? f->node.verdict_ns + limit_verdict_ms(&pace) * MS_NS : 0;
+}
+
+const struct block_id *facts_head(const struct facts *f)
+{
+    return f->cluster.last.head_valid ? &f->cluster.last.head : NULL;
+}
+
+bool facts_is_ahead(const struct facts *f)
+{
+    return facts_head(f) != NULL && f->node.health.unsafe_head.number > facts_head(f)->number;
+}
+
+static uint64_t count_lacking(const struct facts *f)
+{
+    return facts_head(f) != NULL && !facts_is_ahead(f) ? facts_head(f)->number - f->node.health.unsafe_head.number : 0;
+}
+
+bool facts_is_near(const struct facts *f)
+{
+    /* When payloads are large, fewer of them may be kept. If nearly nothing is kept, the chain is only new here:
+     * op-node's head is reported late, so op-node would seem to lag. */
+    const struct page_consensus *view = &f->cluster.view;
+    bool is_kept = count_lacking(f) <= view->kept_count || view->kept_bytes < f->opts->window_bytes / 2;
+    return count_lacking(f) <= f->opts->window_payloads && is_kept;
+}
+
+bool facts_can_catch_up(const struct facts *f)
+{
+    return count_lacking(f) <= f->cluster.view.kept_count || facts_is_near(f);
+}
+
+bool facts_is_at_safe_lag(const struct facts *f)
+{
+    const struct block_id *safe = &f->node.health.safe_head, *head = facts_head(f);
+    return f->opts->max_safe_lag != 0 && head != NULL && hash_is_known(safe->hash) && head->number >= safe->number &&
+           head->number - safe->number >= f->opts->max_safe_lag;
+}
+
+struct ownership facts_ownership(const struct facts *f)
+{
+    return op_node_owner_find(&f->node.health.facts, &f->cluster.view, f->opts->server_id, f->cluster.last.leader_id);
+}
+
+bool facts_may_command(const struct facts *f)
+{
+    return f->healthd_up && facts_ownership(f).may_command;
+}
+
+bool facts_is_left_alone(const struct facts *f)
+{
+    return f->orders.pause != PAUSE_NONE || f->orders.stopped;
+}

@@ -1,0 +1,77 @@
+/* All that the conductor knows. Each part has an observer in this folder, which takes news in, says what has changed,
+ * and touches nothing else. The other folders only read. */
+#ifndef OC_SUPERVISOR_CONDUCTOR_OBSERVE_FACTS_H
+#define OC_SUPERVISOR_CONDUCTOR_OBSERVE_FACTS_H
+
+#include "supervisor/conductor/observe/clock_check.h"
+#include "supervisor/conductor/observe/cluster.h"
+#include "supervisor/conductor/observe/op_node.h"
+#include "supervisor/conductor/observe/op_node_owner.h"
+#include "supervisor/conductor/observe/op_node_place.h"
+#include "supervisor/conductor/observe/progress.h"
+#include "supervisor/conductor/observe/rpcd_health.h"
+#include "supervisor/config/options.h"
+
+enum pause {
+    PAUSE_NONE,
+    PAUSE_ASKED,     /* by an operator */
+    PAUSE_HELD,      /* by the conductor: the cluster is new, or another sequencer is running */
+    PAUSE_UNSTARTED, /* by the conductor: nobody has told the initial members to start the chain */
+};
+
+/* What this node has been told to do. */
+struct orders {
+    enum pause pause;
+    bool stopped, overridden, is_shutting_down;
+    uint64_t resumed_ns; /* 0: never */
+};
+
+struct facts {
+    const struct options *opts;
+    uint64_t now_ns, wall_ms; /* when the current event arrived */
+    bool healthd_up;
+    struct orders orders;
+    struct known_cluster cluster;
+    struct progress progress;
+    struct op_node node;
+    struct place place;
+    struct rpcd_life rpcd;
+    struct clock_check clock;
+};
+
+void facts_init(struct facts *f, const struct options *opts, uint64_t now_ns);
+/* Moves on to the next event. Returns for how long this process stood still before it; 0: it did not. That time does
+ * not count against anybody, because the messages of the workers still wait in their channels. */
+uint64_t facts_take_time(struct facts *f, uint64_t now_ns, uint64_t wall_ms);
+void facts_read_page(struct facts *f);
+/* Call it when op-node's head may have changed. */
+void facts_update_place(struct facts *f);
+struct op_node_news facts_take_health(struct facts *f, const struct msg_health *h);
+void facts_take_healthd(struct facts *f, bool is_up);
+
+/* ---- what follows from several of them ---- */
+
+struct pace facts_pace(const struct facts *f);
+/* After this long without a block, a leader is late. */
+uint64_t facts_late_ns(const struct facts *f);
+/* Whether this node leads, and has committed a block that recently. */
+bool facts_is_building(const struct facts *f);
+/* When the last health check gets too old to count; 0: there is none. */
+uint64_t facts_verdict_ends_ns(const struct facts *f);
+/* The consensus head; NULL: none. */
+const struct block_id *facts_head(const struct facts *f);
+/* Whether op-node is above the consensus head. */
+bool facts_is_ahead(const struct facts *f);
+/* Whether consensus still has the blocks that op-node lacks … */
+bool facts_can_catch_up(const struct facts *f);
+/* … and whether they are few enough to take over at once. */
+bool facts_is_near(const struct facts *f);
+/* Whether op-node builds nothing on purpose: see --sequencer.max-safe-lag. */
+bool facts_is_at_safe_lag(const struct facts *f);
+struct ownership facts_ownership(const struct facts *f);
+/* Whether healthd is up, and op-node is this node's to command. */
+bool facts_may_command(const struct facts *f);
+/* Whether an operator controls the sequencer, or wants none. */
+bool facts_is_left_alone(const struct facts *f);
+
+#endif

@@ -1,0 +1,144 @@
+#include "supervisor/conductor/observe/op_node.h"
+
+/* ---- the sequencer ---- */
+
+/* clang-format off */
+#define ROW(state, down, up, idle, runs, silence, unclear)                          \
+    [SEQUENCER_##state] = {SEQUENCER_##down, SEQUENCER_##up,      SEQUENCER_##idle, \
+                           SEQUENCER_##runs, SEQUENCER_##silence, SEQUENCER_##unclear}
+
+static const enum sequencer_state states[SEQUENCER_STATE_COUNT][NEWS_COUNT] = {
+    /*  state  | NODE_DOWN NODE_UP  IDLE  RUNS  SILENCE  UNCLEAR */
+    ROW(DOWN,    DOWN,     UNKNOWN, DOWN, DOWN, DOWN,    DOWN),
+    ROW(IDLE,    DOWN,     UNKNOWN, IDLE, RUNS, UNKNOWN, MAY_RUN),
+    ROW(UNKNOWN, DOWN,     UNKNOWN, IDLE, RUNS, UNKNOWN, MAY_RUN),
+    ROW(MAY_RUN, DOWN,     UNKNOWN, IDLE, RUNS, MAY_RUN, MAY_RUN),
+    ROW(RUNS,    DOWN,     UNKNOWN, IDLE, RUNS, MAY_RUN, MAY_RUN),
+};
+#undef ROW
+/* clang-format on */
+
+enum sequencer_state sequencer_learn(enum sequencer_state state, enum sequencer_news news)
+{
+    return states[state][news];
+}
+
+enum sequencer_news sequencer_read(uint32_t active)
+{
+    return active == NODE_YES ? NEWS_RUNS : active == NODE_NO ? NEWS_IDLE : NEWS_SILENCE;
+}
+
+enum node_tristate sequencer_as_told(enum sequencer_state state)
+{
+    return state == SEQUENCER_RUNS ? NODE_YES : state <= SEQUENCER_IDLE ? NODE_NO : NODE_DONT_KNOW;
+}
+
+void op_node_learn(struct op_node *n, enum sequencer_news news)
+{
+    n->sequencer = sequencer_learn(n->sequencer, news);
+    n->was_idle |= n->sequencer <= SEQUENCER_IDLE;
+}
+
+/* ---- health ---- */
+
+static void take_verdict(struct op_node *n, const struct block_id *head, uint64_t now_ns)
+{
+    const struct msg_health *h = &n->health;
+    n->is_checked = true;
+    n->is_healthy = h->healthy != 0;
+    n->failing = n->is_healthy ? 0 : h->failing | HEALTH_BIT(h->reason);
+    n->verdict_ns = now_ns;
+    n->lag_blocks = head != NULL && head->number > h->unsafe_head.number ? head->number - h->unsafe_head.number : 0;
+}
+
+/* Whether a head is lower than before, or another block of the same height. Number 0: the head is not known. */
+static bool went_back(struct block_id *high, const struct block_id *now)
+{
+    bool back = high->number != 0 && now->number <= high->number && !block_id_equal(now, high);
+    if (now->number == 0)
+        return false;
+    *high = *now;
+    return back;
+}
+
+static void compare_heads(struct op_node *n, const struct block_id *head, uint64_t now_ns, struct op_node_news *news)
+{
+    const struct msg_health *h = &n->health;
+    bool node_back = went_back(&n->high, &h->unsafe_head);
+    bool client_back = h->is_full_check && went_back(&n->el_high, &h->el_head);
+    bool was_unreachable = n->was_unreachable;
+    n->was_unreachable = !h->node_reachable;
+    if (!h->node_reachable)
+        return;
+    news->may_be_new = was_unreachable && !n->is_managed;
+    news->went_back = node_back;
+    news->client_went_back = client_back;
+    if (client_back)
+        n->client_lost_ns = now_ns;
+    else if (h->is_full_check && head != NULL && h->el_head.number >= head->number)
+        n->client_lost_ns = 0;
+}
+
+/* What --l1.rpc shows does not depend on op-node. */
+static void take_endpoint(struct chain_facts *known, const struct chain_facts *news)
+{
+    known->endpoint_state = news->endpoint_state;
+    known->endpoint_id = news->endpoint_id;
+    known->endpoint = news->endpoint;
+}
+
+struct op_node_news op_node_take_health(struct op_node *n, const struct msg_health *h, const struct block_id *head,
+                                        bool doubts_age, uint64_t now_ns)
+{
+    struct op_node_news news = {0};
+    take_endpoint(&n->health.facts, &h->facts);
+    /* healthd may not have looked yet, or at a managed op-node that has exited since. A witness has none. */
+    if (h->checked_mono_ns == 0 || n->sequencer == SEQUENCER_DOWN ||
+        (n->is_managed && h->node_incarnation != n->incarnation))
+        return news;
+    news.is_taken = true;
+    news.has_left_blocks = h->left_count > n->health.left_count;
+    block_time_take_head(&n->block_time, h->unsafe_head.number, h->unsafe_timestamp);
+    if (h->unsafe_head.number > n->health.unsafe_head.number)
+        n->moved_ns = now_ns;
+    const struct chain_facts known = n->health.facts;
+    n->health = *h;
+    if (h->is_identified == 0) { /* until healthd has asked again */
+        n->health.facts.chain = known.chain;
+        n->health.facts.node_id = known.node_id;
+    }
+    n->health.text[TEXT_SIZE - 1] = '\0';
+    if (h->reason >= HEALTH_REASON_COUNT)
+        n->health.reason = HEALTH_UNKNOWN;
+    news.has_verdict = h->is_full_check && !(doubts_age && h->healthy == 0 && h->reason == HEALTH_UNSAFE_LAG);
+    if (news.has_verdict)
+        take_verdict(n, head, now_ns);
+    compare_heads(n, head, now_ns, &news);
+    return news;
+}
+
+void op_node_take_process(struct op_node *n, bool is_up, uint32_t incarnation)
+{
+    n->incarnation = incarnation;
+    n->is_checked = false;
+    n->high = n->el_high = (struct block_id){0};
+    n->client_lost_ns = 0;
+    /* A new op-node does not sequence, but this counts only after op-node has confirmed it. */
+    op_node_learn(n, is_up ? NEWS_NODE_UP : NEWS_NODE_DOWN);
+}
+
+void op_node_take_result(struct op_node *n, const struct msg_node_result *result)
+{
+    /* The answer to a stop has only a hash. */
+    if (result->verb != NODE_CMD_STOP && result->rc != NODE_BAD_HASH && result->head.number != 0)
+        n->health.unsafe_head = result->head;
+}
+
+void op_node_take_healthd_down(struct op_node *n)
+{
+    n->health.left_count = 0; /* the next healthd counts from zero */
+    if (n->health.facts.endpoint_state != L1_ENDPOINT_NONE)
+        n->health.facts.endpoint_state = L1_ENDPOINT_SILENT;
+    /* The last health check still counts for a while, but the sequencer may start or stop. */
+    op_node_learn(n, NEWS_SILENCE);
+}

@@ -1,0 +1,91 @@
+/* What healthd reports about op-node, and the state table of what is known about its sequencer. Pure. */
+#ifndef OC_SUPERVISOR_CONDUCTOR_OBSERVE_OP_NODE_H
+#define OC_SUPERVISOR_CONDUCTOR_OBSERVE_OP_NODE_H
+
+#include "shared/proto/message_bodies.h"
+#include "supervisor/conductor/observe/block_time.h"
+
+#include <stdbool.h>
+#include <stdint.h>
+
+enum sequencer_state {
+    SEQUENCER_DOWN,    /* op-node is down, or this node has no op-node */
+    SEQUENCER_IDLE,    /* op-node says that it does not sequence */
+    SEQUENCER_UNKNOWN, /* op-node has not said yet; a new op-node is idle */
+    SEQUENCER_MAY_RUN, /* it ran or was told to start, but its present state is not known */
+    SEQUENCER_RUNS,    /* op-node says so */
+    SEQUENCER_STATE_COUNT
+};
+
+enum sequencer_news {
+    NEWS_NODE_DOWN,
+    NEWS_NODE_UP,
+    NEWS_IDLE,
+    NEWS_RUNS,
+    NEWS_SILENCE, /* op-node does not answer, or healthd is down */
+    NEWS_UNCLEAR, /* it was told to start or to stop, and the result is not known */
+    NEWS_COUNT
+};
+
+enum sequencer_state sequencer_learn(enum sequencer_state state, enum sequencer_news news);
+/* Converts op-node's answer to admin_sequencerActive (enum node_tristate). */
+enum sequencer_news sequencer_read(uint32_t active);
+/* Converts the state for the status page. */
+enum node_tristate sequencer_as_told(enum sequencer_state state);
+
+struct op_node {
+    bool is_managed;
+    uint32_t incarnation;
+    enum sequencer_state sequencer;
+    bool was_idle; /* the sequencer was idle once: if it runs now, it was started after this conductor */
+    struct msg_health health;
+    /* The last full check: */
+    bool is_checked; /* there was one of this op-node */
+    bool is_healthy;
+    uint32_t failing; /* see msg_health */
+    uint64_t verdict_ns;
+    uint64_t lag_blocks;           /* behind the consensus head */
+    struct block_id high, el_high; /* the last heads of op-node and its execution client, to notice when they go back */
+    bool was_unreachable;
+    uint64_t client_lost_ns; /* when the client's head went back; 0: it has the consensus head again */
+    uint64_t moved_ns;       /* when op-node's unsafe head last rose; 0: never */
+    struct block_time block_time;
+};
+
+/* What a report has shown. */
+struct op_node_news {
+    bool is_taken; /* false: it says nothing about this op-node */
+    bool has_verdict;
+    bool may_be_new; /* another process may have taken op-node's place */
+    bool went_back, client_went_back;
+    bool has_left_blocks; /* see msg_health.left_count */
+};
+
+/* head: of consensus; NULL: none. doubts_age: the check may have used a wrong clock. */
+struct op_node_news op_node_take_health(struct op_node *n, const struct msg_health *h, const struct block_id *head,
+                                        bool doubts_age, uint64_t now_ns);
+/* The managed op-node was spawned or has exited. */
+void op_node_take_process(struct op_node *n, bool is_up, uint32_t incarnation);
+/* A command has read op-node's head. */
+void op_node_take_result(struct op_node *n, const struct msg_node_result *result);
+void op_node_take_healthd_down(struct op_node *n);
+void op_node_learn(struct op_node *n, enum sequencer_news news);
+
+/* Returns false when op-node did not answer the last health check. */
+static inline bool op_node_answers(const struct op_node *n)
+{
+    return !n->is_checked || n->health.node_reachable != 0;
+}
+
+static inline bool op_node_fails(const struct op_node *n, enum health_reason check)
+{
+    return (n->failing & HEALTH_BIT(check)) != 0;
+}
+
+/* Whether all checks pass, except perhaps that of the head's age. */
+static inline bool op_node_is_well_but_old(const struct op_node *n)
+{
+    return (n->failing & ~HEALTH_BIT(HEALTH_UNSAFE_LAG)) == 0;
+}
+
+#endif

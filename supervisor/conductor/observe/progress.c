@@ -1,0 +1,33 @@
+#include "supervisor/conductor/observe/progress.h"
+
+void progress_take_page(struct progress *p, const struct page_consensus *page, uint64_t late_ns, uint64_t now_ns)
+{
+    if (!page->head_valid || (p->moved_ns != 0 && block_id_equal(&p->head, &page->head)))
+        return;
+    /* The page is read only a few times a second, so it says when. */
+    bool says_when = page->head_changed_ms != 0 && page->head_changed_ms <= now_ns / MS_NS;
+    p->moved_ns = says_when ? page->head_changed_ms * MS_NS : now_ns;
+    if (page->head.number <= p->head.number || p->moved_ns > p->block_ns + late_ns)
+        p->in_a_row = 0;
+    if (page->head.number > p->head.number) {
+        p->block_ns = p->moved_ns;
+        p->in_a_row += p->in_a_row < LIMIT_BLOCKS_IN_A_ROW;
+    }
+    if (p->in_a_row == LIMIT_BLOCKS_IN_A_ROW)
+        p->steady_ns = p->block_ns;
+    p->head = page->head;
+}
+
+void progress_take_age(struct progress *p, uint64_t age_s, uint64_t now_ns)
+{
+    /* A pause or a rewind makes the head older at once. The way back is measured from there. */
+    if (p->age_s != 0 && age_s >= p->age_s && p->in_a_row > 1)
+        return;
+    p->age_s = age_s;
+    p->younger_ns = now_ns;
+}
+
+bool progress_falls_behind(const struct progress *p, uint64_t now_ns)
+{
+    return p->age_s != 0 && now_ns >= p->younger_ns + LIMIT_TRY_MS * MS_NS;
+}

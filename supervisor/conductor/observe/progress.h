@@ -1,0 +1,25 @@
+/* Whether the chain goes on. Only a committed block counts, whoever has built it. Pure. */
+#ifndef OC_SUPERVISOR_CONDUCTOR_OBSERVE_PROGRESS_H
+#define OC_SUPERVISOR_CONDUCTOR_OBSERVE_PROGRESS_H
+
+#include "shared/shm/page_contents.h"
+
+struct progress {
+    struct block_id head; /* of consensus */
+    uint64_t moved_ns;    /* when it last changed in any way; 0: there has been none */
+    uint64_t block_ns;    /* when it last rose */
+    unsigned in_a_row;    /* so often it has risen without being late, up to LIMIT_BLOCKS_IN_A_ROW */
+    uint64_t steady_ns;   /* when it last rose at the end of a full row */
+    /* An old head should get younger. */
+    uint64_t age_s;      /* the lowest so far; 0: it is not old */
+    uint64_t younger_ns; /* when it reached that */
+};
+
+/* late_ns: a longer pause ends a row of blocks. */
+void progress_take_page(struct progress *p, const struct page_consensus *page, uint64_t late_ns, uint64_t now_ns);
+/* The age of op-node's head at a health check. 0: it is not too old, or this node does not build it. */
+void progress_take_age(struct progress *p, uint64_t age_s, uint64_t now_ns);
+/* Whether this node's blocks are too old, and it does not catch up. */
+bool progress_falls_behind(const struct progress *p, uint64_t now_ns);
+
+#endif

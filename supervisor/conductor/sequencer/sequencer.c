@@ -1,0 +1,133 @@
+/* Passes what has happened on to the part that it concerns. */
+#include "supervisor/conductor/sequencer/sequencer_internal.h"
+
+struct doing sequencer_doing(const struct sequencer *q)
+{
+    static const enum wait_reason steps[WORK_COUNT] = {
+        [WORK_EXPORT] = WAIT_START,         [WORK_START] = WAIT_START,         [WORK_STOP] = WAIT_STOP,
+        [WORK_LAST_BLOCK] = WAIT_BLOCK_END, [WORK_STOP_FIRST] = WAIT_HANDOVER, [WORK_TRANSFER] = WAIT_HANDOVER,
+        [WORK_SUCCESSOR] = WAIT_HANDOVER,
+    };
+    return (struct doing){
+        .step = steps[q->step],
+        .has_permit = q->permit.state == PERMIT_HELD,
+        .gives_back = q->permit.state == PERMIT_GIVING_BACK,
+        .unexplained_ns = q->permit.unexplained_ns,
+        .next_number = q->permit.left_number,
+        .is_refused = feed_is_refused(q),
+        .has_tried_start = q->has_ever_started || q->start.failures != 0,
+        .start_retry_ns = q->start.not_before_ns,
+        .stop_retry_ns = q->stop.not_before_ns,
+    };
+}
+
+bool sequencer_lets_go(const struct sequencer *q)
+{
+    return (q->step == WORK_STOP || q->step == WORK_STOP_FIRST) && sequencer_leads(q);
+}
+
+void sequencer_start(struct sequencer *q, bool is_adoption)
+{
+    work_begin(q, EVENT_WANT_START, &(struct work){.is_adoption = is_adoption});
+}
+
+void sequencer_start_on_own_head(struct sequencer *q)
+{
+    work_begin(q, EVENT_WANT_RESTART, &(struct work){.is_on_own_head = true});
+}
+
+void sequencer_stop(struct sequencer *q)
+{
+    work_begin(q, EVENT_WANT_STOP, &(struct work){0});
+}
+
+bool sequencer_grant_permit(struct sequencer *q)
+{
+    handover_open_relay(q);
+    permit_grant(q, q->facts->node.health.checked_mono_ns);
+    return q->permit.state == PERMIT_HELD;
+}
+
+void sequencer_ask_check(struct sequencer *q)
+{
+    const struct msg_node_cmd check = {.verb = NODE_CMD_CHECK, .deadline_mono_ns = sequencer_after(q, LIMIT_START_MS)};
+    (void)sequencer_send(q, ROLE_HEALTHD, MSG_NODE_CMD, ++q->request_count, &check, -1);
+}
+
+void sequencer_on_leadership(struct sequencer *q, bool is_won)
+{
+    q->start = q->stop = (struct retry){0};
+    q->is_ahead = q->closes_relay = false;
+    permit_on_event(q, PERMIT_NEW_TERM, "");
+    sequencer_on_event(q, is_won ? EVENT_NEW_TERM : EVENT_FORBIDDEN);
+}
+
+void sequencer_on_resume(struct sequencer *q)
+{
+    sequencer_ask_check(q); /* an operator may have started or stopped the sequencer during the pause */
+    q->start = (struct retry){0};
+    q->stop.not_before_ns = 0;
+}
+
+void sequencer_on_node(struct sequencer *q, const struct op_node_news *news)
+{
+    if (q->facts->node.sequencer <= SEQUENCER_IDLE || (news != NULL && news->may_be_new))
+        permit_on_event(q, PERMIT_ENDED, "");
+    if (news != NULL && news->went_back)
+        permit_on_event(q, PERMIT_WENT_BACK, "its unsafe head went back");
+    if (news != NULL && news->client_went_back)
+        permit_on_event(q, PERMIT_WENT_BACK, "the execution client's head went back");
+}
+
+void sequencer_on_process(struct sequencer *q, bool is_up)
+{
+    q->start.not_before_ns = 0;
+    sequencer_on_node(q, NULL);
+    if (!is_up)
+        sequencer_on_event(q, EVENT_NODE_DOWN);
+}
+
+void sequencer_on_head_event(struct sequencer *q, const struct msg_head_event *m)
+{
+    if (m->kind == HEAD_REWOUND)
+        leave_on_rewound(q);
+    else if ((m->kind == HEAD_ABANDONED || m->kind == HEAD_AHEAD) && sequencer_leads(q) &&
+             m->term == q->facts->cluster.last.term)
+        permit_on_refusal(q, m);
+}
+
+void sequencer_on_export_result(struct sequencer *q, const struct chan_msg *msg)
+{
+    if (!feed_on_export_result(q, msg))
+        start_on_export_result(q, msg);
+}
+
+static bool awaits_stop(const struct sequencer *q, uint64_t request_id)
+{
+    return work_is_waiting(q, WORK_STOP, request_id) || work_is_waiting(q, WORK_STOP_FIRST, request_id);
+}
+
+bool sequencer_read_result(const struct sequencer *q, uint64_t request_id, const struct msg_node_result *result,
+                           enum sequencer_news *ret_news)
+{
+    bool is_start = work_is_waiting(q, WORK_START, request_id);
+    *ret_news = result->verb != NODE_CMD_FOLLOW ? sequencer_read(result->sequencer_active) : NEWS_COUNT;
+    /* A command without a clear answer may still have taken effect. */
+    if (*ret_news == NEWS_SILENCE && (is_start || awaits_stop(q, request_id)))
+        *ret_news = NEWS_UNCLEAR;
+    /* Health checks show what the other commands have done. */
+    return is_start ||
+           (result->verb != NODE_CMD_CHECK && result->verb != NODE_CMD_RESET && result->verb != NODE_CMD_FOLLOW);
+}
+
+void sequencer_on_node_result(struct sequencer *q, uint64_t request_id, const struct msg_node_result *result)
+{
+    const struct work_result r = {.text = *result->text != '\0' ? result->text : "op-node gave no reason",
+                                  .node = result};
+    if (work_is_waiting(q, WORK_START, request_id))
+        start_on_result(q, &r);
+    else if (awaits_stop(q, request_id))
+        handover_on_stop_result(q, &r);
+    else if (result->verb == NODE_CMD_FOLLOW && request_id == q->feed.request_id)
+        feed_on_result(q, result);
+}

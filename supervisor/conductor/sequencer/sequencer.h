@@ -1,0 +1,135 @@
+/* Acts on op-node: starts and stops its sequencer, hands leadership over, and gives it blocks. It reads the facts, and
+ * is told what to begin. What comes of it goes out through its port. */
+#ifndef OC_SUPERVISOR_CONDUCTOR_SEQUENCER_SEQUENCER_H
+#define OC_SUPERVISOR_CONDUCTOR_SEQUENCER_SEQUENCER_H
+
+#include "shared/ipc/chan.h"
+#include "supervisor/conductor/decide/situation.h"
+#include "supervisor/conductor/sequencer/commit_permit.h"
+#include "supervisor/conductor/sequencer/sequencer_states.h"
+
+struct handover {
+    bool has_target; /* false: only stop the sequencer */
+    bool is_urgent;  /* see struct give_way */
+    struct msg_transfer target;
+    uint32_t asked_verb; /* the operator request to answer at the end (enum admin_verb); 0: none */
+    uint64_t asked_id;
+};
+
+struct work {
+    bool is_on_own_head; /* a start where op-node stands: see WAY_OWN_HEAD */
+    bool is_partial;     /* op-node lacks more blocks than one command brings, so nothing is started yet */
+    bool is_adoption;    /* a start that finds the sequencer already running */
+    uint64_t request_id; /* of the command whose answer is awaited */
+    uint64_t deadline_ns;
+    uint64_t begun_ns;       /* of a planned handover: when the block had ended */
+    struct block_id l1_head; /* op-node's, when a start began */
+    struct handover handover;
+};
+
+enum outcome_kind {
+    OUTCOME_UNCLEAR, /* see struct sequencer_move */
+    OUTCOME_START,   /* or an adoption */
+    OUTCOME_OWN_HEAD,
+    OUTCOME_FED, /* see is_partial */
+    OUTCOME_STOP,
+    OUTCOME_TRANSFER,
+    OUTCOME_SUCCESSOR,
+    OUTCOME_END,     /* of the whole work */
+    OUTCOME_DROPPED, /* the operator's request of this work gets no result */
+};
+
+struct outcome {
+    enum outcome_kind kind;
+    bool has_failed;
+    int rc;                             /* may be 0 although it has failed: then op-node has answered */
+    const char *text;                   /* why it failed, or "" */
+    const struct msg_node_result *node; /* op-node's answer; NULL: none */
+    const struct work *work;
+};
+
+struct sequencer_port {
+    void *ctx;
+    int (*send)(void *ctx, enum proc_role to, enum msg_type type, uint64_t request_id, const void *body, int fd);
+    void (*report)(void *ctx, const struct outcome *outcome);
+};
+
+struct retry {
+    unsigned failures; /* in a row */
+    uint64_t not_before_ns;
+};
+
+/* See feed_follower.c. */
+struct feed {
+    struct block_id awaited; /* an acknowledged block that op-node must reach next … */
+    uint64_t awaited_ns;     /* … and since when */
+    uint64_t try_gossip_ns;  /* gossip has failed: do not wait for it again before this time. 0: it works */
+    uint64_t request_id;     /* of the newest export, and of the command that follows it */
+    uint64_t not_before_ns;
+    unsigned failures;            /* in a row */
+    uint64_t posted_from;         /* the number of op-node's head before the newest command */
+    struct block_id posted_above; /* op-node's head when it got the blocks above it … */
+    uint64_t posted_ns;           /* … when it first did … */
+    uint64_t posted_l1;           /* … and how far it had read L1 then */
+};
+
+struct sequencer {
+    const struct facts *facts;
+    struct sequencer_port port;
+    uint64_t request_count;
+    enum sequencer_work step;
+    struct work work;
+    struct retry start, stop;
+    bool has_ever_started;
+    bool is_ahead;     /* the last start failed because op-node was above the consensus head */
+    bool closes_relay; /* consensus has been asked to */
+    struct permit permit;
+    struct feed feed;
+    uint64_t reset_from_l1; /* op-node is not asked to reset again below this L1 head */
+    unsigned resets;        /* that have not helped */
+};
+
+struct doing sequencer_doing(const struct sequencer *q);
+/* Whether op-node must hear that this node does not lead. Else it does not stop before it has committed a block. */
+bool sequencer_lets_go(const struct sequencer *q);
+/* When sequencer_on_time is due; UINT64_MAX: no work is under way. */
+uint64_t sequencer_wake_ns(const struct sequencer *q);
+
+/* ---- what to begin ---- */
+
+void sequencer_start(struct sequencer *q, bool is_adoption);
+void sequencer_start_on_own_head(struct sequencer *q);
+void sequencer_stop(struct sequencer *q);
+/* Returns whether op-node has the permit now. */
+bool sequencer_grant_permit(struct sequencer *q);
+/* Replaces other work, or joins a handover that is under way. The end may come before this returns. */
+void sequencer_hand_over(struct sequencer *q, const struct handover *handover);
+/* While a handover waits for the end of the block, its target may change. */
+void sequencer_set_target(struct sequencer *q, const struct msg_transfer *target);
+/* Asks healthd for a full check now. */
+void sequencer_ask_check(struct sequencer *q);
+
+/* ---- what has happened ---- */
+
+/* For events that have no result. */
+void sequencer_on_event(struct sequencer *q, enum sequencer_event event);
+/* Deadlines, and what op-node needs besides the work. Call it before each decision, and at least with each report. */
+void sequencer_on_time(struct sequencer *q);
+void sequencer_on_leadership(struct sequencer *q, bool is_won);
+void sequencer_on_resume(struct sequencer *q);
+/* The facts about op-node have changed. news: NULL if they have not come from a health check. */
+void sequencer_on_node(struct sequencer *q, const struct op_node_news *news);
+/* The managed op-node was spawned or has exited. */
+void sequencer_on_process(struct sequencer *q, bool is_up);
+void sequencer_on_head_event(struct sequencer *q, const struct msg_head_event *m);
+void sequencer_on_export_result(struct sequencer *q, const struct chan_msg *msg);
+void sequencer_on_last_block(struct sequencer *q, const struct msg_last_block *m);
+void sequencer_on_transfer_result(struct sequencer *q, const struct chan_msg *msg);
+/* What the answer to that request shows of the sequencer. Returns false if it shows nothing of op-node. */
+bool sequencer_read_result(const struct sequencer *q, uint64_t request_id, const struct msg_node_result *result,
+                           enum sequencer_news *ret_news);
+void sequencer_on_node_result(struct sequencer *q, uint64_t request_id, const struct msg_node_result *result);
+/* This process stood still for so long. */
+void sequencer_on_standstill(struct sequencer *q, uint64_t passed_ns);
+
+#endif

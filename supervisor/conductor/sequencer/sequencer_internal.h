@@ -1,0 +1,93 @@
+/* What the files of this folder call in each other. */
+#ifndef OC_SUPERVISOR_CONDUCTOR_SEQUENCER_SEQUENCER_INTERNAL_H
+#define OC_SUPERVISOR_CONDUCTOR_SEQUENCER_SEQUENCER_INTERNAL_H
+
+#include "supervisor/conductor/sequencer/sequencer.h"
+
+/* How a step of the work ended. */
+struct work_result {
+    int rc;
+    const char *text;
+    bool is_excused;                    /* the pause before the next try does not grow */
+    const struct msg_node_result *node; /* op-node's answer; NULL: none */
+    struct msg_node_cmd start;          /* after an export: the command for op-node … */
+    int start_fd;                       /* … and the payloads that op-node may lack; -1: none */
+};
+
+static inline int sequencer_send(struct sequencer *q, enum proc_role to, enum msg_type type, uint64_t request_id,
+                                 const void *body, int fd)
+{
+    return q->port.send(q->port.ctx, to, type, request_id, body, fd);
+}
+
+static inline bool sequencer_leads(const struct sequencer *q)
+{
+    return cluster_is_led_here(&q->facts->cluster);
+}
+
+static inline uint64_t sequencer_after(const struct sequencer *q, uint64_t ms)
+{
+    return q->facts->now_ns + ms * MS_NS;
+}
+
+/* ---- sequencer_steps.c ---- */
+/* Begins `work`. The event is one of EVENT_WANT_*. */
+void work_begin(struct sequencer *q, enum sequencer_event event, const struct work *work);
+/* Passes an event to the state table and carries out the action. Nothing else changes the step. */
+void work_handle(struct sequencer *q, enum sequencer_event event, const struct work_result *r);
+/* Sends the request of the current step. */
+void work_request(struct sequencer *q, enum proc_role to, enum msg_type type, const void *body, int fd,
+                  uint64_t deadline_ns);
+/* Whether the answer to this request is awaited. */
+bool work_is_waiting(const struct sequencer *q, enum sequencer_work step, uint64_t request_id);
+/* failure: NULL on success. */
+void work_report(struct sequencer *q, enum outcome_kind kind, const struct msg_node_result *node,
+                 const struct work_result *failure);
+void work_log_begin(const struct sequencer *q, const char *what);
+void work_log_failure(const struct sequencer *q, const char *what, const char *err);
+
+/* ---- start_sequencer.c ---- */
+void start_request_export(struct sequencer *q);
+void start_request_own_head(struct sequencer *q);
+void start_on_export_result(struct sequencer *q, const struct chan_msg *msg);
+void start_on_result(struct sequencer *q, const struct work_result *r);
+void start_fail(struct sequencer *q, const struct work_result *r);
+
+/* ---- stop_and_hand_over.c ---- */
+void handover_request_last_block(struct sequencer *q);
+/* This node's sequencer goes on, so its flashblocks count again. */
+void handover_open_relay(struct sequencer *q);
+void handover_request_stop(struct sequencer *q);
+void handover_on_stop_result(struct sequencer *q, const struct work_result *r);
+void handover_fail_stop(struct sequencer *q, const struct work_result *r);
+void handover_request_transfer(struct sequencer *q);
+void handover_fail(struct sequencer *q, const struct work_result *r);
+/* Ends the steps that wait for facts, not for an answer. Returns whether it has. */
+bool handover_on_time(struct sequencer *q);
+
+/* ---- commit_permit.c ---- */
+/* Updates the permit, and tells consensus. `why` is logged when the permit is suspended. */
+void permit_on_event(struct sequencer *q, enum permit_event event, const char *why);
+/* Suspends the permit because consensus refused a payload. */
+void permit_on_refusal(struct sequencer *q, const struct msg_head_event *m);
+/* Grants the permit because a check that began at looked_ns found op-node on the consensus head. Does nothing if
+ * consensus refused a payload after that. */
+void permit_grant(struct sequencer *q, uint64_t looked_ns);
+
+/* ---- leave_blocks.c ---- */
+void leave_on_time(struct sequencer *q);
+void leave_on_rewound(struct sequencer *q);
+
+/* ---- feed_follower.c ---- */
+void feed_on_time(struct sequencer *q);
+/* Takes the blocks that feed_on_time has requested. Returns false if the message is for somebody else. */
+bool feed_on_export_result(struct sequencer *q, const struct chan_msg *msg);
+/* op-node's answer to these blocks. */
+void feed_on_result(struct sequencer *q, const struct msg_node_result *res);
+/* Consensus has given blocks up: an export that is under way may have them. */
+void feed_cancel(struct sequencer *q);
+/* Whether op-node has got the next block of consensus, and has not taken it although nothing else is wrong. An op-node
+ * that stands still refuses nothing, so it must have read a new L1 block since. */
+bool feed_is_refused(const struct sequencer *q);
+
+#endif

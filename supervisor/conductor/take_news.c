@@ -1,0 +1,151 @@
+/* Passes on what an observer has found, and what has come of the sequencer's work. */
+#include "supervisor/conductor/conductor_internal.h"
+
+#include "shared/base/log.h"
+
+/* ---- from the workers ---- */
+
+static void change_leadership(struct conductor *c, bool is_won)
+{
+    const struct facts *f = &c->facts;
+    LOG_INFO("Leadership status changed", LOG_S("server", f->opts->server_id), LOG_B("leader", is_won),
+             LOG_U("term", f->cluster.last.term));
+    if (is_won)
+        tenure_begin(&c->tenure, f->progress.head.number, f->cluster.last.asked != 0, f->now_ns);
+    else
+        tenure_end(&c->tenure, f->now_ns);
+    sequencer_on_leadership(&c->sequencer, is_won);
+}
+
+void news_take_leadership(struct conductor *c, struct leadership_news news)
+{
+    if (news.is_lost)
+        change_leadership(c, false);
+    if (news.is_won)
+        change_leadership(c, true);
+}
+
+void news_learn(struct conductor *c, enum sequencer_news news)
+{
+    op_node_learn(&c->facts.node, news);
+    sequencer_on_node(&c->sequencer, NULL);
+}
+
+void news_take_health(struct conductor *c, const struct msg_health *h)
+{
+    struct facts *f = &c->facts;
+    const struct op_node_news news = facts_take_health(f, h);
+    if (!news.is_taken)
+        return;
+    if (news.has_verdict && !f->node.is_healthy) /* at every check, because alerts count these lines */
+        LOG_ERROR("Sequencer is unhealthy", LOG_S("server", f->opts->server_id), LOG_S("err", f->node.health.text));
+    if (c->sequencer.step != WORK_START) /* then only its own result counts: this check may have been made before it */
+        op_node_learn(&f->node, sequencer_read(h->sequencer_active));
+    fence_look_at_node(&c->fence, f, c->sequencer.work.is_partial);
+    sequencer_on_node(&c->sequencer, &news);
+}
+
+void news_take_node_result(struct conductor *c, const struct chan_msg *msg)
+{
+    struct msg_node_result result = *(const struct msg_node_result *)msg->body;
+    enum sequencer_news news;
+    result.text[TEXT_SIZE - 1] = '\0';
+    if (sequencer_read_result(&c->sequencer, msg->request_id, &result, &news)) {
+        op_node_take_result(&c->facts.node, &result);
+        if (news != NEWS_COUNT)
+            news_learn(c, news);
+    }
+    sequencer_on_node_result(&c->sequencer, msg->request_id, &result);
+}
+
+/* ---- from the sequencer ---- */
+
+static void count_start(struct conductor *c, const struct msg_node_result *res)
+{
+    const struct facts *f = &c->facts;
+    /* A handover begins when this node wins leadership, or when a paused leader is resumed. */
+    uint64_t since_ns = limit_longer(f->orders.resumed_ns, f->cluster.since_ns);
+    (*(res->rc == NODE_OK ? &c->status.starts_ok_total : &c->status.starts_already_total))++;
+    if (c->sequencer.permit.held_ns >= since_ns) /* the sequencer has run since: this start is a restart */
+        return;
+    c->status.last_handover_us = (f->now_ns - since_ns) / 1000;
+    page_histogram_add(&c->status.handovers, c->status.last_handover_us);
+    c->status.last_handover_wall_ms = f->wall_ms;
+}
+
+static void take_start(struct conductor *c, const struct outcome *o)
+{
+    events_note_sequencer(c, o->work->is_adoption ? RECORDED_SEQ_ADOPT : RECORDED_SEQ_START, o);
+    if (o->has_failed)
+        return;
+    news_learn(c, NEWS_RUNS);
+    if (!o->work->is_adoption)
+        count_start(c, o->node);
+}
+
+static void take_stop(struct conductor *c, const struct outcome *o)
+{
+    events_note_sequencer(c, RECORDED_SEQ_STOP, o);
+    if (o->has_failed)
+        return;
+    news_learn(c, NEWS_IDLE);
+    (*(o->node->rc == NODE_OK ? &c->status.stops_ok_total : &c->status.stops_already_total))++;
+}
+
+static void take_transfer(struct conductor *c, const struct outcome *o)
+{
+    struct known_cluster *k = &c->facts.cluster;
+    struct page_supervisor *s = &c->status;
+    const struct page_server *target = cluster_find_member(k, o->work->handover.target.target_id);
+    /* The counters of the Go op-conductor only have the transfers that its control loop decided. */
+    bool is_decided = o->work->handover.asked_verb == 0 && !c->facts.orders.is_shutting_down;
+    events_note_transfer(c, o);
+    if (o->has_failed) {
+        (*(is_decided ? &s->transfers_failed_total : &s->asked_transfers_failed_total))++;
+        tenure_note_failed_transfer(
+            &c->tenure, target != NULL ? (unsigned)(target - k->view.servers) : CLUSTER_SERVERS_MAX, c->facts.now_ns);
+        return;
+    }
+    (*(is_decided ? &s->transfers_ok_total : &s->asked_transfers_ok_total))++;
+    /* Do not wait until consensus reports this: the sequencer would be started here again. */
+    news_take_leadership(c, cluster_take_transfer(k, c->facts.now_ns));
+}
+
+void news_take_outcome(void *ctx, const struct outcome *o)
+{
+    struct conductor *c = ctx;
+    const struct handover *h = &o->work->handover;
+    switch (o->kind) {
+    case OUTCOME_UNCLEAR:
+        news_learn(c, NEWS_UNCLEAR);
+        return;
+    case OUTCOME_START:
+        take_start(c, o);
+        return;
+    case OUTCOME_OWN_HEAD:
+        place_note_start(&c->facts.place, &o->work->l1_head);
+        return;
+    case OUTCOME_FED:
+        tenure_note_fed(&c->tenure, c->facts.now_ns);
+        return;
+    case OUTCOME_STOP:
+        take_stop(c, o);
+        return;
+    case OUTCOME_TRANSFER:
+        take_transfer(c, o);
+        return;
+    case OUTCOME_SUCCESSOR:
+        events_note_successor(c, o);
+        return;
+    case OUTCOME_END:
+        if (h->asked_verb != 0)
+            operator_finish(c, h->asked_verb, h->asked_id, o->rc, o->text);
+        else if (c->facts.orders.is_shutting_down)
+            c->io.stop_finished(c->io.ctx);
+        return;
+    case OUTCOME_DROPPED:
+        if (h->asked_verb != 0)
+            operator_finish(c, 0, h->asked_id, o->rc, "");
+        return;
+    }
+}
