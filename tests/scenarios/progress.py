@@ -148,15 +148,17 @@ def all_stall(s):
     s.switch(lead, hang=0)
 
 
-@scenario()
-def derived_blocks_are_no_rival(s):
-    """The chain stands until the sequencing window ends. All op-nodes now derive empty blocks by themselves. Those are
-    no sign of another sequencer: the leader starts on them."""
+def start_on_derived_blocks(s, has_batcher):
     lead = s.c.wait_sequencer()
-    s.switch_all(refuse_start=1, seq_window=3)
+    s.wait_moving(20)  # the first blocks are safe by then
+    s.switch_all(refuse_start=1, **(BATCHER if has_batcher else NO_BATCHER))
     lead.node_call("admin_stopSequencer")
     last = s.chain_head()
+    time.sleep(3)
+    s.switch_all(seq_window=3)
     cl.wait_for(lambda: s.chain_head() > last + 40, 30, "derived blocks of three L1 blocks")
+    assert any(s.count(n, "rewind") for n in s.c.nodes) != has_batcher
+    s.switch_all(**BATCHER)
     since_ms = wall_ms()
     s.switch_all(refuse_start=0)
     wait_acknowledged(s, 1, 30)
@@ -166,6 +168,19 @@ def derived_blocks_are_no_rival(s):
     with s.no_handover():
         time.sleep(1)
         s.quiet("the chain goes on", 5, 1000)
+
+
+@scenario()
+def derived_blocks_are_no_rival(s):
+    """The chain stands until the sequencing window ends. All op-nodes now derive empty blocks by themselves, with each
+    block of L1. Those are no sign of another sequencer: the leader starts on them."""
+    start_on_derived_blocks(s, has_batcher=True)
+
+
+@scenario()
+def derived_blocks_replace_unsafe_ones(s):
+    """The same when the last blocks never got their batch, so that derived blocks take their place."""
+    start_on_derived_blocks(s, has_batcher=False)
 
 
 def switched(**switches):
