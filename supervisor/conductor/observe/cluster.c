@@ -2,10 +2,19 @@
 
 #include <string.h>
 
+/* Most of the page is room for more servers. So this copies as many as last time, and all only if there are more. */
+static bool copy_page(struct known_cluster *k)
+{
+    const size_t len = page_consensus_bytes(k->view.server_count);
+    if (k->page == NULL || page_read(k->page, &k->view, len) != 0)
+        return false;
+    return page_consensus_bytes(k->view.server_count) <= len || page_read(k->page, &k->view, sizeof k->view) == 0;
+}
+
 void cluster_read_page(struct known_cluster *k)
 {
     const struct chain_id chain = k->view.chain;
-    k->view_valid = k->page != NULL && page_read(k->page, &k->view, sizeof k->view) == 0;
+    k->view_valid = copy_page(k);
     if (!k->view_valid)
         memset(&k->view, 0, sizeof k->view);
     /* A foreign op-node stays so while consensus is down, or has not applied its log again. */
