@@ -48,7 +48,8 @@
  *                   chain and node_id ("": unknown) are op-node's;
  *                   l1_endpoint is {state, chain_id, head, lag}: see heads.h;
  *                   fitness is {ability, failures, failing, is_behind, l1_timestamp}: see struct fitness. failing lists
- *                   names as in health_reason. fitness and disk_ms are null for a release that does not tell them
+ *                   names as in health_reason, and safe_lag also at --sequencer.max-safe-lag. fitness and disk_ms are
+ *                   null for a release that does not tell them
  *   outside         why this node is not a member, although it was one or is meant to be; else "" */
 #ifndef OC_RPCD_STATUS_STATUS_H
 #define OC_RPCD_STATUS_STATUS_H

@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
-"""The status page of real nodes: status_page.py BIN_DIR surface|browser|with_tokens
+"""The status page of real nodes: status_page.py BIN_DIR surface|waiting|browser|with_tokens
 
 surface: checks the HTTP answers: headers, what the script asks for, and the flag that turns the page off.
+waiting: checks what the page, status and doctor say of a leader that stands at its limit on the safe lag.
 browser: checks the page in a headless Chromium, with and without JavaScript. Skipped if there is no Chromium.
 with_tokens: the same browser, with a conductor that asks for tokens."""
 import http.client
@@ -84,6 +85,20 @@ def surface(bin_dir):
         check_headers(leader)
         check_status(c, leader)
         check_off(next(n for n in c.nodes if n is not leader))
+
+
+def waiting(bin_dir):
+    with running_cluster(bin_dir, block_time_ms=500, sim_extra=("--sequencer.max-safe-lag=15",)) as c:
+        for node in c.nodes:
+            node.node_call("sim_set", {"safe_after_blocks": 10**9})
+        leader = cl.wait_for(lambda: (n := c.leader()) and n.status()["waits_for"] == "safe_head" and n, 40, "the limit")
+        told = json.loads(get(leader, "/status.json", None)[2])
+        assert told["level"] == "bad" and told["verdict"].startswith(f"{leader.name} leads, and waits for the safe head"), told
+        assert "waits for safe_head" in leader.ctl("status")
+        assert "The safe head is 15 blocks behind" in leader.ctl("doctor", code=4)
+        for node in c.nodes:
+            node.node_call("sim_set", {"safe_after_blocks": 2})
+        cl.wait_for(lambda: leader.status()["waits_for"] is None, 20, "the end of the wait")
 
 
 def check_quiet(page, what):
@@ -235,4 +250,5 @@ def with_tokens(bin_dir):
 
 
 if __name__ == "__main__":
-    sys.exit(run_cases({"surface": surface, "browser": in_browser, "with_tokens": with_tokens}, sys.argv))
+    sys.exit(run_cases({"surface": surface, "waiting": waiting, "browser": in_browser, "with_tokens": with_tokens},
+                       sys.argv))
