@@ -13,8 +13,6 @@
 
 /* The loop writes the status page again when it is this old and the loop is awake anyway. */
 #define PAGE_OLD_MS 50
-/* Records come five times a second. No election waits for a voter whose record is older than this. */
-#define PREFERRED_SILENT_MS 1000
 
 struct driver_view node_view(const struct node *n)
 {
@@ -110,7 +108,7 @@ static uint64_t find_preferred(const struct node *n, uint64_t priority, uint64_t
         const struct member *m = &view.membership->members[i];
         struct msg_self_record record;
         if (m->role == MEMBER_VOTER && m->id != view.leader_id &&
-            peers_get_record(n->peers, m->id, now_ms, &record, &age_ms) && age_ms < PREFERRED_SILENT_MS &&
+            peers_get_record(n->peers, m->id, now_ms, &record, &age_ms) && age_ms < LIMIT_PREFERRED_MS &&
             record.priority > priority) {
             id = m->id;
             priority = record.priority;

@@ -3,9 +3,6 @@
 #include "consensus/node.h"
 #include "shared/base/log.h"
 
-/* While blocks arrive, the sequencer needs no supervisor. After this long without one, it counts as stopped. */
-#define STILL_MS 10000
-
 static bool is_ready(const struct node *n, uint64_t id, uint64_t now_ms)
 {
     struct msg_self_record record;
@@ -35,7 +32,8 @@ void silent_supervisor_tick(struct node *n, uint64_t now_ms)
     if (!peers_get_record(n->peers, n->raft_id, now_ms, &own, &age_ms) || age_ms < RECORD_MAX_AGE_MS)
         return;
     driver_set_turn(n->driver, now_ms, DRIVER_TURN_LAST);
-    if (!view.leader_ready || view.transferring || (own.sequencing && now_ms < n->head_changed_ms + STILL_MS))
+    /* While blocks arrive, the sequencer needs no supervisor. */
+    if (!view.leader_ready || view.transferring || (own.sequencing && now_ms < n->head_changed_ms + LIMIT_NO_BLOCK_MS))
         return;
     uint64_t successor = find_successor(n, now_ms);
     if (successor != 0 && driver_transfer(n->driver, now_ms, successor, false) == 0)

@@ -12,8 +12,6 @@
 #define PROBE_TIMEOUT_MS 1000
 /* The execution client counts as gone after this many failed checks in a row. */
 #define EL_SILENT_CHECKS 2
-/* One that is only slow counts as gone if the unsafe head has not moved for this long either. */
-#define EL_SLOW_NS (3000 * MS_NS)
 
 struct monitor {
     struct http *http;
@@ -181,7 +179,7 @@ static void log_verdict(const struct monitor *m, const struct check_verdict *v)
  * does not count as gone: an operator who does not need it may have configured any address. */
 static bool el_is_gone(struct monitor *m, const struct round_facts *f, uint64_t now_ns)
 {
-    bool is_slow = f->el_late > 0 && now_ns < m->head_moved_ns + EL_SLOW_NS;
+    bool is_slow = f->el_late > 0 && now_ns < m->head_moved_ns + LIMIT_SLOW_CLIENT_MS * MS_NS;
     m->el_seen |= f->el_answered;
     if (!m->el_seen || f->el_silent < ROUND_EL_CALLS || is_slow) {
         m->el_silent_checks = 0;

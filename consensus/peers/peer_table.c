@@ -13,7 +13,6 @@
  * it. */
 #define HELD_WINDOWS 4
 #define HELD_MIN_BYTES ((size_t)256 << 20)
-#define OTHER_CLUSTER_MS 5000 /* how long another cluster counts as alive after its last hello */
 
 struct peer *peers_find(const struct peers *p, uint64_t id)
 {
@@ -315,12 +314,12 @@ const char *peers_why_shut_out(const struct peers *p)
 
 bool peers_is_wanted(const struct peers *p, uint64_t now_ms)
 {
-    return p->wanted_ms != 0 && now_ms < p->wanted_ms + OTHER_CLUSTER_MS;
+    return p->wanted_ms != 0 && now_ms < p->wanted_ms + LIMIT_EVIDENCE_MS;
 }
 
 enum other_cluster peers_cluster_beside(const struct peers *p, uint64_t now_ms)
 {
-    if (p->other_cluster_ms == 0 || now_ms - p->other_cluster_ms > OTHER_CLUSTER_MS)
+    if (p->other_cluster_ms == 0 || now_ms - p->other_cluster_ms > LIMIT_EVIDENCE_MS)
         return OTHER_CLUSTER_NONE;
     return p->is_other_cluster_newer ? OTHER_CLUSTER_NEWER : OTHER_CLUSTER_OLDER;
 }

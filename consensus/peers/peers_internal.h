@@ -6,7 +6,7 @@
 #include "consensus/tls/tls_stream.h"
 
 #define HELLO_TIMEOUT_MS 2000
-#define RECORD_PERIOD_MS 200
+#define RECORD_PERIOD_MS PACE_REPORT_MS
 #define TLS_READ_BYTES ((size_t)128 << 10)
 
 struct conn;

@@ -5,10 +5,6 @@
 #include "consensus/requests/leader_view.h"
 #include "shared/base/crc32c.h"
 
-/* Gossip is often faster than the news that a block is committed. So only a head that stays ahead is worth a question.
- */
-#define AHEAD_MS 1000
-
 static void list_origins(const struct chain_record *record, struct msg_question *q)
 {
     const struct epoch *newest = chain_record_epoch_back(record, 0), *e;
@@ -37,7 +33,8 @@ void ask_healthd(struct node *n, const struct leader_view *v, uint64_t now_ms)
     const struct block_id *head = chain_record_head(v->chain.record);
     struct msg_question q = {
         .l1_id = v->members.chain.l1_id, .l1_number = v->members.l1_number, .l1_news = sum_up_news(&v->members)};
-    if (head != NULL && n->self_head.number > head->number && now_ms >= n->head_changed_ms + AHEAD_MS)
+    /* Gossip is often faster than the news of a commit. So only a head that stays ahead is worth a question. */
+    if (head != NULL && n->self_head.number > head->number && now_ms >= n->head_changed_ms + PACE_ANSWER_MS)
         q.ancestor_number = head->number;
     list_origins(v->chain.record, &q);
     if (memcmp(&q, &n->head_watch.question, sizeof q) == 0)

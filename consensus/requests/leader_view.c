@@ -3,12 +3,9 @@
 #include "consensus/node.h"
 #include "shared/base/clock.h"
 
-/* How long a member's report is valid. */
-#define RECORD_TRUST_MS 5000
-
 static void take_report(struct member_head *head, const struct msg_self_record *record, uint64_t age_ms)
 {
-    head->is_heard = age_ms <= RECORD_TRUST_MS;
+    head->is_heard = age_ms <= LIMIT_EVIDENCE_MS;
     head->has_told = hash_is_known(record->unsafe_head.hash) || record->reason == READY_WITNESS;
     head->answers = record->health_unknown == 0 && record->reason != READY_NODE_DOWN;
     head->refuses = record->reason == READY_REFUSES;

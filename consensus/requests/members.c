@@ -24,9 +24,6 @@
 #define QUORUM_WAIT_MS 2000
 #define REPAIR_REACH_MS 3000 /* other repairs wait meanwhile */
 
-/* A server that was heard from within this time still runs, with its old disk. */
-#define ALIVE_MS 5000
-
 /* ---- answers ---- */
 
 static const char *verb_text(uint32_t verb)
@@ -85,7 +82,7 @@ static void finish(struct node *n, int rc)
 static bool is_alive(const struct node *n, uint64_t id)
 {
     uint64_t heard = peers_contact_ms(n->peers, id);
-    return peers_is_connected(n->peers, id) || (heard && clock_mono_ms() - heard < ALIVE_MS);
+    return peers_is_connected(n->peers, id) || (heard && clock_mono_ms() - heard < LIMIT_EVIDENCE_MS);
 }
 
 /* The server is in the configuration already, with the same identity. */

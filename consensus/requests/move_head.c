@@ -11,14 +11,6 @@
 
 #include <errno.h>
 
-/* The chain stands still if the head has not changed for this time. */
-#define STANDSTILL_MS 10000
-/* A higher head is adopted only if this node's op-node has got no new block for this time. Otherwise another sequencer
- * still builds blocks. The adopted head would be out of date at once, and a second sequencer would start there. */
-#define ADOPT_STILL_MS 5000
-/* op-node needs up to this long to notice a reorg of L1 and to reset. Until then, its heads may be out of date. */
-#define NOTICE_MS 60000
-
 static int propose(struct node *n, const struct leader_view *v, struct proposal *p, uint64_t *ret_index,
                    uint64_t *ret_term)
 {
@@ -91,8 +83,9 @@ static struct block_id find_unproven(const struct head_case *c, const struct hea
 void move_head_judge(struct node *n, const struct leader_view *v, uint64_t now_ms)
 {
     struct head_watch *w = &n->head_watch;
-    struct head_case c = {
-        .record = v->chain.record, .members = &v->members, .has_stood_still = now_ms >= n->head_changed_ms + NOTICE_MS};
+    struct head_case c = {.record = v->chain.record,
+                          .members = &v->members,
+                          .has_stood_still = now_ms >= n->head_changed_ms + LIMIT_RETURN_MS};
     const struct member_head *self = member_heads_self(&v->members);
     if (w->went_back_ns != 0 && w->rebuilt_ns >= w->went_back_ns)
         c.rebuilt = w->rebuilt;
@@ -104,7 +97,8 @@ void move_head_judge(struct node *n, const struct leader_view *v, uint64_t now_m
     n->is_dirty |= placement != w->placement || (self != NULL && hash_is_known(self->went_back.hash));
     w->placement = placement;
     w->placed_head = n->self_head;
-    w->unproven = now_ms >= n->head_changed_ms + STANDSTILL_MS ? find_unproven(&c, &w->verdict) : (struct block_id){0};
+    w->unproven =
+        now_ms >= n->head_changed_ms + LIMIT_NO_BLOCK_MS ? find_unproven(&c, &w->verdict) : (struct block_id){0};
     w->chain = v->members.chain;
 }
 
@@ -126,7 +120,7 @@ static bool is_due(const struct node *n, const struct leader_view *v, bool is_se
         return n->config.drop_refused != 0 && refused_block_has_lasted(n, &verdict->head, now_ms);
     case EVIDENCE_DESCENDS:
         return (is_sequencing || !n->commits.is_paused) && v->chain.count == 0 &&
-               now_ms >= n->self_moved_ms + ADOPT_STILL_MS && now_ms >= n->head_changed_ms + STANDSTILL_MS;
+               now_ms >= n->self_moved_ms + LIMIT_ADOPT_MS && now_ms >= n->head_changed_ms + LIMIT_NO_BLOCK_MS;
     default:
         return false;
     }
@@ -135,7 +129,7 @@ static bool is_due(const struct node *n, const struct leader_view *v, bool is_se
 static void log_unproven(struct node *n, uint64_t now_ms)
 {
     struct head_watch *w = &n->head_watch;
-    if (!hash_is_known(w->unproven.hash) || now_ms < w->unproven_logged_ms + STANDSTILL_MS)
+    if (!hash_is_known(w->unproven.hash) || now_ms < w->unproven_logged_ms + LIMIT_NO_BLOCK_MS)
         return;
     w->unproven_logged_ms = now_ms;
     LOG_ERROR("An op-node went back, but no majority can tell whether L1 has reorganised. If it has, give the newer "

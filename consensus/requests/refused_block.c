@@ -8,9 +8,6 @@
 #include <string.h>
 
 #define LOG_PERIOD_MS 10000
-/* How long a majority must refuse a block before it is given up without an operator, and how long all must lack blocks
- * before an operator hears of it. */
-#define PATIENCE_MS 5000
 
 static void log_refused(struct node *n, const struct leader_view *v)
 {
@@ -50,7 +47,7 @@ static bool have_lost_all(struct node *n, const struct leader_view *v, uint64_t 
     if (!block_id_equal(&highest, &r->highest))
         r->highest_ms = now_ms;
     r->highest = highest;
-    return now_ms >= r->highest_ms + PATIENCE_MS;
+    return now_ms >= r->highest_ms + LIMIT_REFUSAL_MS;
 }
 
 void refused_block_look(struct node *n, const struct leader_view *v, uint64_t now_ms)
@@ -85,7 +82,7 @@ void refused_block_look(struct node *n, const struct leader_view *v, uint64_t no
 
 bool refused_block_has_lasted(const struct node *n, const struct block_id *parent, uint64_t now_ms)
 {
-    return block_id_equal(&n->refused.parent, parent) && now_ms >= n->refused.since_ms + PATIENCE_MS;
+    return block_id_equal(&n->refused.parent, parent) && now_ms >= n->refused.since_ms + LIMIT_REFUSAL_MS;
 }
 
 bool refused_block_is_above(const struct node *n, const struct block_id *parent)

@@ -1,7 +1,7 @@
 /* The time limits of all decisions about leadership and the head. No time decides which blocks stay: they only decide
  * who tries next. Limits of single connections and files stand beside their code.
  *
- * They follow from the pace of the cluster (struct pace), and from three facts about op-node. */
+ * They follow from the pace of the cluster (struct pace), and from a few facts about op-node. */
 #ifndef OC_SHARED_BASE_TIME_LIMITS_H
 #define OC_SHARED_BASE_TIME_LIMITS_H
 
@@ -33,8 +33,10 @@ struct pace {
 #define RECORD_MAX_AGE_MS (PACE_ANSWER_MS + 5 * PACE_REPORT_MS / 2)
 /* After this silence, people are told that contact is lost. */
 #define LIMIT_CONTACT_MS (2 * PACE_ANSWER_MS)
-/* What a member has said of the chain stays evidence for this long. */
+/* What another server has said stays evidence for this long: of the chain, and that it and its cluster are alive. */
 #define LIMIT_EVIDENCE_MS (5 * PACE_ANSWER_MS)
+/* No election waits for a voter with a higher priority whose report is older than this. */
+#define LIMIT_PREFERRED_MS (5 * PACE_REPORT_MS)
 /* The supervisor wakes for each report. After this long without a turn, it stood still itself. */
 #define LIMIT_STANDSTILL_MS (5 * PACE_REPORT_MS)
 /* A clock that differs by more is wrong. It is trusted again within RECORD_MAX_AGE_MS. */
@@ -94,8 +96,13 @@ static inline uint64_t limit_late_ms(const struct pace *p, uint64_t disk_ms)
 #define LIMIT_RETURN_MS (2 * LIMIT_NOTICE_MS)
 /* After this long without a block, consensus looks for the cause among the op-nodes' heads … */
 #define LIMIT_NO_BLOCK_MS (10 * PACE_ANSWER_MS)
-/* … and adopts a higher one once that has stood still for this long. */
+/* … and adopts a higher one once that has stood still for this long. Else another sequencer still builds on it. */
 #define LIMIT_ADOPT_MS (LIMIT_NO_BLOCK_MS / 2)
+/* A majority must refuse a block this long before it is given up, and all must lack blocks this long before people hear
+ * of it. */
+#define LIMIT_REFUSAL_MS LIMIT_EVIDENCE_MS
+/* An execution client that is only slow counts as gone if op-node's head has not moved for this long either. */
+#define LIMIT_SLOW_CLIENT_MS (3 * PACE_ANSWER_MS)
 
 /* ---- handovers ---- */
 

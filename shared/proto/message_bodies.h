@@ -294,6 +294,9 @@ enum health_reason {
 #define HEALTH_BITS_BUILDER                                                                                            \
     (HEALTH_BIT(HEALTH_BOOST_UNREACHABLE) | HEALTH_BIT(HEALTH_BOOST_PARTIAL) | HEALTH_BIT(HEALTH_BOOST_UNHEALTHY))
 
+/* These fail on every node when the chain stands still. */
+#define HEALTH_BITS_OF_PROGRESS (HEALTH_BITS_BUILDER | HEALTH_BIT(HEALTH_UNSAFE_LAG) | HEALTH_BIT(HEALTH_SAFE_LAG))
+
 enum node_tristate { NODE_NO, NODE_YES, NODE_DONT_KNOW };
 
 struct msg_health {

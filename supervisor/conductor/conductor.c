@@ -205,6 +205,8 @@ void conductor_on_node(struct conductor *c, uint64_t now_ns, bool up, uint32_t i
     take_time(c, now_ns);
     look(c);
     op_node_take_process(&c->facts.node, up, incarnation);
+    if (up)
+        tenure_note_repair(&c->tenure);
     tell_process(c);
     sequencer_on_process(&c->sequencer, up);
     run(c);

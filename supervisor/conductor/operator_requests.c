@@ -45,8 +45,16 @@ void operator_finish(struct conductor *c, uint32_t verb, uint64_t request_id, in
 
 /* ---- pauses ---- */
 
+static void end_resumes(struct conductor *c, const char *refusal)
+{
+    for (unsigned i = 0; i < c->resumes.count; i++)
+        reply(c, c->resumes.ids[i], refusal == NULL ? 0 : OC_ECONFLICT, refusal);
+    c->resumes.count = 0;
+}
+
 static int pause_conductor(struct conductor *c)
 {
+    end_resumes(c, "the conductor was paused again while this request waited");
     struct facts *f = &c->facts;
     if (f->orders.pause == PAUSE_NONE)
         LOG_INFO("OpConductor has been paused", LOG_S("server", f->opts->server_id));
@@ -96,9 +104,7 @@ static void answer_resumes(struct conductor *c)
         return;
     if (verdict.refusal == NULL)
         resume_conductor(c);
-    for (unsigned i = 0; i < c->resumes.count; i++)
-        reply(c, c->resumes.ids[i], verdict.refusal == NULL ? 0 : OC_ECONFLICT, verdict.refusal);
-    c->resumes.count = 0;
+    end_resumes(c, verdict.refusal);
 }
 
 void operator_on_time(struct conductor *c)
@@ -220,6 +226,7 @@ static int handle_request(struct conductor *c, const struct msg_admin *a, uint64
             return 0;
         LOG_INFO("stopping OpConductor", LOG_S("server", f->opts->server_id),
                  LOG_B("leader", cluster_is_led_here(&f->cluster)));
+        end_resumes(c, "the conductor was stopped while this request waited");
         return hand_over_first(c, a->verb, request_id);
     case ADMIN_OVERRIDE:
         f->orders.overridden = a->flag != 0;

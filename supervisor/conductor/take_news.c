@@ -41,6 +41,8 @@ void news_take_health(struct conductor *c, const struct msg_health *h)
         LOG_ERROR("Sequencer is unhealthy", LOG_S("server", f->opts->server_id), LOG_S("err", f->node.health.text));
     if (c->sequencer.step != WORK_START) /* then only its own result counts: this check may have been made before it */
         op_node_learn(&f->node, sequencer_read(h->sequencer_active));
+    if (news.has_recovered || news.may_be_new)
+        tenure_note_repair(&c->tenure);
     fence_look_at_node(&c->fence, f, c->sequencer.work.is_partial);
     sequencer_on_node(&c->sequencer, &news);
 }

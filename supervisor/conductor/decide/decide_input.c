@@ -4,6 +4,8 @@
 #include "supervisor/conductor/decide/fitness.h"
 #include "supervisor/conductor/decide/readiness.h"
 
+#include <string.h>
+
 /* ---- the sequencer ---- */
 
 static enum decide_order find_order(const struct facts *f)
@@ -58,10 +60,10 @@ static struct wait wait_for_fence(const struct situation *s)
     return fence_hold_start(s->fence, s->facts, !s->doing.has_tried_start && !is_far_behind(s));
 }
 
-static struct wait wait_for_first_check(const struct facts *f)
+static uint64_t first_check_ns(const struct facts *f)
 {
     bool is_unknown = f->now_ns >= facts_verdict_ends_ns(f) && f->node.sequencer != SEQUENCER_RUNS;
-    return (struct wait){WAIT_HEALTH_CHECK, is_unknown ? f->cluster.since_ns + LIMIT_FIRST_CHECK_MS * MS_NS : 0};
+    return is_unknown ? f->cluster.since_ns + LIMIT_FIRST_CHECK_MS * MS_NS : 0;
 }
 
 /* The first of them that is not over. */
@@ -82,7 +84,7 @@ static struct wait find_start_wait(const struct situation *s)
     bool lacks_head = f->node.sequencer == SEQUENCER_RUNS && !s->doing.gives_back;
     const struct wait waits[] = {
         {WAIT_OP_NODE, is_useless ? DECIDE_NEVER : 0},
-        wait_for_first_check(f),
+        {WAIT_HEALTH_CHECK, first_check_ns(f)},
         wait_for_fence(s),
         {WAIT_CLIENT_HEAD, lacks_head ? client_head_ns(f) : 0},
         {facts_is_ahead(f) ? WAIT_ADOPTION : WAIT_RETRY, s->doing.start_retry_ns},
@@ -178,11 +180,13 @@ static struct wait find_kept(const struct situation *s)
     const struct known_cluster *k = &f->cluster;
     const struct wait waits[] = {
         {WAIT_BLOCK, k->last.asked != 0 ? k->since_ns + LIMIT_START_MS * MS_NS : 0},
-        facts_is_left_alone(f) ? (struct wait){0} : wait_for_first_check(f),
+        {WAIT_HEALTH_CHECK, facts_is_left_alone(f) ? 0 : first_check_ns(f)},
         {WAIT_EVIDENCE, course_of(f).reason == READY_COMPARING ? f->place.went_back_ns + LIMIT_COMPARE_MS * MS_NS : 0},
         /* Another leader would build on the old head, beside blocks that a majority may have. */
         {WAIT_ADOPTION, facts_is_ahead(f) && !facts_is_left_alone(f) ? fitness_tried_ns(s) : 0},
     };
+    if (fitness_is_out(s))
+        return (struct wait){0};
     return first_wait(waits, sizeof waits / sizeof waits[0], f->now_ns);
 }
 
@@ -192,7 +196,6 @@ static struct give_way find_give_way(const struct situation *s, const struct dec
     struct give_way_input in = {
         .now_ns = f->now_ns,
         .pace = facts_pace(f),
-        .outranked_ns = s->tenure->outranked_ns,
         .is_lost = fitness_is_lost(s),
         .is_about_to_start =
             !s->tenure->has_started && f->node.sequencer != SEQUENCER_RUNS && decided->start.reason == WAIT_NONE,
@@ -200,6 +203,7 @@ static struct give_way find_give_way(const struct situation *s, const struct dec
         .transfers = s->tenure->transfers,
         .transfer_ns = s->tenure->transfer_ns,
     };
+    memcpy(in.outranked_ns, s->tenure->outranked_ns, sizeof in.outranked_ns);
     in.grounds = find_grounds(s, &in.ability);
     return give_way_judge(&in);
 }

@@ -17,16 +17,23 @@ static bool rules_out(enum ready_reason reason)
            reason == READY_SHARED_NODE || reason == READY_CONDUCTOR_DISABLED || reason == READY_REFUSES;
 }
 
+bool fitness_is_out(const struct situation *s)
+{
+    const struct op_node *n = &s->facts->node;
+    return rules_out(readiness_of_node(s)) || n->sequencer == SEQUENCER_DOWN ||
+           (has_verdict(s->facts) && (!op_node_answers(n) || op_node_fails(n, HEALTH_EL_GONE)));
+}
+
 enum ability fitness_looks(const struct situation *s)
 {
     const struct facts *f = s->facts;
     const struct op_node *n = &f->node;
     enum placement placement = f->place.placement;
-    if (rules_out(readiness_of_node(s)) || n->sequencer == SEQUENCER_DOWN)
+    if (fitness_is_out(s))
         return ABILITY_NONE;
     if (!has_verdict(f))
         return ABILITY_MAYBE;
-    if (!op_node_answers(n) || op_node_fails(n, HEALTH_EL_GONE) || n->health.el_syncing == NODE_YES)
+    if (n->health.el_syncing == NODE_YES)
         return ABILITY_NONE;
     bool resets = facts_head(f) != NULL && !hash_is_known(n->health.unsafe_head.hash);
     /* Only a leader's sequencer soon notices that its blocks must go. */
@@ -73,13 +80,15 @@ static enum ability find_ability(const struct situation *s)
     enum ability looks = fitness_looks(s), shown = tenure_judge(s->tenure, looks, f->progress.steady_ns, f->now_ns);
     if (!cluster_is_led_here(&f->cluster))
         return shown;
-    if (facts_is_building(f))
+    bool is_late = f->now_ns >= fitness_due_from_ns(s) + facts_late_ns(f);
+    bool may_run = s->tenure->has_started && f->node.sequencer >= SEQUENCER_MAY_RUN && f->node.health.node_gone == 0;
+    if (facts_is_building(f) || (may_run && !is_late))
         return looks == ABILITY_FULL ? ABILITY_FULL : ABILITY_SHAKY;
     if (looks == ABILITY_NONE)
         return ABILITY_NONE;
     if (f->now_ns >= fitness_tried_ns(s))
         return ABILITY_TRIED;
-    if (f->now_ns >= fitness_due_from_ns(s) + facts_late_ns(f))
+    if (is_late)
         return ABILITY_MAYBE;
     /* Now that it leads, it has a new try. But one who has not failed may still go first. */
     return s->tenure->has_started ? looks : (enum ability)limit_longer(shown, ABILITY_MAYBE);

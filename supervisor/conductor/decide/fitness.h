@@ -6,6 +6,8 @@
 #include "supervisor/conductor/decide/ranking.h"
 #include "supervisor/conductor/decide/situation.h"
 
+/* Whether a start is not even worth a try. */
+bool fitness_is_out(const struct situation *s);
 /* How able the health checks and op-node's head make it look: ABILITY_NONE, ABILITY_MAYBE or ABILITY_FULL. */
 enum ability fitness_looks(const struct situation *s);
 /* Whether it is known that a leader's blocks will end, although the last one was on time. Silence is not enough. */

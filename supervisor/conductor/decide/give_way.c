@@ -1,7 +1,18 @@
 #include "supervisor/conductor/decide/give_way.h"
 
-/* Nodes learn of L1 at different times, and a disk has its bad moments. */
-#define SLOW_GROUNDS (GROUND_BIT(GROUND_L1) | GROUND_BIT(GROUND_DISK))
+/* When the first of the grounds has lasted for long enough. */
+static uint64_t find_settled_ns(const struct give_way_input *in)
+{
+    uint64_t settled_ns = UINT64_MAX;
+    for (unsigned g = 0; g < GROUND_COUNT; g++) {
+        /* Nodes learn of L1 at different times, and a disk has its bad moments. */
+        uint64_t ms =
+            limit_longer(limit_settle_ms(&in->pace), g == GROUND_L1 || g == GROUND_DISK ? LIMIT_NOTICE_MS : 0);
+        if ((in->grounds & GROUND_BIT(g)) != 0)
+            settled_ns = limit_shorter(settled_ns, in->outranked_ns[g] + ms * MS_NS);
+    }
+    return settled_ns;
+}
 
 static const char *explain(const struct give_way_input *in)
 {
@@ -31,12 +42,10 @@ struct give_way give_way_judge(const struct give_way_input *in)
     /* Each failed transfer stops the sequencer for a moment. A leader that builds can afford to try less often. */
     uint64_t pause_ms = is_urgent ? limit_backoff_ms(in->transfers, LIMIT_RETRY_MS, LIMIT_TRANSFER_MS)
                                   : limit_backoff_ms(in->transfers, LIMIT_DOUBT_FIRST_MS, LIMIT_DOUBT_MAX_MS);
-    uint64_t settle_ms = (in->grounds & ~SLOW_GROUNDS) != 0 ? limit_settle_ms(&in->pace)
-                                                            : limit_longer(limit_settle_ms(&in->pace), LIMIT_NOTICE_MS);
     const struct wait waits[] = {
-        {in->kept.reason, in->ability > ABILITY_NONE ? in->kept.until_ns : 0},
+        in->kept,
         {WAIT_RETRY, in->transfers > 0 ? in->transfer_ns + pause_ms * MS_NS : 0},
-        {WAIT_LASTING_FAULT, is_urgent || in->is_about_to_start ? 0 : in->outranked_ns + settle_ms * MS_NS},
+        {WAIT_LASTING_FAULT, is_urgent || in->is_about_to_start ? 0 : find_settled_ns(in)},
     };
     for (size_t i = 0; i < sizeof waits / sizeof waits[0]; i++)
         if (in->now_ns < waits[i].until_ns)

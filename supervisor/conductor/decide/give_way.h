@@ -14,12 +14,12 @@
 struct give_way_input {
     uint64_t now_ns;
     struct pace pace;
-    enum ability ability;  /* of the leader */
-    unsigned grounds;      /* on which the best other voter outranks it; 0: none does */
-    uint64_t outranked_ns; /* since when */
-    bool is_lost;          /* see fitness_is_lost */
+    enum ability ability;                /* of the leader */
+    unsigned grounds;                    /* on which the best other voter outranks it; 0: none does */
+    uint64_t outranked_ns[GROUND_COUNT]; /* since when */
+    bool is_lost;                        /* see fitness_is_lost */
     bool is_about_to_start;
-    struct wait kept;     /* a reason to stay, unless it cannot build at all */
+    struct wait kept;     /* a reason to stay */
     unsigned transfers;   /* that have failed in a row … */
     uint64_t transfer_ns; /* … and when the last one did */
 };

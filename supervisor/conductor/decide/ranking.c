@@ -3,7 +3,6 @@
 #include <string.h>
 
 #define BUILDER_DOWN (HEALTH_BIT(HEALTH_BOOST_UNREACHABLE) | HEALTH_BIT(HEALTH_BOOST_UNHEALTHY))
-#define NAMED_CHECKS (HEALTH_BITS_BUILDER | HEALTH_BIT(HEALTH_UNSAFE_LAG) | HEALTH_BIT(HEALTH_SAFE_LAG))
 
 /* An earlier release only says why it is not ready. */
 static struct fitness guess_fitness(const struct msg_self_record *r)
@@ -67,7 +66,7 @@ struct rank rank_of(const struct msg_self_record *record, const struct rank_scal
     if (r.is_astray && r.ability > ABILITY_MAYBE && r.ability != ABILITY_SHAKY)
         r.ability = ABILITY_MAYBE;
     r.flaws[GROUND_ABILITY] = ABILITY_FULL - r.ability;
-    r.flaws[GROUND_CHECKS] = (unsigned)__builtin_popcount(f.failing & ~NAMED_CHECKS);
+    r.flaws[GROUND_CHECKS] = (unsigned)__builtin_popcount(f.failing & ~HEALTH_BITS_OF_PROGRESS);
     r.flaws[GROUND_HEAD] = r.is_astray ? 2 : f.is_behind != 0;
     r.flaws[GROUND_L1] = (unsigned)lacks_l1 + ((f.failing & HEALTH_BIT(HEALTH_SAFE_LAG)) != 0);
     r.flaws[GROUND_BUILDER] = (f.failing & BUILDER_DOWN) != 0 ? 2 : (f.failing & HEALTH_BITS_BUILDER) != 0;

@@ -30,8 +30,9 @@ void tenure_take_look(struct tenure *t, const struct tenure_look *look, uint64_t
     t->tried_as = look->tried_as;
     if (look->has_succeeded)
         t->failures = 0;
-    if (look->grounds != t->grounds)
-        t->outranked_ns = now_ns;
+    for (unsigned g = 0; g < GROUND_COUNT; g++)
+        if ((t->grounds & GROUND_BIT(g)) == 0)
+            t->outranked_ns[g] = now_ns;
     t->grounds = look->grounds;
 }
 
@@ -50,6 +51,11 @@ void tenure_note_resume(struct tenure *t, uint64_t now_ns)
 void tenure_note_rewind(struct tenure *t, uint64_t now_ns)
 {
     tenure_allow(t, now_ns + PACE_ANSWER_MS * MS_NS); /* op-node pauses after a refused commit */
+    tenure_note_repair(t);
+}
+
+void tenure_note_repair(struct tenure *t)
+{
     t->failed_as = ABILITY_NONE;
 }
 

@@ -6,22 +6,22 @@
 #ifndef OC_SUPERVISOR_CONDUCTOR_DECIDE_TENURE_H
 #define OC_SUPERVISOR_CONDUCTOR_DECIDE_TENURE_H
 
-#include "shared/proto/message_bodies.h"
+#include "supervisor/conductor/decide/ranking.h"
 
 struct tenure {
     /* While it leads: */
-    uint64_t begin_number;  /* the consensus head when it began */
-    uint64_t allowed_ns;    /* no block is due before this time */
-    uint64_t needed_ns;     /* when it last had a known reason to need time */
-    uint64_t fed_ns;        /* when op-node last took some of many blocks that it lacks */
-    bool has_started;       /* its sequencer has run */
-    bool gives_way;         /* it has decided to hand over */
-    enum ability tried_as;  /* it is late now, and looks that able. ABILITY_NONE: it is not late */
-    unsigned grounds;       /* on which another voter outranks it (enum ground) … */
-    uint64_t outranked_ns;  /* … and since when */
-    unsigned transfers;     /* that have failed in a row … */
-    uint64_t transfer_ns;   /* … when the last one did … */
-    uint32_t failed_places; /* … and their targets: a bit for each place on consensus's page */
+    uint64_t begin_number;               /* the consensus head when it began */
+    uint64_t allowed_ns;                 /* no block is due before this time */
+    uint64_t needed_ns;                  /* when it last had a known reason to need time */
+    uint64_t fed_ns;                     /* when op-node last took some of many blocks that it lacks */
+    bool has_started;                    /* its sequencer has run */
+    bool gives_way;                      /* it has decided to hand over */
+    enum ability tried_as;               /* it is late now, and looks that able. ABILITY_NONE: it is not late */
+    unsigned grounds;                    /* on which another voter outranks it (enum ground) … */
+    uint64_t outranked_ns[GROUND_COUNT]; /* … and since when */
+    unsigned transfers;                  /* that have failed in a row … */
+    uint64_t transfer_ns;                /* … when the last one did … */
+    uint32_t failed_places;              /* … and their targets: a bit for each place on consensus's page */
     /* Afterwards: */
     unsigned failures; /* in a row */
     uint64_t failed_ns;
@@ -47,6 +47,8 @@ void tenure_allow(struct tenure *t, uint64_t from_ns);
 void tenure_note_resume(struct tenure *t, uint64_t now_ns);
 /* Consensus has given blocks up. Who failed on the old head may do well on this one. */
 void tenure_note_rewind(struct tenure *t, uint64_t now_ns);
+/* op-node was restarted, or passes a check again. What made this node fail may be gone. */
+void tenure_note_repair(struct tenure *t);
 void tenure_note_fed(struct tenure *t, uint64_t now_ns);
 void tenure_note_giving_way(struct tenure *t);
 /* place: of the target on consensus's page; CLUSTER_SERVERS_MAX: not known. */

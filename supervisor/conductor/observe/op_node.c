@@ -111,8 +111,10 @@ struct op_node_news op_node_take_health(struct op_node *n, const struct msg_heal
     if (h->reason >= HEALTH_REASON_COUNT)
         n->health.reason = HEALTH_UNKNOWN;
     news.has_verdict = h->is_full_check && !(doubts_age && h->healthy == 0 && h->reason == HEALTH_UNSAFE_LAG);
+    uint32_t failed = n->failing & ~HEALTH_BITS_OF_PROGRESS;
     if (news.has_verdict)
         take_verdict(n, head, now_ns);
+    news.has_recovered = (failed & ~n->failing) != 0;
     compare_heads(n, head, now_ns, &news);
     return news;
 }

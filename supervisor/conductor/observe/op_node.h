@@ -56,7 +56,8 @@ struct op_node {
 struct op_node_news {
     bool is_taken; /* false: it says nothing about this op-node */
     bool has_verdict;
-    bool may_be_new; /* another process may have taken op-node's place */
+    bool has_recovered; /* it passes a check again that does not depend on the chain's progress */
+    bool may_be_new;    /* another process may have taken op-node's place */
     bool went_back, client_went_back;
     bool has_left_blocks; /* see msg_health.left_count */
 };
