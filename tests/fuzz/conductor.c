@@ -147,7 +147,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
                                            on_node,    on_worker_restart, on_publish, on_stop_finished,
                                            on_wall_ms, on_record};
     static char *argv[] = {(char *)"op-node", NULL};
-    struct options options = {.server_id = "a", .health_interval_ms = 1000, .window_payloads = 64};
+    struct options options = {.server_id = "a",
+                              .election_timeout_ms = 300,
+                              .health_interval_ms = 1000,
+                              .max_safe_lag = 40,
+                              .window_payloads = 64};
     struct input in = {data, data + size};
     log_set_sink(discard_line, NULL);
     options.node_argv = (take_byte(&in) & 1) != 0 ? argv : NULL;

@@ -216,19 +216,20 @@ static void add_message(enum msg_type type, const void *body)
     add_byte(0); /* it answers the newest request */
 }
 
-/* This node becomes leader and starts its sequencer. Another member is ready as well. */
+/* This node becomes leader, starts its sequencer and commits a block. Another member is ready as well. */
 static void add_sequencing_leader(void)
 {
     const struct block_id head = make_block(10, 1);
-    const struct page_consensus page = {.state = RAFT_ROLE_LEADER,
-                                        .leader_ready = 1,
-                                        .lease_end_ms = UINT64_MAX,
-                                        .term = 1,
-                                        .leader_id = "a",
-                                        .head_valid = 1,
-                                        .head = head,
-                                        .server_count = 2,
-                                        .servers = {{.id = "a", .addr = "a:1"}, {.id = "b", .addr = "b:1"}}};
+    const struct msg_self_record fit = {.fitness = {.ability = ABILITY_FULL, .l1_timestamp = 1700000000}, .disk_ms = 1};
+    struct page_consensus page = {.state = RAFT_ROLE_LEADER,
+                                  .leader_ready = 1,
+                                  .lease_end_ms = UINT64_MAX,
+                                  .term = 1,
+                                  .leader_id = "a",
+                                  .head_valid = 1,
+                                  .head = head,
+                                  .server_count = 2,
+                                  .servers = {{.id = "a", .addr = "a:1"}, {.id = "b", .addr = "b:1", .record = fit}}};
     const struct msg_health health = {.healthy = 1,
                                       .node_reachable = 1,
                                       .conductor_enabled = NODE_YES,
@@ -247,6 +248,10 @@ static void add_sequencing_leader(void)
     add_message(MSG_LEADERSHIP, &leadership);
     add_message(MSG_EXPORT_RESULT, &exported);
     add_message(MSG_NODE_RESULT, &started);
+    add_byte(CONDUCTOR_MILLISECONDS + 10 * CONDUCTOR_STEPS);
+    page.head = make_block(11, 1);
+    add_byte(CONDUCTOR_PAGE);
+    add_struct(&page, offsetof(struct page_consensus, servers[2]));
 }
 
 static void make_operations(void)
@@ -258,6 +263,7 @@ static void make_operations(void)
         const struct msg_transfer_result handed_over = {.new_leader_id = "b"};
         add_sequencing_leader();
         add_message(MSG_ADMIN, &admin);
+        add_message(MSG_LAST_BLOCK_DONE, &(struct msg_last_block){.term = 1, .is_wanted = 1});
         add_message(MSG_NODE_RESULT, &stopped);
         add_message(MSG_TRANSFER_RESULT, &handed_over);
         snprintf(name, sizeof name, "admin-%u", verb);

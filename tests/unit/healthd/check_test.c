@@ -131,7 +131,7 @@ static void test_a_distrusted_clock(void **state)
     assert_int_equal(evaluate(&all_rules, &f, text), HEALTH_UNSAFE_LAG);
 }
 
-/* only_old_head tells whether another rule fails beside the old head. */
+/* An old head hides no other rule that fails. */
 static void test_only_an_old_head(void **state)
 {
     struct boost_tolerance tolerance = {0};
@@ -140,15 +140,15 @@ static void test_only_an_old_head(void **state)
     struct check_verdict v;
     (void)state;
     check_evaluate(&config, &f, &tolerance, &v);
-    assert_false(v.only_old_head); /* nothing is wrong at all */
+    assert_int_equal(v.failing, 0);
     f.unsafe_timestamp = NOW - 11;
     check_evaluate(&config, &f, &tolerance, &v);
     assert_int_equal(v.reason, HEALTH_UNSAFE_LAG);
-    assert_true(v.only_old_head);
+    assert_int_equal(v.failing, HEALTH_BIT(HEALTH_UNSAFE_LAG));
     f.peer_count = 2;
     check_evaluate(&config, &f, &tolerance, &v);
     assert_int_equal(v.reason, HEALTH_UNSAFE_LAG);
-    assert_false(v.only_old_head);
+    assert_int_equal(v.failing, HEALTH_BIT(HEALTH_UNSAFE_LAG) | HEALTH_BIT(HEALTH_PEERS));
     /* This look ahead must not count against the tolerance. */
     f.peer_count = 3;
     f.boost = BOOST_PARTIAL;
@@ -156,7 +156,7 @@ static void test_only_an_old_head(void **state)
     config.boost_tolerance_interval_ms = 60000;
     for (int i = 0; i < 3; i++) {
         check_evaluate(&config, &f, &tolerance, &v);
-        assert_true(v.only_old_head);
+        assert_int_equal(v.failing, HEALTH_BIT(HEALTH_UNSAFE_LAG));
     }
     assert_int_equal(tolerance.count, 0);
 }

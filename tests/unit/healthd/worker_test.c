@@ -300,7 +300,7 @@ static void test_a_lost_execution_client(void **state)
     b->client = NULL;
     WAIT_FOR(b, b->health.reason == HEALTH_EL_GONE);
     assert_int_equal(b->health.healthy, 0);
-    assert_int_equal(b->health.only_old_head, 0);
+    assert_true(b->health.failing & HEALTH_BIT(HEALTH_EL_GONE));
     assert_non_null(strstr(b->health.text, "cannot connect to the execution client: "));
 }
 
@@ -324,16 +324,14 @@ static void test_a_useless_execution_client(void **state)
     fake_node_set_active(b->node, true);
     start_worker(b);
     WAIT_FOR(b, b->health.sequencer_active == NODE_YES && b->health.healthy);
+    unsigned seen = b->full_checks;
     fake_node_set_mood(b->client, FAKE_EL_NUMBER, FAKE_HANGS, NULL);
-    WAIT_FOR(b, b->health.el_useless);
+    WAIT_FOR(b, b->full_checks > seen);
     assert_int_equal(b->health.node_reachable, 1);
     fake_node_set_mood(b->client, FAKE_EL_NUMBER, FAKE_NORMAL, NULL);
-    WAIT_FOR(b, !b->health.el_useless);
     assert_int_equal(b->health.healthy, 1); /* one slow answer is no reason */
     fake_node_set_head(b->client, &lower);
-    WAIT_FOR(b, b->health.el_useless && b->health.reason == HEALTH_EL_LOST);
-    fake_node_set_active(b->node, false);
-    WAIT_FOR(b, !b->health.el_useless);
+    WAIT_FOR(b, b->health.reason == HEALTH_EL_LOST);
 }
 
 /* One that hangs for good is gone, too, if no block comes meanwhile. */

@@ -3,13 +3,7 @@ oc_add_unit_test(config_options SOURCES config/options_test.c config/options_err
                  LIBS oc_conductor)
 target_compile_definitions(config_options PRIVATE JWT_SECRET_FILE="${CMAKE_CURRENT_SOURCE_DIR}/config/jwt.hex")
 
-# Hundreds of millions of calls of a pure function: a copy as fast as the product's. The other tests have the one with
-# sanitizers.
-oc_add_unit_test(conductor_decide SOURCES conductor/decide_test.c ${CMAKE_SOURCE_DIR}/supervisor/conductor/decide/decide.c
-                                          ${CMAKE_SOURCE_DIR}/supervisor/conductor/sequencer/sequencer_states.c
-                 LIBS oc_conductor TIMEOUT 240)
-target_compile_options(conductor_decide PRIVATE -O2 -fno-sanitize=all)
-foreach(name choose_target choose_target_table commit_permit course op_node_owner op_node_place rival_sequencer sequencer_states)
+foreach(name clock_check commit_permit course foreign_blocks op_node_owner op_node_place sequencer_states)
   oc_add_unit_test(conductor_${name} SOURCES conductor/${name}_test.c LIBS oc_conductor)
 endforeach()
 foreach(name other_cluster cluster conductor record_events head feed_follower leave_blocks operator readiness)
@@ -35,4 +29,3 @@ oc_add_unit_test(supervisor_process SOURCES process_test.c rig.c LIBS oc_supervi
 target_compile_definitions(supervisor_process PRIVATE
                            FAKE_WORKER="$<TARGET_FILE:supervisor_fake_worker>" SUPERVISOR="$<TARGET_FILE:op-conductor>")
 add_dependencies(supervisor_process supervisor_fake_worker op-conductor)
-set_tests_properties(unit.conductor_decide unit.conductor_choose_target_table PROPERTIES COST 30)

@@ -16,7 +16,6 @@
 #define NODES 3
 #define STEP_MS 5
 #define BLOCK_MS 200
-#define LATE_MS 6000 /* a node is unhealthy this long after the last block; longer than a hold-down */
 #define NOBODY (-1)
 
 struct sim_node {
@@ -26,13 +25,14 @@ struct sim_node {
     bool hangs; /* op-node answers no command */
     bool tires; /* after each start, op-node builds one block and then no more */
     bool active;
+    bool wants_last_block;
     uint64_t starts, started_head;
 };
 
 struct sim {
     struct sim_node nodes[NODES];
     int leader;
-    uint64_t term, head, now_ms, last_block_ms, transfers;
+    uint64_t term, head, now_ms, transfers;
     bool transfers_fail;
 };
 
@@ -122,6 +122,8 @@ static int serve(int index, struct fake_sent *ret_transfer)
             fake_export_result(&n->f, s.request_id, index == sim->leader ? 0 : OC_ENOTLEADER);
         } else if (s.type == MSG_NODE_CMD) {
             answer_node_cmd(n, &s);
+        } else if (s.type == MSG_LAST_BLOCK) {
+            n->wants_last_block = s.body.last_block.is_wanted;
         } else if (s.type == MSG_TRANSFER) {
             *ret_transfer = s;
             transferring = index;
@@ -165,11 +167,20 @@ static void gossip(void)
     tell_records();
     for (int i = 0; i < NODES; i++) {
         struct sim_node *n = &sim->nodes[i];
-        bool is_late = is_tired(n) && sim->now_ms >= sim->last_block_ms + LATE_MS;
 
+        n->f.more.failing = n->healthy ? 0 : HEALTH_BIT(HEALTH_PEERS);
+        n->f.more.unsafe_timestamp = (FAKE_WALL_MS + sim->head * BLOCK_MS) / 1000;
         if (sim->now_ms % 1000 == (uint64_t)i * 100)
-            fake_health(&n->f, n->healthy && !is_late, n->active ? NODE_YES : NODE_NO);
+            fake_heads(&n->f, sim->head, sim->head, n->active ? NODE_YES : NODE_NO);
     }
+}
+
+static void commit(struct sim_node *n)
+{
+    fake_set_head(&n->f, ++sim->head);
+    if (n->wants_last_block)
+        fake_say(&n->f, MSG_LAST_BLOCK_DONE, &(struct msg_last_block){.term = sim->term, .is_wanted = 1});
+    n->wants_last_block = false;
 }
 
 static void run_ms(uint64_t ms)
@@ -187,10 +198,8 @@ static void run_ms(uint64_t ms)
         }
         /* Only the leader can commit blocks. */
         if (sim->now_ms % BLOCK_MS == 0 && sim->leader != NOBODY && sim->nodes[sim->leader].active &&
-            !is_tired(&sim->nodes[sim->leader])) {
-            sim->head++;
-            sim->last_block_ms = sim->now_ms;
-        }
+            !is_tired(&sim->nodes[sim->leader]))
+            commit(&sim->nodes[sim->leader]);
     }
 }
 
@@ -243,7 +252,6 @@ static void test_two_that_tire_and_one_that_does_not(void **state)
     sim->nodes[0].tires = sim->nodes[1].tires = true;
     start_at(0);
     run_ms(20000);
-    expect_sequencing(2);
     assert_int_equal(sim->transfers, 2);
 }
 
@@ -254,8 +262,9 @@ static void test_all_tire(void **state)
         sim->nodes[i].tires = true;
     start_at(0);
     run_ms(120000);
+    /* Each has its turn in each round, and the rounds get longer: 5, 10, 20, 40 and 60 s. */
     for (int i = 0; i < NODES; i++)
-        assert_in_range(sim->nodes[i].starts, 5, 7);
+        assert_in_range(sim->nodes[i].starts, 4, 5);
 }
 
 /* No node is ready. The two that cannot sequence must not pass leadership back and forth. */
@@ -310,12 +319,11 @@ static void test_none_can_until_one_can(void **state)
     start_at(0);
     run_ms(60000);
     assert_int_equal(active_count(), 0);
-    /* Leadership moves, but slowly: each node waits for its hold-down to end. */
-    assert_true(sim->transfers >= 2);
-    assert_true(sim->transfers <= 60000 / 500);
+    /* Leadership moves, but slowly: each node waits longer after each try. */
+    assert_in_range(sim->transfers, NODES, 5 * NODES);
     sim->nodes[2].can_start = true;
     sim->nodes[2].healthy = true;
-    run_ms(12000);
+    run_ms(LIMIT_TRIED_MAX_MS);
     expect_sequencing(2);
 }
 
@@ -343,9 +351,9 @@ static void test_health_that_flaps_everywhere(void **state)
             sim->nodes[i].healthy = (second + i) % 2 == 0;
         run_ms(1000);
     }
-    /* There is at most one transfer per health check, and blocks are built all the time. */
-    assert_true(sim->transfers <= 60);
-    assert_true(sim->head >= 10 + 60000 / BLOCK_MS / 2);
+    /* There is no difference that lasts. */
+    assert_in_range(sim->transfers, 0, 1);
+    assert_true(sim->head >= 10 + 60000 / BLOCK_MS - 1);
     for (int i = 0; i < NODES; i++)
         sim->nodes[i].healthy = true;
     run_ms(3000);
@@ -363,7 +371,7 @@ static void test_transfers_that_fail(void **state)
     uint64_t head = sim->head;
     run_ms(30000);
     expect_sequencing(0);
-    assert_true(sim->head >= head + 30000 / BLOCK_MS / 2);
+    assert_true(sim->head >= head + 30000 / BLOCK_MS - 1);
     sim->transfers_fail = false;
     run_ms(15000);
     assert_int_not_equal(sim->leader, 0);

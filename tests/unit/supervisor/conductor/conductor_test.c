@@ -234,18 +234,17 @@ static void test_unhealthy_leader_hands_over(void **state)
     fake_become_sequencing_leader(f);
     /* While no other voter is ready, the leader continues. */
     fake_add_server(f, "b", READY_UNHEALTHY);
-    fake_run_ms(f, 2000);
-    fake_health(f, false, NODE_YES);
-    fake_run_ms(f, 500);
+    f->more.failing = HEALTH_BIT(HEALTH_PEERS);
+    build_blocks(5, 1000);
     assert_int_equal(f->sent_count, 0);
     f->consensus.servers[1].record.reason = READY_OK;
-    fake_publish(f);
-    fake_run_ms(f, 500);
-    struct fake_sent s = fake_take(f, MSG_NODE_CMD);
-    assert_int_equal(s.body.node_cmd.verb, NODE_CMD_STOP);
-    fake_expect_none(f, MSG_TRANSFER);
-    fake_node_result(f, &s, NODE_OK, NODE_NO);
-    s = fake_take(f, MSG_TRANSFER);
+    build_blocks(2, 1000);
+    assert_int_equal(f->sent_count, 0);
+    assert_int_equal(f->page.wait_reason, WAIT_LASTING_FAULT);
+    fake_run_ms(f, 1100);
+    end_block();
+    struct fake_sent s = stop_for_transfer();
+    assert_false(s.body.transfer.steps_down);
     assert_string_equal(s.body.transfer.target_id, "b");
     fake_transfer_result(f, s.request_id, 0);
     /* The sequencer is not started again before consensus reports the new leader. */
@@ -259,7 +258,7 @@ static void test_unhealthy_leader_hands_over(void **state)
     assert_int_equal(f->record.reason, READY_HELD_DOWN);
     fake_run_ms(f, 2500);
     fake_health(f, true, NODE_NO);
-    fake_run_ms(f, 500);
+    fake_run_ms(f, 700);
     assert_int_equal(f->record.reason, READY_OK);
 }
 
@@ -313,11 +312,14 @@ static void test_healthd_restarts_under_a_sequencing_leader(void **state)
     fake_run_ms(f, 500);
     fake_health(f, true, NODE_YES);
     assert_int_equal(f->sent_count, 0);
-    /* If healthd stays down, another node takes over after three seconds. */
+    /* If healthd stays down, its last check expires. When that has lasted, another node takes over. */
     fake_worker(f, ROLE_HEALTHD, false);
-    fake_run_ms(f, 2900);
-    assert_int_equal(f->sent_count, 0);
-    fake_run_ms(f, 200);
+    for (uint64_t number = 11; number < 16; number++) {
+        assert_int_equal(f->sent_count, 0);
+        fake_set_head(f, number);
+        fake_run_ms(f, 1100);
+    }
+    end_block();
     (void)fake_take(f, MSG_TRANSFER);
 }
 
@@ -444,13 +446,14 @@ static void test_a_start_that_fails_is_given_away(void **state)
     f->consensus.term = 1;
     fake_publish(f);
     fake_leadership(f, 1, true, "a");
-    for (; tries < 3; tries++) {
+    for (; tries < 5; tries++) {
         s = fake_take(f, MSG_EXPORT);
         fake_export_result(f, s.request_id, 0);
         s = fake_take(f, MSG_NODE_CMD);
         fake_node_result(f, &s, NODE_REFUSED, NODE_NO);
-        if (tries < 2)
-            fake_expect_none(f, MSG_EXPORT);
+        fake_expect_none(f, MSG_EXPORT);
+        fake_expect_none(f, MSG_TRANSFER);
+        fake_health(f, true, NODE_NO);
         fake_run_ms(f, 1000);
     }
     assert_string_equal(fake_take(f, MSG_TRANSFER).body.transfer.target_id, "b");

@@ -82,13 +82,13 @@ static void test_what_a_new_l1_head_changes(void **state)
         bool leads;
         enum course_way if_outdated, if_new_l1_head;
     } rows[] = {
-        {PLACED_IN_DOUBT, true, WAY_OWN_HEAD, WAY_WAIT}, {PLACED_IN_DOUBT, false, WAY_WAIT, WAY_WAIT},
-        {PLACED_DEAD, true, WAY_WAIT, WAY_OWN_HEAD},     {PLACED_DEAD, false, WAY_WAIT, WAY_WAIT},
+        {PLACED_IN_DOUBT, true, WAY_REJOIN, WAY_WAIT}, {PLACED_IN_DOUBT, false, WAY_WAIT, WAY_WAIT},
+        {PLACED_DEAD, true, WAY_WAIT, WAY_OWN_HEAD},   {PLACED_DEAD, false, WAY_WAIT, WAY_WAIT},
         {PLACED_LEFT, true, WAY_WAIT, WAY_WAIT},
     };
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        struct course_input outdated = {.now_ns = THEN + COURSE_HOLD_NS,
+        struct course_input outdated = {.now_ns = THEN + LIMIT_COMPARE_MS * MS,
                                         .placement = rows[i].placement,
                                         .placed_ns = THEN,
                                         .went_back_ns = THEN,
@@ -104,18 +104,13 @@ static void test_what_a_new_l1_head_changes(void **state)
 }
 
 /* Only a reset makes op-node forget its next origin. A running sequencer would reset at each block, unseen. */
-static void test_blocks_come_back_once_the_sequencer_is_stopped(void **state)
+static void test_blocks_that_it_left_come_back_with_a_stop(void **state)
 {
-    struct course_input in = {.now_ns = THEN + COURSE_HOLD_NS,
-                              .placement = PLACED_IN_DOUBT,
-                              .went_back_ns = THEN,
-                              .leads = true,
-                              .sequences = true,
-                              .is_outdated = true};
+    struct course_input in = {.placement = PLACED_ON_CHAIN, .leads = true, .sequences = true};
     (void)state;
-    assert_int_equal(course_choose(&in).way, WAY_OWN_HEAD);
-    in.sequences = false;
     assert_int_equal(course_choose(&in).way, WAY_JOIN);
+    in.has_gone_back = true;
+    assert_int_equal(course_choose(&in).way, WAY_REJOIN);
 }
 
 int main(void)
@@ -124,7 +119,7 @@ int main(void)
         cmocka_unit_test(test_the_table),
         cmocka_unit_test(test_only_proof_resets_and_only_a_leader_sequences),
         cmocka_unit_test(test_what_a_new_l1_head_changes),
-        cmocka_unit_test(test_blocks_come_back_once_the_sequencer_is_stopped),
+        cmocka_unit_test(test_blocks_that_it_left_come_back_with_a_stop),
     };
     return cmocka_run_group_tests_name("course", tests, NULL, NULL);
 }

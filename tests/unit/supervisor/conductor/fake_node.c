@@ -99,6 +99,7 @@ void fake_open(struct fake_node *f, const char *id, bool managed)
     f->more.is_identified = 1;
     snprintf(f->opts.server_id, sizeof f->opts.server_id, "%s", id);
     f->opts.health_interval_ms = 1000;
+    f->opts.election_timeout_ms = 300;
     f->opts.window_payloads = 64;
     f->opts.window_bytes = 64 << 20;
     f->argv[0] = (char *)"op-node";
@@ -199,12 +200,18 @@ struct fake_sent fake_take(struct fake_node *f, enum msg_type type)
     return f->sent[0];
 }
 
+unsigned fake_count(const struct fake_node *f, enum msg_type type)
+{
+    unsigned count = 0;
+    for (size_t i = 0; i < f->sent_count; i++)
+        count += f->sent[i].type == type;
+    return count;
+}
+
 void fake_expect_none(struct fake_node *f, enum msg_type type)
 {
-    for (size_t i = 0; i < f->sent_count; i++) {
-        if (f->sent[i].type == type)
-            fail_msg("%s was sent", msg_spec_get(type)->name);
-    }
+    if (fake_count(f, type) > 0)
+        fail_msg("%s was sent", msg_spec_get(type)->name);
 }
 
 /* ---- what workers say ---- */
@@ -289,7 +296,9 @@ void fake_health(struct fake_node *f, bool healthy, enum node_tristate active)
 void fake_heads(struct fake_node *f, uint64_t unsafe_number, uint64_t el_number, enum node_tristate active)
 {
     struct msg_health m = f->more;
-    m.healthy = m.node_reachable = m.is_full_check = 1;
+    m.healthy = m.failing == 0;
+    m.reason = m.healthy ? HEALTH_OK : (uint32_t)__builtin_ctz(m.failing);
+    m.node_reachable = m.is_full_check = 1;
     m.conductor_enabled = NODE_YES;
     m.sequencer_active = active;
     m.el_syncing = NODE_NO;
@@ -356,8 +365,8 @@ void fake_admin(struct fake_node *f, uint64_t request_id, enum admin_verb verb, 
 
 void fake_become_sequencing_leader(struct fake_node *f)
 {
-    fake_health(f, true, NODE_NO);
     fake_set_head(f, 10);
+    fake_health(f, true, NODE_NO);
     f->consensus.term = 1;
     fake_leadership(f, 1, true, f->opts.server_id);
     struct fake_sent s = fake_take(f, MSG_EXPORT);

@@ -20,6 +20,7 @@ struct fake_sent {
         struct msg_export export;
         struct msg_permit permit;
         struct msg_transfer transfer;
+        struct msg_last_block last_block;
         struct msg_admin_result admin_result;
         struct msg_self_record record;
         struct msg_node_event node_event;
@@ -68,6 +69,9 @@ struct fake_sent fake_take(struct fake_node *f, enum msg_type type);
 /* Fails the test if such a message was recorded. */
 void fake_expect_none(struct fake_node *f, enum msg_type type);
 
+/* How many such messages are recorded. */
+unsigned fake_count(const struct fake_node *f, enum msg_type type);
+
 /* Returns the newest event of that kind, or NULL if the ring has none. */
 const struct event_record *fake_told(const struct fake_node *f, enum event_kind kind);
 
@@ -80,9 +84,10 @@ void fake_health(struct fake_node *f, bool healthy, enum node_tristate active);
 void fake_lag(struct fake_node *f);
 /* Sets the head on consensus's page. */
 void fake_set_head(struct fake_node *f, uint64_t number);
+/* Its record has no fitness, like that of an earlier release. So the reason alone says how able it is. */
 struct page_server *fake_add_server(struct fake_node *f, const char *id, enum ready_reason reason);
 void fake_publish(struct fake_node *f);
-/* A healthy op-node whose heads differ from the consensus head. */
+/* An op-node whose heads differ from the consensus head. It is healthy, unless more.failing says otherwise. */
 void fake_heads(struct fake_node *f, uint64_t unsafe_number, uint64_t el_number, enum node_tristate active);
 /* The block of that number, as fake_set_head and fake_heads make it. */
 struct block_id fake_block(uint64_t number);

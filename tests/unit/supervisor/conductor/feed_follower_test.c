@@ -211,23 +211,20 @@ static void it_refuses_them(void **state)
     assert_int_equal(f->record.reason, READY_OK);
 }
 
+/* It gets the blocks that it lacks when it takes over. Only a voter that has them goes first. */
 static void too_old_but_as_good_as_any(void **state)
 {
-    const struct msg_health old = {.reason = HEALTH_UNSAFE_LAG,
-                                   .only_old_head = 1,
-                                   .is_full_check = 1,
-                                   .node_reachable = 1,
-                                   .conductor_enabled = NODE_YES,
-                                   .unsafe_head.number = 7};
     (void)state;
-    fake_say(f, MSG_HEALTH, &old);
+    f->more.failing = HEALTH_BIT(HEALTH_UNSAFE_LAG);
+    struct page_server *c = fake_add_server(f, "c", READY_UNHEALTHY);
+    c->record.fitness = (struct fitness){.ability = ABILITY_FULL, .is_behind = 1};
+    check_after(0, 7);
     assert_int_equal(f->record.reason, READY_UNHEALTHY);
-    fake_leadership(f, 1, false, "");
-    assert_int_equal(f->record.reason, READY_OK);
-    fake_add_server(f, "c", READY_OK)->record.unsafe_head.number = 10;
-    fake_publish(f);
-    fake_run_ms(f, 200);
-    assert_int_equal(f->record.reason, READY_UNHEALTHY);
+    assert_int_equal(f->record.fitness.ability, ABILITY_FULL);
+    assert_false(f->record.goes_later);
+    c->record.fitness.is_behind = 0;
+    check_after(0, 7);
+    assert_true(f->record.goes_later);
 }
 
 #define TF(name) cmocka_unit_test_setup_teardown(name, setup_follower, teardown)

@@ -1,7 +1,6 @@
 /* What op-node is told when it is not simply on the chain: resets, restarts and handovers, and blocks in parts. The
  * consensus head is 10. */
 #include "fixture.h"
-#include "supervisor/conductor/conductor_internal.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -37,23 +36,6 @@ static int setup_follower(void **state)
     fake_heads(f, 10, 10, NODE_NO);
     f->sent_count = 0;
     return 0;
-}
-
-/* op-node stays at that head, and is checked all the time. */
-static void stay(uint64_t ms, uint64_t head, enum node_tristate active)
-{
-    for (uint64_t passed = 0; passed < ms; passed += 250) {
-        fake_publish(f);
-        fake_run_ms(f, 250);
-        fake_heads(f, head, head, active);
-    }
-}
-
-static struct fake_sent expect_command(enum node_verb verb)
-{
-    struct fake_sent s = fake_take(f, MSG_NODE_CMD);
-    assert_int_equal(s.body.node_cmd.verb, verb);
-    return s;
 }
 
 static unsigned count_commands(enum node_verb verb)
@@ -156,10 +138,15 @@ static void test_a_leader_has_30_s_to_leave_them(void **state)
     (void)state;
     fake_add_server(f, "b", READY_OK);
     fake_place(f, PLACED_DOOMED, 10);
-    stay(29000, 10, NODE_YES);
+    fake_heads(f, 10, 10, NODE_YES);
+    for (uint64_t number = 11; number < 40; number++) {
+        build_blocks(1, 1000);
+        fake_place(f, PLACED_DOOMED, number);
+    }
+    fake_run_ms(f, 250);
     (void)expect_command(NODE_CMD_RESET);
     assert_int_equal(f->sent_count, 0); /* its commits go on */
-    stay(1500, 10, NODE_YES);
+    stay(1000, 39, NODE_YES);
     assert_int_equal(count_commands(NODE_CMD_STOP), 1);
 }
 
@@ -226,8 +213,9 @@ static void test_without_proof_it_gets_the_blocks_back_in_the_end(void **state)
     stay(29750, 7, NODE_YES);
     fake_expect_none(f, MSG_EXPORT);
     stay(500, 7, NODE_YES);
+    struct fake_sent stop = expect_command(NODE_CMD_STOP);
+    fake_node_result(f, &stop, NODE_OK, NODE_NO);
     assert_int_equal(fake_take(f, MSG_EXPORT).body.export.above_number, 7);
-    fake_expect_none(f, MSG_NODE_CMD);
 }
 
 static void test_a_skip_of_l1_brings_the_blocks_back_early(void **state)
@@ -249,7 +237,7 @@ static void test_a_skip_of_l1_brings_the_blocks_back_early(void **state)
 static void test_with_proof_it_goes_on_from_there(void **state)
 {
     (void)state;
-    fake_add_server(f, "b", READY_OK);
+    fake_add_server(f, "b", READY_OK)->record.fitness.ability = ABILITY_MAYBE; /* on the blocks that must go */
     go_back_to_7(NODE_YES);
     fake_place(f, PLACED_LEFT, 7);
     stay(5000, 7, NODE_YES);
@@ -425,18 +413,14 @@ static void test_a_new_healthd_gets_the_last_question(void **state)
 
 /* ---- what is forgotten ---- */
 
-static void test_bad_leaders_are_forgotten_when_the_head_goes_back(void **state)
+static void test_a_failed_try_is_forgotten_when_the_head_goes_back(void **state)
 {
-    const struct choose_notes *bad = &f->c->choices.bad_leaders;
     (void)state;
-    fake_add_server(f, "c", READY_OK);
-    fake_leadership(f, 2, false, "c"); /* "b" has built nothing */
-    assert_int_equal(bad->count, 1);
-    fake_set_head(f, 11);
-    stay(500, 11, NODE_NO);
-    assert_int_equal(bad->count, 1);
+    stay(4500, 10, NODE_YES);
+    fake_leadership(f, 2, false, "b");
+    assert_int_equal(f->record.fitness.ability, ABILITY_TRIED);
     rewind_to_7();
-    assert_int_equal(bad->count, 0);
+    assert_int_equal(f->record.fitness.ability, ABILITY_DOUBTED);
 }
 
 static void test_that_op_node_went_back_is_forgotten_when_healthd_ends(void **state)
@@ -482,7 +466,7 @@ int main(void)
         TF(test_a_start_says_how_often_op_node_had_gone_back),
         TF(test_op_node_stays_foreign_until_healthd_has_asked_again),
         TF(test_op_node_stays_foreign_while_consensus_restarts),
-        TF(test_bad_leaders_are_forgotten_when_the_head_goes_back),
+        TL(test_a_failed_try_is_forgotten_when_the_head_goes_back),
         TF(test_that_op_node_went_back_is_forgotten_when_healthd_ends),
     };
     return cmocka_run_group_tests_name("leave blocks", tests, NULL, NULL);

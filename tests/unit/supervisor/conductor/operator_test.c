@@ -2,7 +2,7 @@
 #include "fixture.h"
 
 #include "shared/base/err.h"
-#include "supervisor/conductor/observe/rival_sequencer.h"
+#include "supervisor/conductor/fence/fence.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -139,13 +139,10 @@ static void test_paused_it_keeps_no_leadership_for_nothing(void **state)
     struct fake_sent s = fake_take(f, MSG_TRANSFER);
     assert_string_equal(s.body.transfer.target_id, "b");
     fake_expect_none(f, MSG_NODE_CMD);
-    /* If it wins leadership again, it gives it away again, but not at once. */
+    /* If it wins leadership again, it gives it away again. */
     fake_transfer_result(f, s.request_id, 0);
     fake_leadership(f, 2, false, "b");
     fake_leadership(f, 3, true, "a");
-    fake_run_ms(f, 1000);
-    fake_expect_none(f, MSG_TRANSFER);
-    fake_run_ms(f, 5000);
     (void)fake_take(f, MSG_TRANSFER);
     fake_expect_none(f, MSG_NODE_CMD);
 }
@@ -170,7 +167,8 @@ static void test_paused_it_keeps_no_leadership_without_blocks(void **state)
         fake_run_ms(f, 1000);
         fake_expect_none(f, MSG_TRANSFER);
     }
-    for (unsigned i = 0; i < 10; i++) {
+    for (unsigned i = 0; i < 11; i++) {
+        fake_expect_none(f, MSG_TRANSFER);
         fake_health(f, false, NODE_YES);
         fake_run_ms(f, 1000);
     }
@@ -313,11 +311,10 @@ static void test_other_requests(void **state)
 static void hand_over_and_recover(void)
 {
     lead_beside(READY_OK);
-    fake_run_ms(f, 2500);
-    fake_health(f, false, NODE_YES);
-    struct fake_sent s = fake_take(f, MSG_NODE_CMD);
-    fake_node_result(f, &s, NODE_OK, NODE_NO);
-    fake_transfer_result(f, fake_take(f, MSG_TRANSFER).request_id, 0);
+    f->more.failing = HEALTH_BIT(HEALTH_PEERS);
+    build_blocks(3, 1000);
+    end_block();
+    fake_transfer_result(f, stop_for_transfer().request_id, 0);
     fake_leadership(f, 2, false, "b");
     fake_set_head(f, f->consensus.head.number + 1);
     fake_health(f, true, NODE_NO);
@@ -359,7 +356,7 @@ static void test_held_down_it_keeps_what_an_operator_gave(void **state)
 static void wait_for_turn(void)
 {
     fake_expect_none(f, MSG_EXPORT);
-    fake_run_ms(f, rival_turn_wait_ms("a", f->now_ns / 1000000 + FAKE_WALL_MS));
+    fake_run_ms(f, fence_turn_wait_ms("a", f->now_ns / 1000000 + FAKE_WALL_MS));
 }
 
 static void test_fresh_bootstrap_waits_for_resume(void **state)

@@ -3,6 +3,7 @@
 
 #include "shared/proto/ready_reason.h"
 #include "supervisor/conductor/conductor_internal.h"
+#include "supervisor/conductor/decide/readiness.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -13,7 +14,7 @@
 
 #define MS UINT64_C(1000000)
 
-/* After a start, a slow op-node is tolerated for a while. If op-node is gone, the leader hands over at once. */
+/* While blocks come, a slow op-node is tolerated for a while. If op-node is gone, the leader hands over at once. */
 static void test_an_op_node_dies_right_after_its_start(void **state)
 {
     struct msg_health h = {.reason = HEALTH_NODE_UNREACHABLE,
@@ -22,7 +23,7 @@ static void test_an_op_node_dies_right_after_its_start(void **state)
                            .is_full_check = 1};
     (void)state;
     lead_beside(READY_OK);
-    fake_run_ms(f, 100);
+    build_blocks(1, 100);
     fake_say(f, MSG_HEALTH, &h);
     assert_int_equal(f->sent_count, 0);
     h.node_gone = 1;
@@ -31,56 +32,16 @@ static void test_an_op_node_dies_right_after_its_start(void **state)
     fake_expect_none(f, MSG_NODE_CMD); /* op-node could not answer a stop */
 }
 
-/* A check found the execution client gone, but the start after it succeeded. Only a new full check counts. */
-static void test_a_death_before_the_start_is_over(void **state)
-{
-    struct msg_health h = {.reason = HEALTH_EL_GONE,
-                           .node_reachable = 1,
-                           .conductor_enabled = NODE_YES,
-                           .sequencer_active = NODE_NO,
-                           .is_full_check = 1};
-    (void)state;
-    fake_workers_up(f);
-    fake_set_head(f, 10);
-    h.unsafe_head = f->consensus.head;
-    fake_say(f, MSG_HEALTH, &h);
-    f->consensus.term = 1;
-    fake_publish(f);
-    fake_leadership(f, 1, true, "a");
-    fake_export_result(f, fake_take(f, MSG_EXPORT).request_id, 0);
-    struct fake_sent s = fake_take(f, MSG_NODE_CMD);
-    fake_node_result(f, &s, NODE_OK, NODE_YES);
-    (void)fake_take(f, MSG_PERMIT);
-    fake_add_server(f, "b", READY_OK);
-    h.sequencer_active = NODE_YES;
-    h.is_full_check = 0;
-    fake_say(f, MSG_HEALTH, &h);
-    fake_run_ms(f, 500);
-    assert_int_equal(f->sent_count, 0);
-    h.is_full_check = 1;
-    fake_say(f, MSG_HEALTH, &h);
-    /* op-node answers, so its sequencer is stopped first. */
-    assert_int_equal(fake_take(f, MSG_NODE_CMD).body.node_cmd.verb, NODE_CMD_STOP);
-}
-
 /* The execution client hangs, so op-node cannot end its block. The handover does not wait for that. */
 static void test_the_execution_client_hangs(void **state)
 {
-    struct msg_health h = {.healthy = 1,
-                           .node_reachable = 1,
-                           .conductor_enabled = NODE_YES,
-                           .sequencer_active = NODE_YES,
-                           .el_useless = 1};
     (void)state;
     lead_beside(READY_OK);
-    f->c->node.block_time_ms = 1000;
-    h.unsafe_head = f->consensus.head;
-    fake_run_ms(f, 1900);
-    fake_say(f, MSG_HEALTH, &h);
+    build_blocks(3, 1000);
+    fake_run_ms(f, 2299);
     assert_int_equal(f->sent_count, 0);
-    fake_run_ms(f, 300);
-    struct fake_sent stop = fake_take(f, MSG_NODE_CMD);
-    assert_int_equal(stop.body.node_cmd.verb, NODE_CMD_STOP);
+    fake_run_ms(f, 1);
+    struct fake_sent stop = expect_command(NODE_CMD_STOP);
     assert_true(stop.body.node_cmd.deadline_mono_ns < f->now_ns + 200 * MS);
     fake_node_result(f, &stop, NODE_TIMEOUT, NODE_DONT_KNOW);
     assert_string_equal(fake_take(f, MSG_TRANSFER).body.transfer.target_id, "b");
@@ -89,7 +50,10 @@ static void test_the_execution_client_hangs(void **state)
 /* ---- reasons ---- */
 
 static struct options opts = {.health_interval_ms = 1000, .window_payloads = 64, .window_bytes = 64 << 20};
-static struct conductor in;
+static struct facts in;
+static struct fence fence;
+static struct tenure tenure;
+static const struct situation situation = {.facts = &in, .fence = &fence, .tenure = &tenure};
 
 /* A healthy follower that is ten blocks behind. */
 static int make_fit(void **state)
@@ -97,44 +61,47 @@ static int make_fit(void **state)
     (void)state;
     opts.raft_witness = false;
     memset(&in, 0, sizeof in);
+    tenure = (struct tenure){0};
     in.opts = &opts;
+    in.cluster.self_id = opts.server_id;
     in.now_ns = 1000 * MS;
-    in.consensus_up = true;
-    in.sequencer.state = SEQUENCER_IDLE;
+    in.cluster.is_up = true;
+    in.node.sequencer = SEQUENCER_IDLE;
     in.node.is_checked = in.node.is_healthy = true;
     in.node.verdict_ns = 900 * MS;
     in.node.health = (struct msg_health){
         .conductor_enabled = NODE_YES, .node_reachable = 1, .el_syncing = NODE_NO, .unsafe_head = {.number = 90}};
-    in.lead.last.head_valid = 1;
-    in.lead.last.head.number = 100;
+    in.cluster.last.head_valid = 1;
+    in.cluster.last.head.number = 100;
     return 0;
 }
 
 static void test_reasons_of_the_node(void **state)
 {
     (void)state;
-    assert_int_equal(readiness_of_node(&in), READY_OK);
-    in.lead.last.head.number = 154;
-    assert_int_equal(readiness_of_node(&in), READY_OK);
-    in.hold_down.until_ns = in.now_ns + 1;
-    assert_int_equal(readiness_of_node(&in), READY_HELD_DOWN);
+    assert_int_equal(readiness_of_node(&situation), READY_OK);
+    in.cluster.last.head.number = 154;
+    assert_int_equal(readiness_of_node(&situation), READY_OK);
+    tenure = (struct tenure){.failures = 1, .failed_ns = in.now_ns};
+    assert_int_equal(readiness_of_node(&situation), READY_HELD_DOWN);
     /* From here on, each reason takes precedence over the ones before. */
-    in.lead.last.head.number = 155;
-    assert_int_equal(readiness_of_node(&in), READY_LAGGING);
+    in.cluster.last.head.number = 155;
+    assert_int_equal(readiness_of_node(&situation), READY_LAGGING);
     in.node.health.el_syncing = NODE_YES;
-    assert_int_equal(readiness_of_node(&in), READY_EL_SYNCING);
+    assert_int_equal(readiness_of_node(&situation), READY_EL_SYNCING);
     in.node.is_healthy = false;
-    assert_int_equal(readiness_of_node(&in), READY_UNHEALTHY);
+    in.node.failing = HEALTH_BIT(HEALTH_PEERS);
+    assert_int_equal(readiness_of_node(&situation), READY_UNHEALTHY);
     in.node.health.node_reachable = 0;
-    assert_int_equal(readiness_of_node(&in), READY_NODE_DOWN);
+    assert_int_equal(readiness_of_node(&situation), READY_NODE_DOWN);
     in.node.health.conductor_enabled = NODE_NO;
-    assert_int_equal(readiness_of_node(&in), READY_CONDUCTOR_DISABLED);
+    assert_int_equal(readiness_of_node(&situation), READY_CONDUCTOR_DISABLED);
     in.node.is_checked = false;
-    assert_int_equal(readiness_of_node(&in), READY_UNKNOWN);
-    in.sequencer.state = SEQUENCER_DOWN;
-    assert_int_equal(readiness_of_node(&in), READY_NODE_DOWN);
+    assert_int_equal(readiness_of_node(&situation), READY_UNKNOWN);
+    in.node.sequencer = SEQUENCER_DOWN;
+    assert_int_equal(readiness_of_node(&situation), READY_NODE_DOWN);
     opts.raft_witness = true;
-    assert_int_equal(readiness_of_node(&in), READY_WITNESS);
+    assert_int_equal(readiness_of_node(&situation), READY_WITNESS);
 }
 
 /* A health check counts for three seconds, or for two intervals if that is longer. */
@@ -142,11 +109,11 @@ static void test_a_verdict_runs_out(void **state)
 {
     (void)state;
     in.now_ns = 3900 * MS - 1;
-    assert_int_equal(readiness_of_node(&in), READY_OK);
+    assert_int_equal(readiness_of_node(&situation), READY_OK);
     in.now_ns = 3900 * MS;
-    assert_int_equal(readiness_of_node(&in), READY_UNKNOWN);
+    assert_int_equal(readiness_of_node(&situation), READY_UNKNOWN);
     opts.health_interval_ms = 5000;
-    assert_int_equal(readiness_of_node(&in), READY_OK);
+    assert_int_equal(readiness_of_node(&situation), READY_OK);
     opts.health_interval_ms = 1000;
 }
 
@@ -155,99 +122,41 @@ static void test_an_old_head_of_the_whole_chain(void **state)
 {
     (void)state;
     in.node.is_healthy = false;
-    in.node.health.only_old_head = 1;
+    in.node.failing = HEALTH_BIT(HEALTH_UNSAFE_LAG);
     in.node.health.unsafe_head.number = 100;
-    assert_int_equal(readiness_of_node(&in), READY_OK);
-    in.lead.last.head.number = 101;
-    assert_int_equal(readiness_of_node(&in), READY_OK);
-    in.lead.last.leader_id[0] = 'b';
-    in.lead.last.head.number = 102; /* the chain continues, but this op-node does not follow */
-    assert_int_equal(readiness_of_node(&in), READY_UNHEALTHY);
-    in.lead.last.head.number = 100;
-    in.hold_down.until_ns = in.now_ns + 1;
-    assert_int_equal(readiness_of_node(&in), READY_HELD_DOWN);
-    in.node.health.only_old_head = 0;
-    assert_int_equal(readiness_of_node(&in), READY_UNHEALTHY);
-    in.node.health.only_old_head = 1;
-    in.lead.standing = STANDING_LEADER; /* it is this node that stands still */
-    assert_int_equal(readiness_of_node(&in), READY_UNHEALTHY);
-    in.lead.standing = STANDING_OUTSIDER;
-    in.lead.last.head_valid = 0;
-    assert_int_equal(readiness_of_node(&in), READY_UNHEALTHY);
-}
-
-/* An op-node that resets again and again must not lead for ever. The excuse lasts for 3 s and one block time. */
-static void test_the_excuse_for_an_old_head_needs_progress(void **state)
-{
-    static const struct {
-        uint64_t reset_ms, now_ms;
-        enum ready_reason want;
-    } rows[] = {
-        {1000, 5999, READY_OK},
-        {1000, 6000, READY_UNHEALTHY},
-        {4999, 9998, READY_OK},
-        {5000, 9999, READY_UNHEALTHY},
-    };
-    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        (void)make_fit(state);
-        in.lead.standing = STANDING_LEADER;
-        in.node.is_healthy = false;
-        in.node.health.only_old_head = 1;
-        in.lead.last.leader_id[0] = 'a';
-        in.now_ns = rows[i].reset_ms * MS;
-        readiness_excuse_old_head(&in);
-        in.now_ns = in.node.verdict_ns = rows[i].now_ms * MS;
-        if (readiness_of_node(&in) != rows[i].want)
-            fail_msg("row %zu: %s", i, ready_reason_words(readiness_of_node(&in))->sentence);
-    }
+    assert_int_equal(readiness_of_node(&situation), READY_OK);
+    in.cluster.last.head.number = 101;
+    assert_int_equal(readiness_of_node(&situation), READY_OK);
+    in.cluster.last.leader_id[0] = 'b';
+    in.cluster.last.head.number = 102; /* the chain continues, but this op-node does not follow */
+    assert_int_equal(readiness_of_node(&situation), READY_UNHEALTHY);
+    in.cluster.last.head.number = 100;
+    tenure = (struct tenure){.failures = 1, .failed_ns = in.now_ns};
+    assert_int_equal(readiness_of_node(&situation), READY_HELD_DOWN);
+    in.node.failing |= HEALTH_BIT(HEALTH_PEERS);
+    assert_int_equal(readiness_of_node(&situation), READY_UNHEALTHY);
+    in.node.failing = HEALTH_BIT(HEALTH_UNSAFE_LAG);
+    in.cluster.standing = STANDING_LEADER; /* it is this node that stands still */
+    assert_int_equal(readiness_of_node(&situation), READY_UNHEALTHY);
+    in.cluster.standing = STANDING_OUTSIDER;
+    in.cluster.last.head_valid = 0;
+    assert_int_equal(readiness_of_node(&situation), READY_UNHEALTHY);
 }
 
 static void test_doubt_explains_an_old_head_but_no_other_fault(void **state)
 {
     (void)state;
     in.place.placement = PLACED_IN_DOUBT;
-    assert_int_equal(readiness_of_node(&in), READY_COMPARING);
+    assert_int_equal(readiness_of_node(&situation), READY_COMPARING);
     in.node.is_healthy = false;
-    assert_int_equal(readiness_of_node(&in), READY_UNHEALTHY);
-    in.node.health.only_old_head = 1;
-    assert_int_equal(readiness_of_node(&in), READY_COMPARING);
-    in.lead.standing = STANDING_LEADER;
-    in.node.health.el_useless = 1;
+    in.node.failing = HEALTH_BIT(HEALTH_PEERS);
+    assert_int_equal(readiness_of_node(&situation), READY_UNHEALTHY);
+    in.node.failing = HEALTH_BIT(HEALTH_UNSAFE_LAG);
+    assert_int_equal(readiness_of_node(&situation), READY_COMPARING);
+    in.cluster.standing = STANDING_LEADER;
+    in.node.failing |= HEALTH_BIT(HEALTH_EL_LOST);
     in.now_ns = in.node.verdict_ns = in.place.went_back_ns = 4000 * MS;
-    assert_int_equal(readiness_of_node(&in), READY_UNHEALTHY);
-}
-
-/* A late block counts only if op-node or its execution client is the reason. */
-static void test_a_late_block(void **state)
-{
-    static const struct {
-        uint64_t block_ms, passed_ms;
-        bool is_leader, node_answers, el_useless;
-        enum ready_reason want;
-    } rows[] = {
-        {1000, 1999, true, false, true, READY_OK},
-        {1000, 2000, true, false, false, READY_NODE_DOWN},
-        {1000, 2000, true, true, true, READY_UNHEALTHY},
-        {1000, 9000, true, true, false, READY_OK}, /* a full block, or a slow disk */
-        {1000, 9000, false, true, true, READY_OK},
-        {200, 999, true, false, false, READY_OK},
-        {200, 1000, true, false, false, READY_NODE_DOWN},
-        {2000, 3999, true, false, false, READY_OK},
-        {2000, 4000, true, false, false, READY_NODE_DOWN},
-        {0, 3999, true, false, false, READY_OK}, /* the block time is not known */
-        {0, 4000, true, false, false, READY_NODE_DOWN},
-    };
-    (void)state;
-    in.now_ns = in.node.verdict_ns = 10000 * MS;
-    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        in.node.block_time_ms = rows[i].block_ms;
-        in.progress_ns = in.now_ns - rows[i].passed_ms * MS;
-        in.lead.standing = rows[i].is_leader ? STANDING_LEADER : STANDING_FOLLOWER;
-        in.node.health.node_reachable = rows[i].node_answers;
-        in.node.health.el_useless = rows[i].el_useless;
-        if (readiness_of_node(&in) != rows[i].want)
-            fail_msg("row %zu: %s", i, ready_reason_words(readiness_of_node(&in))->sentence);
-    }
+    assert_int_equal(readiness_of_node(&situation), READY_UNHEALTHY);
 }
 
 /* The window may be unlimited. */
@@ -255,10 +164,10 @@ static void test_a_window_without_limit(void **state)
 {
     (void)state;
     opts.window_payloads = UINT64_MAX;
-    in.lead.last.head.number = UINT64_MAX;
-    assert_int_equal(readiness_of_node(&in), READY_OK);
+    in.cluster.last.head.number = UINT64_MAX;
+    assert_int_equal(readiness_of_node(&situation), READY_OK);
     opts.window_payloads = 64;
-    assert_int_equal(readiness_of_node(&in), READY_LAGGING);
+    assert_int_equal(readiness_of_node(&situation), READY_LAGGING);
 }
 
 static void test_reasons_of_the_cluster(void **state)
@@ -282,15 +191,15 @@ static void test_reasons_of_the_cluster(void **state)
     };
 
     (void)state;
-    in.view_valid = true;
+    in.cluster.view_valid = true;
     in.now_ns = in.node.verdict_ns = 10000 * MS;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        in.consensus_up = rows[i].consensus_up;
-        in.view.server_count = rows[i].is_member; /* both names are empty */
-        in.lead.leaderless_ns = rows[i].leaderless_ms != 0 ? in.now_ns - rows[i].leaderless_ms * MS : 0;
+        in.cluster.is_up = rows[i].consensus_up;
+        in.cluster.view.server_count = rows[i].is_member; /* both names are empty */
+        in.cluster.leaderless_ns = rows[i].leaderless_ms != 0 ? in.now_ns - rows[i].leaderless_ms * MS : 0;
         opts.election_timeout_ms = rows[i].election_ms;
-        if (readiness_for_people(&in) != rows[i].want)
-            fail_msg("row %zu: %s", i, ready_reason_words(readiness_for_people(&in))->sentence);
+        if (readiness_for_people(&situation) != rows[i].want)
+            fail_msg("row %zu: %s", i, ready_reason_words(readiness_for_people(&situation))->sentence);
     }
 }
 
@@ -359,11 +268,8 @@ static void test_names_without_an_end(void **state)
     memset(b->id, 'b', sizeof b->id);
     memset(b->addr, 'b', sizeof b->addr);
     fake_publish(f);
-    fake_run_ms(f, 2500);
-    fake_health(f, false, NODE_YES);
-    struct fake_sent s = fake_take(f, MSG_NODE_CMD);
-    fake_node_result(f, &s, NODE_OK, NODE_NO);
-    s = fake_take(f, MSG_TRANSFER);
+    fake_admin(f, 1, ADMIN_TRANSFER, "");
+    const struct fake_sent s = stop_for_transfer();
     assert_int_equal(strnlen(s.body.transfer.target_id, SERVER_ID_SIZE), SERVER_ID_SIZE - 1);
     assert_int_equal(strnlen(s.body.transfer.target_addr, SERVER_ADDR_SIZE), SERVER_ADDR_SIZE - 1);
 }
@@ -451,7 +357,7 @@ static void test_one_late_record_is_no_wrong_clock(void **state)
     for (b->record_age_ms = 0; b->record_age_ms < 6000; b->record_age_ms += 250) {
         fake_publish(f);
         fake_run_ms(f, 250);
-        assert_false(f->c->clock.is_logged);
+        assert_false(f->c->facts.clock.stays_wrong);
     }
 }
 
@@ -466,6 +372,7 @@ static void test_priority_needs_a_ready_node_at_the_head(void **state)
     assert_int_equal(f->record.priority, 0);
     fake_heads(f, 9, 9, NODE_NO);
     assert_int_equal(f->record.priority, 7);
+    fake_add_server(f, "b", READY_OK);
     fake_health(f, false, NODE_NO);
     assert_int_equal(f->record.priority, 0);
 }
@@ -474,12 +381,10 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         T(test_an_op_node_dies_right_after_its_start),
-        T(test_a_death_before_the_start_is_over),
         T(test_the_execution_client_hangs),
         cmocka_unit_test_setup(test_reasons_of_the_node, make_fit),
         cmocka_unit_test_setup(test_a_verdict_runs_out, make_fit),
         cmocka_unit_test_setup(test_an_old_head_of_the_whole_chain, make_fit),
-        cmocka_unit_test_setup(test_a_late_block, make_fit),
         cmocka_unit_test_setup(test_a_window_without_limit, make_fit),
         cmocka_unit_test_setup(test_reasons_of_the_cluster, make_fit),
         T(test_a_node_that_is_cut_off),
@@ -490,7 +395,6 @@ int main(void)
         T(test_a_leader_whose_rpcd_keeps_ending),
         T(test_one_late_record_is_no_wrong_clock),
         T(test_priority_needs_a_ready_node_at_the_head),
-        cmocka_unit_test_setup(test_the_excuse_for_an_old_head_needs_progress, make_fit),
         cmocka_unit_test_setup(test_doubt_explains_an_old_head_but_no_other_fault, make_fit),
     };
     return cmocka_run_group_tests_name("readiness", tests, NULL, NULL);

@@ -53,7 +53,7 @@ static void taking_over_is_told_in_order(void **state)
     assert_string_equal(r->text, "leading");
     assert_string_equal(r->detail,
                         "leadership=leader order=sequence sequencer=idle ready=\"ready\" work=none permit=none "
-                        "target=ready start-failures=0");
+                        "last-block-ms=0 start-failures=0");
     r = told(RECORDED_SEQ_START);
     assert_int_equal(r->code, 0);
     assert_int_equal(r->head.number, 10);
@@ -99,8 +99,8 @@ static void health_flips_are_told_with_their_reason(void **state)
 static void failures_are_told_with_what_op_node_said(void **state)
 {
     (void)state;
-    fake_health(&f, true, NODE_NO);
     fake_set_head(&f, 10);
+    fake_health(&f, true, NODE_NO);
     f.consensus.term = 1;
     fake_leadership(&f, 1, true, "a");
     struct fake_sent s = fake_take(&f, MSG_EXPORT);
@@ -306,7 +306,7 @@ static void every_action_has_a_name(void **state)
     (void)state;
     for (unsigned action = 0; action < DECIDE_ACTION_COUNT; action++) {
         const struct decide_output out = {.action = (enum decide_action)action, .why = "why"};
-        events_note_decision(f.c, &(struct decide_input){0}, &out, "b");
+        events_note_decision(f.c, &(struct decide_input){0}, &out, &f.consensus.servers[1]);
         assert_string_not_equal(told(RECORDED_DECISION)->subject, "");
     }
 }

@@ -1,4 +1,5 @@
 /* Checks rules that every cell of the sequencer's state tables must follow. */
+#include "supervisor/conductor/observe/op_node.h"
 #include "supervisor/conductor/sequencer/sequencer_states.h"
 
 #include <setjmp.h>
@@ -36,38 +37,41 @@ static bool waits_for(enum sequencer_work work, enum sequencer_event down)
 {
     bool is_op_node = work == WORK_START || work == WORK_STOP || work == WORK_STOP_FIRST;
     if (down == EVENT_CONSENSUS_DOWN)
-        return work == WORK_EXPORT || work == WORK_TRANSFER;
+        return work == WORK_EXPORT || work == WORK_LAST_BLOCK || work == WORK_TRANSFER;
     return (down == EVENT_HEALTHD_DOWN || down == EVENT_NODE_DOWN) && is_op_node;
 }
 
 static void check_cell(enum sequencer_work work, enum sequencer_event event)
 {
-    struct sequencer s = {.state = SEQUENCER_IDLE, .work = work};
-    enum sequencer_action action = sequencer_handle(&s, event);
-    bool is_wish = event <= EVENT_WANT_TRANSFER;
+    const struct sequencer_move move = sequencer_find_move(work, event);
+    enum sequencer_action action = move.action;
+    bool is_wish = event <= EVENT_WANT_HANDOVER;
     assert_in_range(action, DO_NEVER, DO_COUNT - 1);
     if (action == DO_NEVER || action == DO_STAY)
-        assert_int_equal(s.work, work);
+        assert_int_equal(move.next, work);
     if (action >= DO_FINISH)
-        assert_int_equal(s.work, WORK_NONE);
+        assert_int_equal(move.next, WORK_NONE);
     /* Work begins only with a WANT event. It replaces other work only to stop a sequencer that is being started. */
     if (work == WORK_NONE)
-        assert_int_equal(s.work != WORK_NONE, is_wish);
+        assert_int_equal(move.next != WORK_NONE, is_wish);
     else if (is_wish && action != DO_NEVER)
         assert_true(event == EVENT_WANT_STOP && sequencer_is_starting(work));
     /* Work ends at its deadline, and when the process that should answer has ended. */
     if (work != WORK_NONE && (event == EVENT_TIMEOUT || waits_for(work, event)))
-        assert_true(s.work != work);
+        assert_true(move.next != work);
     if (event == EVENT_CANCEL)
-        assert_int_equal(s.work, WORK_NONE);
+        assert_int_equal(move.next, WORK_NONE);
     /* A sequencer starts only on an exported head or as a restart, and is stopped before a transfer. */
     if (action == DO_START)
         assert_true((work == WORK_EXPORT && event == EVENT_DONE) || (work == WORK_NONE && event == EVENT_WANT_RESTART));
     if (action == DO_TRANSFER)
-        assert_true(work == WORK_STOP_FIRST || event == EVENT_WANT_TRANSFER);
+        assert_true(work == WORK_STOP_FIRST);
+    /* The wait for the last block never drops a handover, unless it is told to. */
+    if (work == WORK_LAST_BLOCK && event != EVENT_CANCEL && event != EVENT_NOT_NEEDED)
+        assert_true(move.next == WORK_LAST_BLOCK || move.next == WORK_STOP_FIRST);
     /* A start whose result is not known may still succeed. */
-    assert_int_equal(s.state == SEQUENCER_MAY_RUN,
-                     work == WORK_START && s.work != WORK_START && event != EVENT_DONE && event != EVENT_FAILED);
+    assert_int_equal(move.is_unclear,
+                     work == WORK_START && move.next != WORK_START && event != EVENT_DONE && event != EVENT_FAILED);
 }
 
 static void test_what_is_under_way(void **state)
@@ -82,22 +86,24 @@ static void test_the_ways_through(void **state)
 {
     static const struct {
         enum sequencer_event want;
-        enum sequencer_action actions[4]; /* the first action, and the one after each success */
+        enum sequencer_action actions[5]; /* the first action, and the one after each success */
     } rows[] = {
         {EVENT_WANT_START, {DO_EXPORT, DO_START, DO_FINISH}},
         {EVENT_WANT_RESTART, {DO_START, DO_FINISH}},
         {EVENT_WANT_STOP, {DO_STOP, DO_FINISH}},
         {EVENT_WANT_HANDOVER, {DO_STOP_FIRST, DO_TRANSFER, DO_SUCCESSOR, DO_FINISH}},
-        {EVENT_WANT_TRANSFER, {DO_TRANSFER, DO_SUCCESSOR, DO_FINISH}},
+        {EVENT_WANT_PLANNED, {DO_LAST_BLOCK, DO_STOP_FIRST, DO_TRANSFER, DO_SUCCESSOR, DO_FINISH}},
     };
 
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        struct sequencer s = {.work = WORK_NONE};
+        struct sequencer_move move = sequencer_find_move(WORK_NONE, rows[i].want);
 
-        assert_int_equal(sequencer_handle(&s, rows[i].want), rows[i].actions[0]);
-        for (unsigned k = 1; rows[i].actions[k - 1] != DO_FINISH; k++)
-            assert_int_equal(sequencer_handle(&s, EVENT_DONE), rows[i].actions[k]);
+        assert_int_equal(move.action, rows[i].actions[0]);
+        for (unsigned k = 1; rows[i].actions[k - 1] != DO_FINISH; k++) {
+            move = sequencer_find_move(move.next, EVENT_DONE);
+            assert_int_equal(move.action, rows[i].actions[k]);
+        }
     }
 }
 
