@@ -63,7 +63,7 @@ struct node {
     uint64_t spare_ms;                 /* when to get the memory for the next large entry; 0: no need */
     uint64_t head_changed_ms;          /* when the state machine last changed, or the start */
     struct block_id self_head;         /* of this node's op-node */
-    uint64_t self_high, self_moved_ms; /* the highest block that it had, and when it got that */
+    uint64_t self_high, self_moved_ms; /* the highest block that it had, and when it got that; 0: from L1 */
     uint64_t logged_index;             /* the last entry of the log at the start: entries up to it are no news */
     uint64_t rewinds_total, rewound_blocks_total;
     bool is_started, is_exiting;

@@ -42,6 +42,8 @@ def rebuild(s):
     """Makes op-node build a block twice. Returns the hash that was refused first, and the one that is in the chain in
     the end."""
     lead = s.c.wait_sequencer()
+    for n in s.others(lead):  # op-node pauses after a failed commit, and one of them would take over meanwhile
+        n.call("conductor_pause")
     s.switch(lead, rebuild=1)
     s.wait_moving(2)
     before = wall_ms()

@@ -66,6 +66,12 @@ static uint64_t first_check_ns(const struct facts *f)
     return is_unknown ? f->cluster.since_ns + LIMIT_FIRST_CHECK_MS * MS_NS : 0;
 }
 
+/* Whether op-node is above the head, and not on blocks that were given up. */
+static bool may_be_adopted(const struct facts *f)
+{
+    return facts_is_ahead(f) && f->place.placement == PLACED_ON_CHAIN;
+}
+
 /* The first of them that is not over. */
 static struct wait first_wait(const struct wait *waits, size_t count, uint64_t now_ns)
 {
@@ -87,7 +93,7 @@ static struct wait find_start_wait(const struct situation *s)
         {WAIT_HEALTH_CHECK, first_check_ns(f)},
         wait_for_fence(s),
         {WAIT_CLIENT_HEAD, lacks_head ? client_head_ns(f) : 0},
-        {facts_is_ahead(f) ? WAIT_ADOPTION : WAIT_RETRY, s->doing.start_retry_ns},
+        {may_be_adopted(f) ? WAIT_ADOPTION : WAIT_RETRY, s->doing.start_retry_ns},
     };
     return first_wait(waits, sizeof waits / sizeof waits[0], f->now_ns);
 }
@@ -160,10 +166,13 @@ struct tenure_look decide_look(const struct situation *s)
     const struct facts *f = s->facts;
     bool sequences = f->node.sequencer == SEQUENCER_RUNS;
     bool is_fenced = !facts_is_left_alone(f) && !s->doing.has_permit && f->now_ns < wait_for_fence(s).until_ns;
+    /* A cluster is being formed beside a sequencer that does not commit to it yet. */
+    bool is_moving_in =
+        facts_head(f) == NULL && f->now_ns < f->node.moved_ns + PACE_ANSWER_MS * MS_NS + facts_late_ns(f);
     enum ability ability;
     unsigned grounds = find_grounds(s, &ability);
     return (struct tenure_look){
-        .is_excused = is_fenced || (sequences && facts_is_at_safe_lag(f)),
+        .is_excused = is_fenced || (sequences && (facts_is_at_safe_lag(f) || is_moving_in)),
         .needs_time = fitness_needs_time(s),
         .sequences = sequences,
         .has_succeeded = f->progress.in_a_row == LIMIT_BLOCKS_IN_A_ROW && f->progress.age_s == 0 &&
@@ -183,7 +192,7 @@ static struct wait find_kept(const struct situation *s)
         {WAIT_HEALTH_CHECK, facts_is_left_alone(f) ? 0 : first_check_ns(f)},
         {WAIT_EVIDENCE, course_of(f).reason == READY_COMPARING ? f->place.went_back_ns + LIMIT_COMPARE_MS * MS_NS : 0},
         /* Another leader would build on the old head, beside blocks that a majority may have. */
-        {WAIT_ADOPTION, facts_is_ahead(f) && !facts_is_left_alone(f) ? fitness_tried_ns(s) : 0},
+        {WAIT_ADOPTION, may_be_adopted(f) && !facts_is_left_alone(f) ? fitness_tried_ns(s) : 0},
     };
     if (fitness_is_out(s))
         return (struct wait){0};
