@@ -21,10 +21,10 @@ _conductorctl() {
         case $word in
             -*) ;;
             adopt-head) words='--force' ;;
-            bench-disk) words='--block-time' ;;
+            bench-disk) words='--block-time --heartbeat-timeout' ;;
             bootstrap) words='--timeout' ;;
             demote) words='--force' ;;
-            doctor) words='--block-time --dir' ;;
+            doctor) words='--block-time --heartbeat-timeout --dir' ;;
             events) words='--since --limit --follow' ;;
             flashblocks) words='--follow' ;;
             node) words='-n --follow' ;;
