@@ -131,6 +131,8 @@ void check_acknowledged(struct host *h, uint32_t block, uint64_t index)
                    b->id.number);
     if (b->acked_ms != 0)
         return;
+    truth_note_block(h);
+    builder_note_acknowledged(w, b);
     *at = block;
     b->acked_ms = w->now_ms;
     world_log(w, h, "block %" PRIu64 " (%u) is acknowledged, on origin %" PRIu64 " (%u)", b->id.number, block,

@@ -202,6 +202,8 @@ void consensus_kill(struct host *h, bool peers_see_it)
     if (!h->cons.up)
         return;
     world_log(w, h, "consensus ends");
+    truth_note_flaw(h, FLAW_CONSENSUS);
+    h->storage.hangs_until_ms = h->storage.vote_done_ms = h->storage.flush_ms = 0;
     peer_probe_cancel(n->members.probe);
     export_close(n);
     survey_close(&n->formation.survey);

@@ -127,3 +127,15 @@ void expect_settled(struct world *w)
                    describe_head(w));
     }
 }
+
+struct host *expect_calm(struct world *w)
+{
+    uint64_t begin = w->now_ms;
+    for (world_wake(w); !truth_is_settled(w) || world_find_leader(w) == NULL; run_a_little(w)) {
+        if (w->now_ms <= begin + LATE_MS + SETTLE_MS)
+            continue;
+        describe(w);
+        world_fail(w, "the cluster does not calm down: %s", w->playing);
+    }
+    return world_find_leader(w);
+}

@@ -22,6 +22,7 @@ enum fault {
     FAULT_L1_SOURCE,
     FAULT_L1_FORK,
     FAULT_SAME_BLOCKS,
+    FAULT_SURROUNDINGS,
     FAULT_MIX_UP,
     FAULT_FREEZE, /* a supervisor, for long */
     FAULT_COUNT
@@ -108,7 +109,18 @@ static void cut_links(struct world *w)
                 w->network.cut[i][k] = i != k && dice_chance(&w->dice, 25);
         break;
     }
+    truth_note_accident(w);
     world_log(w, NULL, "links change");
+}
+
+void faults_cut_off(struct host *h, bool from_it, bool to_it)
+{
+    struct world *w = h->world;
+    world_log(w, h, "is cut off");
+    for (unsigned i = 0; i < w->host_count; i++) {
+        w->network.cut[h->index][i] |= from_it && i != h->index;
+        w->network.cut[i][h->index] |= to_it && i != h->index;
+    }
 }
 
 void faults_power_off(struct host *h, uint64_t down_ms)
@@ -129,20 +141,26 @@ static unsigned some_behind(struct world *w)
     return dice_chance(&w->dice, 40) ? (unsigned)dice_below(&w->dice, 80) : 0;
 }
 
-static void break_op_node(struct world *w, struct opnode *o)
+static uint64_t some_time_ms(struct world *w)
 {
-    uint64_t until = w->now_ms + 200 + dice_below(&w->dice, dice_chance(&w->dice, 10) ? 60000 : 8000);
-    uint64_t *const kinds[] = {&o->hang_until_ms,    &o->refuse_until_ms, &o->stop_hangs_until_ms,
-                               &o->syncing_until_ms, &o->deaf_until_ms,   &o->client_hang_until_ms};
-    unsigned kind = (unsigned)dice_below(&w->dice, sizeof kinds / sizeof kinds[0]);
-    static const char *const names[] = {"hangs",      "refuses to start", "hangs on stop",
-                                        "is syncing", "adopts nothing",   "has a client that hangs"};
-    if (dice_chance(&w->dice, 15)) {
-        opnode_lose_blocks(o, 1 + (unsigned)dice_below(&w->dice, 40), dice_chance(&w->dice, 50));
-        return;
-    }
-    *kinds[kind] = until;
-    world_log(w, o->host, "op-node %s until %llu", names[kind], (unsigned long long)until);
+    return w->now_ms + 200 + dice_below(&w->dice, dice_chance(&w->dice, 10) ? 60000 : 8000);
+}
+
+static void break_op_node(struct world *w, struct host *h)
+{
+    if (dice_chance(&w->dice, 15))
+        opnode_lose_blocks(&h->opnode, 1 + (unsigned)dice_below(&w->dice, 40), dice_chance(&w->dice, 50));
+    else
+        faults_hit(h, (enum host_fault)dice_below(&w->dice, HOST_NO_PEERS), some_time_ms(w));
+}
+
+static void break_surroundings(struct world *w, struct host *h)
+{
+    enum host_fault fault = (enum host_fault)(HOST_NO_PEERS + dice_below(&w->dice, HOST_DISK_HANGS - HOST_NO_PEERS));
+    if (dice_chance(&w->dice, 20))
+        faults_hit_all(w, fault, some_time_ms(w));
+    else
+        faults_hit(h, fault, some_time_ms(w));
 }
 
 static void operator(struct world *w, struct host *h)
@@ -203,13 +221,16 @@ static void inject(struct world *w, enum fault fault)
         cut_links(w);
         break;
     case FAULT_NODE_TROUBLE:
-        break_op_node(w, &h->opnode);
+        break_op_node(w, h);
+        break;
+    case FAULT_SURROUNDINGS:
+        break_surroundings(w, h);
         break;
     case FAULT_OPERATOR:
         operator(w, h);
         break;
     case FAULT_DISK:
-        h->storage.disk.busy_until_ms = w->now_ms + dice_below(&w->dice, 3000);
+        faults_hit(h, HOST_DISK_HANGS, w->now_ms + dice_below(&w->dice, 3000));
         break;
     case FAULT_L1:
         faults_change_l1(w);
@@ -244,6 +265,7 @@ static void set_network_and_disks(struct world *w, unsigned loss, unsigned slow,
     w->network.duplicate_percent = loss > 0;
     w->network.late_permille = loss > 0 ? 2 : 0;
     w->gossip_loss_percent = gossip_loss;
+    w->truth.is_rough = loss > 0 || slow > 0 || disk_ms > 1;
     for (unsigned i = 0; i < w->host_count; i++)
         w->hosts[i].storage.disk.delay_ms_max = disk_ms;
 }
@@ -285,9 +307,7 @@ static void recover(struct host *h)
     struct opnode *o = &h->opnode;
     uint64_t now = h->world->now_ms;
     h->lost = false;
-    h->cons.frozen_until_ms = h->sup.frozen_until_ms = 0;
-    o->hang_until_ms = o->refuse_until_ms = o->stop_hangs_until_ms = o->syncing_until_ms = o->deaf_until_ms = 0;
-    o->client_hang_until_ms = 0;
+    faults_end_on(h);
     if (!h->sup.up && h->sup.up_at_ms > now + 1000)
         h->sup.up_at_ms = now + dice_below(&h->world->dice, 1000);
     if (!o->up && !h->managed && !h->witness && o->up_at_ms > now + 1000)
@@ -322,14 +342,10 @@ static void break_for_good(struct world *w)
     for (unsigned i = 0; i < broken; i++) {
         struct host *h = voters[i];
         h->lost = true;
-        if (dice_chance(&w->dice, 50)) {
+        if (dice_chance(&w->dice, 50))
             faults_power_off(h, NEVER);
-            continue;
-        }
-        for (unsigned k = 0; k < w->host_count; k++) {
-            w->network.cut[k][h->index] = k != h->index;
-            w->network.cut[h->index][k] = k != h->index;
-        }
+        else
+            faults_cut_off(h, true, true);
     }
     if (dice_chance(&w->dice, 50))
         return;

@@ -26,7 +26,8 @@ struct http_call {
     char *body;
     uint64_t arrive_ms, deadline_ms, reply_ms; /* reply_ms NEVER: not yet */
     bool is_arrived;
-    bool is_to_l1; /* only --l1.rpc has a URL here */
+    bool is_to_l1; /* only --l1.rpc has a URL here, and rollup-boost a path */
+    long http_status;
     size_t reply_len;
     char *reply; /* NULL with a reply_ms: the connection broke */
 };
@@ -50,7 +51,8 @@ struct http_call *http_start(struct http *p, const char *url, char *body, size_t
         abort();
     *r = (struct http_call){.http = p,
                             .id = ++p->host->call_count * HOSTS_MAX + p->host->index,
-                            .is_to_l1 = url[0] != '\0',
+                            .is_to_l1 = url[0] != '\0' && body != NULL,
+                            .http_status = 200,
                             .done = done,
                             .ctx = ctx,
                             .body = body,
@@ -122,10 +124,17 @@ static void finish_request(struct http *p, struct http_call *r, bool is_late)
     struct http_reply reply = {.rc = is_late ? -ETIMEDOUT : -ECONNRESET,
                                .text = is_late ? "timeout" : "connection refused"};
     if (!is_late && r->reply != NULL)
-        reply = (struct http_reply){.http_status = 200, .body = r->reply, .body_len = r->reply_len, .text = ""};
+        reply =
+            (struct http_reply){.http_status = r->http_status, .body = r->reply, .body_len = r->reply_len, .text = ""};
     unlink_request(p, r);
     r->done(r->ctx, &reply);
     request_free(r);
+}
+
+static void ask_builder(struct http_call *r)
+{
+    r->http_status = builder_answer(r->http->host);
+    health_answer(r->http->host->world, r->id, "");
 }
 
 /* Callbacks start and cancel requests, so the list is looked at anew after each. */
@@ -137,6 +146,8 @@ static bool step_request(struct http *p)
             r->is_arrived = true;
             if (r->is_to_l1)
                 endpoint_request(p->host, r->id, r->body);
+            else if (r->body == NULL)
+                ask_builder(r);
             else
                 opnode_request(p->host->asks, r->id, r->body);
         }
@@ -194,6 +205,10 @@ void health_start(struct host *h)
     d->config.interval_ms = h->options.health_interval_ms;
     d->config.unsafe_interval_ms = h->options.unsafe_interval_ms;
     d->config.min_peer_count = h->options.min_peer_count;
+    d->config.safe_enabled = h->options.safe_enabled;
+    d->config.safe_interval_ms = h->options.safe_interval_ms;
+    d->config.boost_enabled = h->options.boost_enabled;
+    d->config.boost_timeout_ms = h->options.boost_timeout_ms;
     d->healthd = healthd_new(&d->http, &d->config, &output);
     if (d->healthd == NULL)
         abort();
@@ -207,6 +222,7 @@ void health_kill(struct host *h)
     if (!h->health.up)
         return;
     world_log(h->world, h, "healthd ends");
+    truth_note_flaw(h, FLAW_WORKER);
     /* With its supervisor gone it stops the sequencer that it started, if it still gets to it. */
     if (!h->sup.up && healthd_may_be_active(d->healthd) && dice_chance(&h->world->dice, 70))
         opnode_stop_by_hand(h->asks);

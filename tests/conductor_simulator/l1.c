@@ -149,6 +149,7 @@ static void switch_to(struct world *w, uint32_t branch, unsigned longer)
     branch = catch_up(w, branch, true);
     for (; longer > 0; longer--)
         branch = add(w, branch, world_true_ms(w), true);
+    truth_note_accident(w);
     l->former_head = l->head;
     l->next_ms = w->now_ms + 1 + dice_below(&w->dice, l->block_time_ms);
     set_head(w, branch);

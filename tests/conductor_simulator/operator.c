@@ -110,6 +110,7 @@ static void begin(struct world *w, struct host *h, int move)
         [MOVE_REPLACE] = "replaces the machine",
         [MOVE_LOSE_DISK] = "waits until it is taken back",
     };
+    truth_note_accident(w);
     w->operator.move = move;
     w->operator.host = h;
     w->operator.asked = NULL;
@@ -121,7 +122,7 @@ static void begin(struct world *w, struct host *h, int move)
 static void set_up(struct host *h, uint64_t in_ms)
 {
     h->absent = false;
-    h->node_l1.lag_until_ms = h->opnode.client_hang_until_ms = 0; /* a new machine has no old faults */
+    faults_end_on(h); /* a new machine has no old faults */
     h->sup.up_at_ms = h->world->now_ms + in_ms;
     world_wake(h->world);
 }

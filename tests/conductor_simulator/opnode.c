@@ -75,6 +75,7 @@ void opnode_kill(struct opnode *o, uint64_t down_ms, unsigned behind)
     for (; behind > 0; behind--)
         o->client_head = o->client_kept = w->blocks[o->client_head].parent;
     world_log(w, o->host, "op-node ends, its client has block %u", (unsigned)w->blocks[o->client_head].id.number);
+    truth_note_flaw(o->host, FLAW_GONE);
     o->up = o->active = false;
     o->up_at_ms = now_ms(o) + down_ms;
     o->state = OPNODE_IDLE;

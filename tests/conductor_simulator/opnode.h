@@ -48,6 +48,10 @@ struct opnode {
     uint64_t up_at_ms;
     uint64_t blank_until_ms, hang_until_ms, refuse_until_ms, stop_hangs_until_ms, syncing_until_ms, deaf_until_ms;
     uint64_t client_hang_until_ms;
+    uint64_t idle_until_ms;         /* its sequencer builds nothing, and nothing shows that */
+    uint64_t spoiled_until_ms;      /* it commits only blocks that fit nowhere */
+    uint64_t blind_until_ms;        /* it has no L1 */
+    uint64_t lonely_until_ms;       /* it has no peers */
     uint32_t head, safe, finalized; /* blocks */
     uint32_t client_head;           /* of its execution client; another one only when that lost blocks */
     uint32_t client_kept;           /* the newest block that its client has, perhaps on a branch that op-node left */
@@ -66,6 +70,8 @@ struct opnode {
     bool overridden; /* an operator told it that it leads: it asks no conductor */
     enum opnode_state state;
     uint64_t wake_ms;
+    bool is_just_started; /* it has not begun a block since */
+    uint64_t job;
     uint32_t job_origin; /* of the block that it builds */
     uint32_t built;      /* sealed, not acknowledged; 0: none */
     uint32_t committed;  /* the last block whose commit succeeded; 0: none */
@@ -95,6 +101,7 @@ struct opnode {
         uint64_t at_ms;
     } start; /* waits for conductor_leader; id 0: none */
     /* for the checks */
+    uint64_t start_count;
     bool is_started_astray;
     uint64_t astray_ms; /* when it last left a head that was not good, or not in the chain */
     struct {
@@ -125,5 +132,8 @@ void opnode_receive(struct opnode *o, uint32_t block);
 void opnode_lose_blocks(struct opnode *o, unsigned count, bool still_finds);
 /* Answers, is not blank, builds. */
 bool opnode_is_able(const struct opnode *o);
+unsigned opnode_count_peers(const struct opnode *o);
+/* --sequencer.max-safe-lag forbids the next block. */
+bool opnode_is_at_safe_lag(const struct opnode *o);
 
 #endif

@@ -1,6 +1,21 @@
 /* What op-node learns from others: blocks by gossip, from peers, or posted by an operator. */
 #include "tests/conductor_simulator/opnode_internal.h"
 
+unsigned opnode_count_peers(const struct opnode *o)
+{
+    const struct world *w = o->host->world;
+    unsigned peers = 0;
+    for (unsigned i = 0; i < w->host_count && o->lonely_until_ms <= w->now_ms; i++)
+        peers += i != o->host->index && w->hosts[i].opnode.up && world_is_connected(w, i, o->host->index);
+    return peers;
+}
+
+bool opnode_are_peers(const struct opnode *a, const struct opnode *b)
+{
+    return a != b && later(a->lonely_until_ms, b->lonely_until_ms) <= a->host->world->now_ms &&
+           world_passes_blocks(a->host, b->host);
+}
+
 void opnode_hear(struct opnode *o, uint32_t block, uint64_t at_ms)
 {
     if (!o->up || o->foreign.is_on || o->heard_count == OPNODE_HEARD_MAX)
@@ -86,7 +101,7 @@ static bool is_served(const struct opnode *o, unsigned other, uint32_t block)
 {
     const struct world *w = o->host->world;
     const struct opnode *from = &w->hosts[other].opnode;
-    return other != o->host->index && world_is_connected(w, other, o->host->index) && from->up &&
+    return opnode_are_peers(o, from) && world_is_connected(w, other, o->host->index) && from->up &&
            !from->foreign.is_on && from->hang_until_ms <= w->now_ms && from->client_hang_until_ms <= w->now_ms &&
            block_is_ancestor(w, block, from->client_head);
 }

@@ -26,6 +26,8 @@ void opnode_ask_stop(struct opnode *o, uint64_t id);
 void opnode_answer_as_foreign(struct opnode *o, uint64_t id, const char *method);
 
 /* opnode_gossip.c */
+/* Blocks can go from one to the other, unless the link is cut. */
+bool opnode_are_peers(const struct opnode *a, const struct opnode *b);
 void opnode_hear(struct opnode *o, uint32_t block, uint64_t at_ms);
 void opnode_take_heard(struct opnode *o);
 void opnode_step_following(struct opnode *o);

@@ -66,15 +66,6 @@ static void tell_status(struct opnode *o, uint64_t id)
     answer_status(w, id, &s);
 }
 
-static unsigned count_peers(const struct opnode *o)
-{
-    const struct world *w = o->host->world;
-    unsigned peers = 0;
-    for (unsigned i = 0; i < w->host_count; i++)
-        peers += i != o->host->index && w->hosts[i].opnode.up && world_is_connected(w, i, o->host->index);
-    return peers;
-}
-
 /* A reset holds the engine's lock, so the answer waits for its end. */
 static void take_post(struct opnode *o, uint64_t id, const char *body)
 {
@@ -135,7 +126,7 @@ void opnode_request(struct opnode *o, uint64_t id, const char *body)
     else if (request_is(method, "admin_conductorEnabled"))
         answer_bool(w, id, true);
     else if (request_is(method, "opp2p_peerStats"))
-        answer_peers(w, id, count_peers(o));
+        answer_peers(w, id, opnode_count_peers(o));
     else if (request_is(method, "opp2p_self"))
         answer_self(w, id, o->host->index);
     else if (request_is(method, "optimism_rollupConfig"))

@@ -10,6 +10,7 @@
 #define TRY_GAP_MS 50
 #define BACKOFF_MS 1000
 #define BUILD_MS 5
+#define LOOK_AGAIN_MS 100
 #define SEALING_MS 50
 #define GOSSIP_AGE_MAX_MS 60000
 #define BY_HAND_MS 5000
@@ -65,11 +66,29 @@ void opnode_schedule(struct opnode *o)
         o->wake_ms = later(when_wall_is(o, opnode_head(o)->slot_ms), now_ms(o) + 1);
 }
 
+bool opnode_is_at_safe_lag(const struct opnode *o)
+{
+    uint64_t lag = o->host->options.max_safe_lag;
+    return lag > 0 && o->host->world->blocks[o->safe].id.number + lag <= opnode_head(o)->id.number;
+}
+
+/* It stays active all the same. A start overrides the limit on the safe lag for one block. Without L1, only a sequencer
+ * that already runs has an origin. */
+static bool builds_nothing(const struct opnode *o)
+{
+    return o->idle_until_ms > now_ms(o) ||
+           (o->is_just_started ? o->blind_until_ms > now_ms(o) : opnode_is_at_safe_lag(o));
+}
+
 /* Only here does a sequencer look at L1. */
 static void begin_block(struct opnode *o)
 {
     const struct world *w = o->host->world;
     uint64_t slot_ms = opnode_head(o)->slot_ms + w->block_time_ms;
+    if (builds_nothing(o)) {
+        o->wake_ms = now_ms(o) + LOOK_AGAIN_MS;
+        return;
+    }
     recall_origins(o);
     bool has_next = o->next_origin != L1_NONE;
     if (has_next && w->l1.blocks[o->next_origin].parent != o->origin) {
@@ -77,8 +96,10 @@ static void begin_block(struct opnode *o)
         return;
     }
     o->job_origin = has_next && w->l1.blocks[o->next_origin].time_ms <= slot_ms ? o->next_origin : o->origin;
+    o->job = builder_begin_block(o->host);
+    o->is_just_started = false;
     o->state = OPNODE_BUILD;
-    o->wake_ms = later(when_wall_is(o, slot_ms - SEALING_MS), now_ms(o) + BUILD_MS);
+    o->wake_ms = later(when_wall_is(o, slot_ms - SEALING_MS), now_ms(o) + BUILD_MS + w->fill_ms);
     opnode_note_forkchoice(o);
 }
 
@@ -88,7 +109,8 @@ static void gossip(struct opnode *o, uint32_t block)
     if (w->blocks[block].slot_ms + GOSSIP_AGE_MAX_MS < world_true_ms(w))
         return;
     for (unsigned i = 0; i < w->host_count; i++)
-        if (i != o->host->index && !w->network.cut[o->host->index][i] && !dice_chance(&w->dice, w->gossip_loss_percent))
+        if (opnode_are_peers(o, &w->hosts[i].opnode) && !w->network.cut[o->host->index][i] &&
+            !dice_chance(&w->dice, w->gossip_loss_percent))
             opnode_hear(&w->hosts[i].opnode, block, now_ms(o) + 2 + dice_below(&w->dice, 30));
 }
 
@@ -121,18 +143,34 @@ static void try_commit(struct opnode *o)
         rpc_commit(o->host, 0, o->built, dice_below(&w->dice, 4000));
 }
 
+/* Its parent is a block that nobody has: beside an old one, or above the head. */
+static uint32_t build_spoiled(struct opnode *o)
+{
+    struct world *w = o->host->world;
+    uint32_t block = o->head;
+    for (uint64_t back = dice_chance(&w->dice, 50) ? 3 : 0; back > 0; back--)
+        block = w->blocks[block].parent;
+    for (unsigned i = 0; i < 2; i++)
+        block = block_new(w, block, w->blocks[block].slot_ms + w->block_time_ms, w->blocks[block].origin);
+    return block;
+}
+
 /* After a failed commit it is the same job, and so the same block. */
 static void seal(struct opnode *o)
 {
     struct world *w = o->host->world;
-    if (o->built != 0 && o->seals_once) {
+    if (o->built != 0 &&
+        (o->seals_once || (w->blocks[o->built].parent != o->head && o->spoiled_until_ms <= w->now_ms))) {
         opnode_schedule(o);
         o->wake_ms = now_ms(o) + w->block_time_ms;
         return;
     }
-    if (o->built == 0) {
+    if (o->built == 0 && o->spoiled_until_ms > w->now_ms && w->has_chain) {
+        o->built = build_spoiled(o);
+    } else if (o->built == 0) {
         o->built = block_new(w, o->head, opnode_head(o)->slot_ms + w->block_time_ms, o->job_origin);
         w->blocks[o->built].is_astray = o->is_started_astray;
+        w->blocks[o->built].job = o->job;
     }
     o->tries = 0;
     o->commit_deadline_ms = now_ms(o) + COMMIT_TIMEOUT_MS;
@@ -225,7 +263,8 @@ void opnode_start_as_leader(struct opnode *o)
         world_log(w, o->host, "sequencer starts on %u", (unsigned)opnode_head(o)->id.number);
         check_started(o);
         w->starts++;
-        o->active = true;
+        o->start_count++;
+        o->active = o->is_just_started = true;
         opnode_schedule(o);
         health_answer(w, id, "\"result\":null");
     }
@@ -283,6 +322,7 @@ void opnode_stop_by_hand(struct opnode *o)
 {
     if (!o->up || o->hang_until_ms > now_ms(o))
         return;
+    truth_note_flaw(o->host, FLAW_HIDDEN);
     opnode_ask_stop(o, NEVER);
     opnode_wake(o);
 }

@@ -2,6 +2,7 @@
  * is refused there by a server with another storage, or of another cluster. */
 #include "consensus/entries/identity.h"
 #include "consensus/entries/level.h"
+#include "consensus/head/proposal.h"
 #include "tests/conductor_simulator/world.h"
 
 #include <stdio.h>
@@ -31,13 +32,23 @@ static struct host *reached_as(const struct peers *p, uint64_t id)
     return h != NULL && h->raft_id == id && peers_may_talk(p->host, h) ? h : NULL;
 }
 
+/* Small entries pass, so that such a node can still become a leader that looks ready. */
+static bool is_large(const struct wire_msg *msg)
+{
+    struct proposal p;
+    struct entry *e = msg->kind == WIRE_APPEND ? msg->append.entry : NULL;
+    return msg->kind == WIRE_INSTALL_SNAPSHOT ||
+           (e != NULL && entry_type(e) == ENTRY_COMMAND && proposal_decode(entry_payload(e), entry_len(e), &p) == 0 &&
+            p.record_len > 0);
+}
+
 void peers_send(struct peers *p, uint64_t id, const struct wire_msg *msg)
 {
     struct world *w = p->host->world;
     const struct host *to = reached_as(p, id);
-    if (to == NULL)
+    if (to == NULL || (!world_passes_blocks(p->host, to) && is_large(msg)))
         return;
-    network_send(&w->network, w->now_ms, p->host->index, to->index, msg);
+    network_send(&w->network, later(w->now_ms, p->host->storage.vote_done_ms), p->host->index, to->index, msg);
     if (network_rate(&w->network, w->now_ms) > NETWORK_RATE_MAX)
         world_fail(w, "messages between %s and %s multiply", p->host->options.server_id, to->options.server_id);
 }

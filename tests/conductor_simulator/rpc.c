@@ -76,6 +76,7 @@ void rpc_kill(struct host *h)
     if (!h->rpc.up)
         return;
     world_log(h->world, h, "rpcd ends");
+    truth_note_flaw(h, FLAW_WORKER);
     h->rpc_ended_ms = h->world->now_ms;
     h->rpc = (struct process){.up_at_ms = h->world->now_ms + 5 + dice_below(&h->world->dice, 50)};
     for (unsigned i = 0; i < COMMITS_MAX; i++) {
@@ -103,7 +104,8 @@ int rpc_leader(const struct host *h)
         return -1;
     if (h->sup_page.shutting_down != 0 || h->sup_page.lets_go != 0) /* as status_answers_leader does */
         return 0;
-    return h->sup_page.overridden != 0 || (page_is_fresh(h) && h->cons_page.body.leader_ready != 0);
+    bool is_only = h->world->now_ms + NODE_ET_MS < h->cons_page.body.lease_end_ms + limit_silence_ms(NODE_ET_MS);
+    return h->sup_page.overridden != 0 || (page_is_fresh(h) && h->cons_page.body.leader_ready != 0 && is_only);
 }
 
 static void put_record(struct host *h, const struct sim_block *b, uint8_t *dst)

@@ -19,6 +19,7 @@
 
 static void scenario_many_faults(struct world *w)
 {
+    w->playing = "many faults";
     faults_plan(w);
     for (unsigned round = 1 + (unsigned)dice_below(&w->dice, 3); round > 0; round--) {
         faults_run(w, 1000 + dice_below(&w->dice, 5000));
@@ -246,6 +247,7 @@ static void scenario_lost_answers(struct world *w)
             continue;
         rpc_kill(h);
         h->opnode.commit_deadline_ms = w->now_ms;
+        truth_note_accident(w);
         world_wake(w);
     }
     faults_end(w, false);
@@ -400,6 +402,55 @@ static void scenario_listed(struct world *w)
     scenario_many_faults(w);
 }
 
+/* ---- which one a seed plays ---- */
+
+static void scenario_crashes(struct world *w)
+{
+    scenario_gentle_faults(w, false);
+}
+
+static void scenario_freezes(struct world *w)
+{
+    scenario_gentle_faults(w, true);
+}
+
+struct scenario {
+    const char *name;
+    void (*play)(struct world *w);
+    unsigned percent;
+    bool changes_l1;
+};
+
+/* The last one takes the rest. */
+static const struct scenario SCENARIOS[] = {
+    {"rpcd and healthd crash", scenario_crashes, 4, false},
+    {"supervisors stand still", scenario_freezes, 3, false},
+    {"succession", scenario_succession, 5, false},
+    {"an override", scenario_override, 4, false},
+    {"a useless leader", scenario_useless_leader, 5, false},
+    {"no gossip", scenario_no_gossip, 2, false},
+    {"lost answers", scenario_lost_answers, 4, false},
+    {"lost blocks", scenario_lost_blocks, 3, false},
+    {"a wrong op-node", scenario_wrong_op_node, 2, false},
+    {"a reorg", scenario_reorg, 8, true},
+    {"a misleading L1", scenario_misleading_l1, 5, true},
+    {"a single fault", scenario_single_fault, 11, false},
+    {"slow disks", scenario_slow_disks, 2, false},
+    {"a shared fault", scenario_shared_fault, 2, false},
+    {"a stall of all", scenario_shared_stall, 1, false},
+    {"the limit on the safe lag", scenario_safe_lag, 1, false},
+    {"planned handovers", scenario_planned_handovers, 2, false},
+    {"many faults", scenario_many_faults, 100, false},
+};
+
+static const struct scenario *choose_scenario(struct world *w)
+{
+    const struct scenario *s = SCENARIOS;
+    for (uint64_t left = dice_below(&w->dice, 100); left >= s->percent || (s->changes_l1 && w->l1.is_stable); s++)
+        left = left >= s->percent ? left - s->percent : 99;
+    return s;
+}
+
 void scenarios_run(struct world *w)
 {
     if (w->begin == BEGIN_BOOTSTRAP) {
@@ -407,31 +458,14 @@ void scenarios_run(struct world *w)
     } else if (w->begin == BEGIN_LISTED) {
         scenario_listed(w);
     } else {
+        const struct scenario *s = choose_scenario(w);
+        /* Flags must be set before the conductors start. The usual lag stays below this limit. */
+        for (struct host *h = w->hosts; s->play == scenario_safe_lag && h < w->hosts + w->host_count; h++)
+            h->options.max_safe_lag = h->options.safe_interval_ms / w->block_time_ms + w->block_count;
         run_ms(w, 500);
         expect_progress(w, 2);
-        uint64_t percent = dice_below(&w->dice, 100);
-        if (percent < 12)
-            scenario_gentle_faults(w, percent < 5);
-        else if (percent < 20)
-            scenario_succession(w);
-        else if (percent < 25)
-            scenario_override(w);
-        else if (percent < 33)
-            scenario_useless_leader(w);
-        else if (percent < 36)
-            scenario_no_gossip(w);
-        else if (percent < 41)
-            scenario_lost_answers(w);
-        else if (percent < 44)
-            scenario_lost_blocks(w);
-        else if (percent < 47)
-            scenario_wrong_op_node(w);
-        else if (percent < 55 && !w->l1.is_stable)
-            scenario_reorg(w);
-        else if (percent < 61 && !w->l1.is_stable)
-            scenario_misleading_l1(w);
-        else
-            scenario_many_faults(w);
+        w->playing = s->name;
+        s->play(w);
     }
     expect_settled(w);
 }

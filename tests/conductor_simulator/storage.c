@@ -22,8 +22,36 @@ uint64_t storage_disk_bytes(const struct storage *s)
     return s->disk.log.last;
 }
 
+uint64_t storage_write_ms(const struct storage *s)
+{
+    return s->slow_until_ms > s->host->world->now_ms ? s->slow_write_ms : 0;
+}
+
+/* Consensus stands still meanwhile, and what it sends next leaves that much later. */
+static void wait_for_vote(struct storage *s)
+{
+    struct host *h = s->host;
+    s->vote_done_ms = later(s->vote_done_ms, h->world->now_ms) + storage_write_ms(s);
+    h->world->waited_ms = storage_write_ms(s);
+    h->cons.frozen_until_ms = later(h->cons.frozen_until_ms, s->vote_done_ms);
+    h->world->network.deaf_until_ms[h->index] = h->cons.frozen_until_ms;
+}
+
+/* All that has gathered during one write of a slow disk goes into the next. */
+static void push(struct storage *s, struct disk_job job)
+{
+    uint64_t now_ms = s->host->world->now_ms;
+    if (storage_write_ms(s) > 0 && s->flush_ms < now_ms) {
+        s->flush_ms = later(later(now_ms, s->vote_done_ms), s->disk.busy_until_ms);
+        s->disk.busy_until_ms = s->flush_ms + storage_write_ms(s);
+    }
+    sim_disk_push(&s->disk, now_ms, job);
+}
+
 int storage_save_term_vote(struct storage *s, uint64_t term, uint64_t voted_for)
 {
+    if (storage_write_ms(s) > 0)
+        wait_for_vote(s);
     if (!sim_disk_save_vote(&s->disk, term, voted_for))
         world_fail(s->host->world, "%s takes back a term or vote", s->host->options.server_id);
     return 0;
@@ -32,21 +60,20 @@ int storage_save_term_vote(struct storage *s, uint64_t term, uint64_t voted_for)
 void storage_append(struct storage *s, uint64_t index, struct entry *e)
 {
     check_appended(s->host, index, e);
-    sim_disk_push(&s->disk, s->host->world->now_ms, (struct disk_job){.kind = DISK_APPEND, .index = index, .entry = e});
+    push(s, (struct disk_job){.kind = DISK_APPEND, .index = index, .entry = e});
 }
 
 void storage_truncate(struct storage *s, uint64_t from_index)
 {
     if (from_index <= s->host->last_applied)
         world_fail(s->host->world, "%s truncates what it applied", s->host->options.server_id);
-    sim_disk_push(&s->disk, s->host->world->now_ms, (struct disk_job){.kind = DISK_TRUNCATE, .index = from_index});
+    push(s, (struct disk_job){.kind = DISK_TRUNCATE, .index = from_index});
 }
 
 void storage_save_snapshot(struct storage *s, struct snapshot *snapshot, uint64_t keep_from, bool install)
 {
-    sim_disk_push(
-        &s->disk, s->host->world->now_ms,
-        (struct disk_job){.kind = install ? DISK_INSTALL : DISK_SNAPSHOT, .index = keep_from, .snapshot = snapshot});
+    push(s,
+         (struct disk_job){.kind = install ? DISK_INSTALL : DISK_SNAPSHOT, .index = keep_from, .snapshot = snapshot});
 }
 
 /* ---- for the formation ---- */

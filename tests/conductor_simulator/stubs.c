@@ -29,9 +29,12 @@ uint64_t clock_mono_ns(void)
     return the_world->now_ms * 1000000 + ++the_world->ticks;
 }
 
+/* Consensus measures a write by the next look at the clock. Nobody else may see that time pass. */
 uint64_t clock_mono_ms(void)
 {
-    return the_world->now_ms;
+    uint64_t waited_ms = the_world->waited_ms;
+    the_world->waited_ms = 0;
+    return the_world->now_ms + waited_ms;
 }
 
 uint64_t clock_wall_ns(void)

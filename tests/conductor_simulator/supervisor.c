@@ -20,6 +20,14 @@ static void wake(struct host *h)
 
 /* ---- what the conductor asks for ---- */
 
+static const struct host *find_name(const struct world *w, const char *name)
+{
+    for (const struct host *h = w->hosts; h < w->hosts + w->host_count; h++)
+        if (strcmp(h->options.server_id, name) == 0)
+            return h;
+    return NULL;
+}
+
 static int on_send(void *ctx, enum proc_role to, enum msg_type type, uint64_t request_id, const void *body, int fd)
 {
     struct host *h = ctx;
@@ -37,6 +45,8 @@ static int on_send(void *ctx, enum proc_role to, enum msg_type type, uint64_t re
     if (type == MSG_NODE_CMD && ((const struct msg_node_cmd *)body)->verb == NODE_CMD_TAKEOVER &&
         h->world->begin == BEGIN_LISTED && !h->world->was_resumed)
         world_fail(h->world, "%s starts its sequencer, and nobody has resumed an initial member", h->options.server_id);
+    if (type == MSG_TRANSFER)
+        check_handover(h, find_name(h->world, ((const struct msg_transfer *)body)->target_id));
     if (to != ROLE_RPCD)
         channel_send(h, to == ROLE_CONSENSUS ? SUP_TO_CONS : SUP_TO_HEALTH, type, request_id, body, spec->body_bytes,
                      fd);
@@ -182,6 +192,8 @@ void supervisor_admin(struct host *h, enum admin_verb verb, const char *id)
     snprintf(body.id, sizeof body.id, "%s", id);
     body.flag = verb == ADMIN_OVERRIDE && *id != '\0';
     world_log(h->world, h, "operator: verb %d %s", (int)verb, id);
+    if (verb == ADMIN_TRANSFER || verb == ADMIN_TRANSFER_TO || verb == ADMIN_STOP)
+        truth_note_order(h);
     h->resumed |= verb == ADMIN_RESUME;
     h->world->was_resumed |= verb == ADMIN_RESUME;
     (void)conductor_on_message(h->conductor, clock_mono_ns(), &msg);

@@ -31,6 +31,11 @@ bool world_is_connected(const struct world *w, unsigned a, unsigned b)
     return !w->network.cut[a][b] && !w->network.cut[b][a];
 }
 
+bool world_passes_blocks(const struct host *a, const struct host *b)
+{
+    return later(a->loses_large_until_ms, b->loses_large_until_ms) <= a->world->now_ms;
+}
+
 void world_fail(struct world *w, const char *format, ...)
 {
     va_list args;
@@ -192,6 +197,7 @@ static void init_host(struct world *w, unsigned index)
     h->powered = true;
     h->managed = dice_chance(&w->dice, 50);
     snprintf(h->options.server_id, sizeof h->options.server_id, "n%u", index + 1);
+    h->options.election_timeout_ms = NODE_ET_MS;
     h->options.health_interval_ms = 1000;
     h->options.unsafe_interval_ms = 5000;
     h->options.min_peer_count = 1;
@@ -288,10 +294,22 @@ static void choose_modes(struct world *w)
     }
 }
 
+/* The health checks that are off by default. A safe head is old only if batches are missing. */
+static void choose_checks(struct world *w)
+{
+    bool has_builders = dice_chance(&w->dice, 40), checks_safe_head = dice_chance(&w->dice, 30);
+    for (struct host *h = w->hosts; h < w->hosts + w->host_count; h++) {
+        h->options.boost_enabled = has_builders;
+        h->options.boost_timeout_ms = 1000;
+        h->options.safe_enabled = checks_safe_head;
+        h->options.safe_interval_ms = (l1_batch_ms(w) + 3 * w->l1.block_time_ms + 5000) / 1000 * 1000;
+    }
+}
+
 void world_init(struct world *w, uint64_t seed, bool verbose)
 {
     static const uint64_t BLOCK_TIMES_MS[] = {200, 500, 1000, 2000};
-    *w = (struct world){.seed = seed, .verbose = verbose, .now_ms = 10000, .block_count = 0};
+    *w = (struct world){.seed = seed, .verbose = verbose, .now_ms = 10000, .playing = "the start"};
     stubs_set_world(w);
     dice_init(&w->dice, seed);
     w->network.dice = &w->dice;
@@ -308,6 +326,7 @@ void world_init(struct world *w, uint64_t seed, bool verbose)
     choose_roles(w);
     choose_endpoints(w);
     choose_modes(w);
+    choose_checks(w);
     if (dice_chance(&w->dice, 10)) /* one clock is wrong */
         w->hosts[dice_below(&w->dice, w->host_count)].clock_ms = dice_chance(&w->dice, 50) ? 3600000 : -3600000;
 }
@@ -415,6 +434,7 @@ void world_wake(struct world *w)
 {
     for (struct host *h = w->hosts; h < w->hosts + w->host_count; h++)
         h->due_ms = h->opnode.due_ms = 0;
+    w->truth.look_ms = 0;
 }
 
 static uint64_t find_next_event(struct world *w)
@@ -431,6 +451,8 @@ static uint64_t find_next_event(struct world *w)
 
 void world_step_until(struct world *w, uint64_t end_ms)
 {
+    if (w->truth.look_ms <= w->now_ms)
+        truth_look(w);
     w->now_ms = later(w->now_ms + 1, earlier(end_ms, find_next_event(w)));
     w->ticks = 0;
     l1_step(w);

@@ -21,6 +21,7 @@
 #include "supervisor/conductor/conductor.h"
 #include "tests/conductor_simulator/l1.h"
 #include "tests/conductor_simulator/opnode.h"
+#include "tests/conductor_simulator/truth.h"
 #include "tests/raft_simulator/agreement.h"
 #include "tests/raft_simulator/dice.h"
 #include "tests/raft_simulator/sim_disk.h"
@@ -61,6 +62,7 @@ struct sim_block {
     uint64_t slot_ms;  /* wall clock */
     uint64_t built_ms;
     uint64_t acked_ms; /* answered with success; 0: never */
+    uint64_t job;      /* of the op-node that built it */
     bool was_fed;      /* to the op-node of a follower */
     bool was_given_up;
     bool was_always_good; /* until then */
@@ -105,6 +107,10 @@ struct storage {
     struct storage_identity identity;
     bool has_mark;     /* of was_member_file.h */
     bool is_set_aside; /* consensus ends, and comes back with an empty one */
+    uint64_t hangs_until_ms;
+    uint64_t slow_write_ms, slow_until_ms;
+    uint64_t flush_ms;     /* when the newest write of a slow disk begins */
+    uint64_t vote_done_ms; /* consensus waits for its disk until then */
 };
 
 struct peers {
@@ -150,6 +156,14 @@ struct endpoint {
     uint64_t silent_until_ms;
 };
 
+/* rollup-boost with its builder, by what /healthz answers. */
+enum { BUILDER_HEALTHY = 200, BUILDER_PARTIAL = 206, BUILDER_DOWN = 503 };
+struct builder {
+    uint64_t partial_until_ms, down_until_ms;
+    uint64_t look_ms; /* when it next looks at the age of the head */
+    bool saw_old_head;
+};
+
 /* What the members of one cluster must agree on. While servers look for each other, they may form several. */
 struct cluster {
     uint8_t id[CLUSTER_ID_BYTES];
@@ -177,7 +191,10 @@ struct host {
     uint64_t due_ms; /* nothing happens here before; 0: something may have changed */
     struct l1_source node_l1;
     struct endpoint endpoint;
-    bool may_fork; /* it is of the minority that may see a fork of L1 */
+    bool may_fork;                 /* it is of the minority that may see a fork of L1 */
+    uint64_t loses_large_until_ms; /* its link passes heartbeats, and no blocks */
+    struct builder builder;
+    struct host_truth truth;
     /* supervisor */
     struct options options;
     char *node_argv[2];
@@ -238,6 +255,7 @@ struct world {
     struct dice dice;
     bool verbose;
     uint64_t now_ms, ticks;
+    uint64_t waited_ms;         /* in the call that has just returned */
     const struct host *running; /* whose wall clock is told; NULL: the true one */
     unsigned host_count;
     struct host hosts[HOSTS_MAX];
@@ -251,6 +269,11 @@ struct world {
     struct l1 l1;
     unsigned gossip_loss_percent;
     uint64_t block_time_ms;
+    uint64_t fill_ms;    /* what op-node needs at least to fill a block */
+    const char *playing; /* for the message of a failure */
+    struct truth truth;
+    /* The newest block of which users have seen flashblocks, and how many such blocks were never acknowledged. */
+    uint64_t job_count, shown_job, shown_number, voided_count;
     bool late_duplicates;
     bool slow_resets;
     enum { BEGIN_FORMED, BEGIN_BOOTSTRAP, BEGIN_LISTED } begin; /* the last: empty disks and --raft.initial-members */
@@ -288,6 +311,8 @@ uint64_t world_true_ms(const struct world *w); /* of the wall */
 uint64_t world_wall_ms(const struct world *w); /* as the running host's clock has it */
 /* Both directions. */
 bool world_is_connected(const struct world *w, unsigned a, unsigned b);
+/* Neither loses large packets. */
+bool world_passes_blocks(const struct host *a, const struct host *b);
 /* The host that is, or was, known by that id to Raft; NULL: none. */
 struct host *world_find_id(struct world *w, uint64_t raft_id);
 /* Takes part in the cluster by its newest committed membership, as the one it is now. */
@@ -346,6 +371,14 @@ void consensus_reconnect(struct host *a, struct host *b);
 /* ---- storage.c ---- */
 /* Its empty disk gets the first entry of the cluster with this number. */
 void storage_begin_log(struct host *h, const struct membership *m, unsigned cluster);
+/* How long a write takes while the disk is slow; else 0. */
+uint64_t storage_write_ms(const struct storage *s);
+
+/* ---- builder.c ---- */
+long builder_answer(struct host *h);
+/* Its op-node begins a block, and gets the number of that job. */
+uint64_t builder_begin_block(struct host *h);
+void builder_note_acknowledged(struct world *w, const struct sim_block *b);
 
 /* ---- peers.c ---- */
 void peers_start(struct host *h);
@@ -441,11 +474,39 @@ void faults_plan_gently(struct world *w, bool freezes);
 void faults_run(struct world *w, uint64_t ms);
 /* Ends all faults. With `lasting`, a minority may stay broken. */
 void faults_end(struct world *w, bool lasting);
+/* Its links to all others break: those from it, those to it, or both. */
+void faults_cut_off(struct host *h, bool from_it, bool to_it);
 /* With all its processes, for so long; NEVER: until faults_end. */
 void faults_power_off(struct host *h, uint64_t down_ms);
 
 /* Any host that exists. */
 struct host *faults_any_host(struct world *w);
+
+/* ---- faults_host.c: the faults that last for a time ---- */
+enum host_fault {
+    HOST_OP_NODE_HANGS,
+    HOST_REFUSES_START,
+    HOST_STOP_HANGS,
+    HOST_SYNCS,
+    HOST_ADOPTS_NOTHING,
+    HOST_CLIENT_HANGS,
+    HOST_BUILDS_NOTHING,
+    HOST_COMMITS_REFUSED,
+    HOST_NO_L1,
+    HOST_NO_PEERS, /* from here on, they are not op-node's */
+    HOST_BUILDER_PARTIAL,
+    HOST_BUILDER_DOWN,
+    HOST_LOSES_LARGE_PACKETS,
+    HOST_SLOW_DISK,
+    HOST_DISK_HANGS,
+    HOST_CONSENSUS_FREEZES,
+    HOST_SUPERVISOR_FREEZES,
+    HOST_FAULT_COUNT
+};
+void faults_hit(struct host *h, enum host_fault fault, uint64_t until_ms);
+void faults_hit_all(struct world *w, enum host_fault fault, uint64_t until_ms);
+const char *faults_name(enum host_fault fault);
+void faults_end_on(struct host *h);
 
 /* ---- faults_l1.c ---- */
 /* L1 replaces blocks, returns to its former branch, or derives another L2 block. */
@@ -474,6 +535,14 @@ void scenario_misleading_l1(struct world *w);
 void scenario_lost_blocks(struct world *w);
 void scenario_wrong_op_node(struct world *w);
 
+/* ---- scenarios_progress.c: faults in a settled cluster, where the rules of truth.h are tight ---- */
+void scenario_single_fault(struct world *w);
+void scenario_slow_disks(struct world *w);
+void scenario_shared_fault(struct world *w);
+void scenario_shared_stall(struct world *w);
+void scenario_safe_lag(struct world *w);
+void scenario_planned_handovers(struct world *w);
+
 /* ---- expect.c: these let time pass without new faults ---- */
 void run_ms(struct world *w, uint64_t ms);
 /* With --verbose, where every op-node is. */
@@ -483,6 +552,8 @@ void expect_progress(struct world *w, uint64_t blocks);
 void expect_good_chain(struct world *w);
 /* The cluster becomes healthy again and stays healthy. */
 void expect_settled(struct world *w);
+/* The same by truth.h, which takes longer. Returns the leader. */
+struct host *expect_calm(struct world *w);
 
 /* ---- run_seeds.c ---- */
 /* Ends the process. */

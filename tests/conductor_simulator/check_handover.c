@@ -1,0 +1,107 @@
+/* No handover goes to a node that is no better. This is about the handovers that a conductor decides itself. */
+#include "tests/conductor_simulator/world.h"
+
+#include <inttypes.h>
+
+/* So long after an order, the handover begins at the latest: op-node ends its block, and stops. */
+#define ORDER_MS 10000
+/* So long after its reason has gone, a handover may still begin: a health check counts for 3 s, and a stop may take as
+ * long. */
+#define STALE_MS 6000
+/* The conductor distrusts a worker that keeps ending, and a report from L1 stays evidence, for longer. */
+#define MEMORY_MS 15000
+#define FLAWS_REMEMBERED (FLAW(WORKER) | FLAW(L1) | FLAW(RESET) | FLAW(ASTRAY))
+/* Nobody can overlook these for long. */
+#define FLAWS_PLAIN (FLAW(FORBIDDEN) | FLAW(GONE) | FLAW(CONSENSUS))
+/* The conductor measures the block time, and counts from the moment at which it applied the last block. */
+#define LATE_SLACK_MS 50
+/* A node that gave way pauses this long, twice as long each further time, and at most so long. */
+#define PAUSE_FIRST_MS 5000
+#define PAUSE_MAX_MS 60000
+
+static bool is_recent(const struct world *w, uint64_t at_ms, uint64_t life_ms)
+{
+    return at_ms != 0 && at_ms + life_ms >= w->now_ms;
+}
+
+/* The target has had that flaw for as long as the leader, give or take the moment by which a shared fault reaches one
+ * before the other. */
+static bool is_shared(const struct host *from, const struct host *to, enum flaw flaw, uint64_t moment_ms)
+{
+    const struct host_truth *ours = &from->truth, *theirs = &to->truth;
+    uint64_t begin_ms =
+        later(ours->since_ms[flaw], later(from->world->now_ms, STALE_MS + moment_ms) - STALE_MS - moment_ms);
+    return theirs->last_ms[flaw] != 0 && theirs->since_ms[flaw] <= begin_ms + moment_ms &&
+           theirs->last_ms[flaw] + moment_ms >= ours->last_ms[flaw];
+}
+
+/* The leader has had a flaw lately that the target lacked. While blocks come, a moment's difference is not enough. */
+static bool is_worse(const struct host *from, const struct host *to, bool commits)
+{
+    const struct world *w = from->world;
+    for (unsigned flaw = 0; flaw < FLAW_COUNT; flaw++) {
+        uint64_t life_ms = (FLAWS_REMEMBERED & 1U << flaw) != 0 ? MEMORY_MS : STALE_MS;
+        bool is_health = (FLAWS_UNABLE & 1U << flaw) == 0;
+        if (flaw == FLAW_HELD || !is_recent(w, from->truth.last_ms[flaw], life_ms))
+            continue;
+        uint64_t moment_ms = commits ? from->options.health_interval_ms : 0;
+        if (!is_health || (to != NULL && !is_shared(from, to, (enum flaw)flaw, moment_ms)))
+            return true;
+    }
+    return false;
+}
+
+static void check_target(const struct host *from, const struct host *to)
+{
+    struct world *w = from->world;
+    if (is_recent(w, truth_last_ms(from, FLAW(WORKER) | FLAW(CONSENSUS)), STALE_MS))
+        return; /* it may have stood still since it chose */
+    for (unsigned flaw = 0; flaw < FLAW_COUNT; flaw++)
+        if ((to->truth.flaws & FLAWS_PLAIN & 1U << flaw) != 0 && !is_recent(w, to->truth.since_ms[flaw], STALE_MS))
+            world_fail(w, "%s hands over to %s, which has had %s for %" PRIu64 " ms", from->options.server_id,
+                       to->options.server_id, truth_name_flaw((enum flaw)flaw), w->now_ms - to->truth.since_ms[flaw]);
+}
+
+/* Nobody can know who is better in a standstill, so each voter may try: at once, and again after each pause. */
+static void check_rate(const struct host *from)
+{
+    struct world *w = from->world;
+    struct truth *t = &w->truth;
+    uint64_t lasted_ms = w->now_ms - later(t->trouble_ms, t->fault_ms), tries = 1;
+    if (t->handover_ms < t->fault_ms)
+        t->trouble_handovers = 0;
+    t->handover_ms = w->now_ms;
+    for (uint64_t at_ms = 0, pause_ms = PAUSE_FIRST_MS; (at_ms += pause_ms) <= lasted_ms; tries++)
+        pause_ms = earlier(2 * pause_ms, PAUSE_MAX_MS);
+    /* Raft may elect one that only passes leadership on. */
+    if (++t->trouble_handovers > tries * world_count_voters(w) + 1)
+        world_fail(w, "%" PRIu64 " handovers within %" PRIu64 " ms, and none has helped: %s", t->trouble_handovers,
+                   lasted_ms, w->playing);
+}
+
+void check_handover(struct host *from, const struct host *to)
+{
+    struct world *w = from->world;
+    const struct truth *t = &w->truth;
+    if (!from->cons.up || from->leaving || is_recent(w, from->truth.asked_ms, ORDER_MS) ||
+        node_view(from->node).state != RAFT_ROLE_LEADER)
+        return;
+    uint64_t term = node_view(from->node).term;
+    bool has_committed = t->sequencer == from && t->sequencer_term == term;
+    /* A late block may still come while op-node is being stopped. */
+    bool is_late = is_recent(w, t->late_ms, t->late_ms > t->sequencer_since_ms ? STALE_MS : LATE_SLACK_MS);
+    is_late = is_late || w->now_ms >= w->last_acked_ms + progress_late_ms(w) - LATE_SLACK_MS;
+    bool is_held = (from->truth.flaws & FLAW(HELD)) != 0 && (to == NULL || (to->truth.flaws & FLAW(HELD)) != 0);
+    bool is_preferred = !has_committed && to != NULL && to->options.raft_priority > from->options.raft_priority;
+    if (to != NULL)
+        check_target(from, to);
+    if (!is_worse(from, to, has_committed) && !is_preferred && (!is_late || is_held))
+        world_fail(w, "%s %s, and hands over to a node that is no better: %s", from->options.server_id,
+                   is_held         ? "is at its limit on the safe lag"
+                   : has_committed ? "commits blocks on time"
+                                   : "has not tried",
+                   w->playing);
+    if (from->truth.handed_term != term)
+        check_rate(from);
+    from->truth.handed_term = term;
+}

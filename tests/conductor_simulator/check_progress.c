@@ -1,0 +1,83 @@
+/* No block is later than a bound while a majority and one able node exist. The bounds are stated here and nowhere else.
+ * They do not use the product's time limits, so that a change of those cannot move them. */
+#include "tests/conductor_simulator/world.h"
+
+#include <inttypes.h>
+
+/* An election timeout, and as long again to stop, hand over and start. */
+#define FAILOVER_MS (UINT64_C(2) * NODE_ET_MS)
+/* Until a node that has become able is checked, has said so, and has the log. */
+#define NOTICE_MS 3000
+/* Among many faults, an election can split, and a transfer can run into its deadline. */
+#define SETBACK_MS 1000
+/* A leader that is known to need time gets as long as L1 takes for a block. */
+#define NEEDS_TIME_MS 12000
+#define FLAWS_NEED_TIME (FLAW(RESET) | FLAW(ASTRAY) | FLAW(BEHIND))
+/* Between two tries of one node. */
+#define PAUSE_FIRST_MS 5000
+#define PAUSE_MAX_MS 60000
+/* A candidate and its voters write term and vote, and the leader an entry before its first block. Elections that are
+ * too short for this back off, which takes as long again. */
+#define WRITES_PER_TRY 12
+
+uint64_t progress_late_ms(const struct world *w)
+{
+    return 2 * w->block_time_ms + NODE_ET_MS;
+}
+
+/* One block is missed, the next one is overdue, and another node takes over. That is 1 s at 200 ms blocks, and 2.6 s at
+ * 1 s blocks. What op-node needs to fill a block comes on top. */
+static uint64_t single_fault_ms(const struct world *w)
+{
+    return 2 * w->block_time_ms + FAILOVER_MS + w->fill_ms;
+}
+
+/* The cluster was settled, one fault has hit one node, and `able` had no part in it. */
+static bool is_single_fault(const struct world *w, const struct host *able)
+{
+    const struct truth *t = &w->truth;
+    uint64_t faults = t->faults - t->calm_faults;
+    for (const struct host *h = w->hosts; h < w->hosts + w->host_count; h++)
+        faults += h->truth.last_ms[FLAW_SLOW_DISK] >= t->settled_ms;
+    return t->settled_ms != 0 && able->truth.chance_ms <= t->settled_ms && faults <= 1 &&
+           __builtin_popcount(t->unable_hosts) <= 1;
+}
+
+/* If `able` has led during this trouble and has failed, it pauses for about as long as the trouble had lasted. */
+static uint64_t find_pause_end_ms(const struct world *w, const struct host *able)
+{
+    uint64_t begin_ms = w->truth.trouble_ms, led_ms = earlier(able->truth.led_ms, able->truth.chance_ms + NOTICE_MS);
+    return able->truth.led_ms < begin_ms ? 0 : led_ms + earlier(PAUSE_FIRST_MS + led_ms - begin_ms, PAUSE_MAX_MS);
+}
+
+/* Each voter that had a flaw may try once, and each further fault may spoil a try. Then it is the turn of `able`. */
+static uint64_t find_deadline_ms(const struct world *w, const struct host *able)
+{
+    if (is_single_fault(w, able))
+        return w->last_acked_ms + single_fault_ms(w);
+    uint64_t try_ms = single_fault_ms(w) + SETBACK_MS + WRITES_PER_TRY * truth_write_ms(w);
+    uint64_t begin_ms = later(w->last_acked_ms, able->truth.chance_ms + NOTICE_MS);
+    uint64_t deadline_ms = later(begin_ms, find_pause_end_ms(w, able)) + try_ms;
+    for (const struct host *h = w->hosts; h < w->hosts + w->host_count; h++) {
+        if (h == able || !world_is_voter(h) || h->truth.unable_ms + NOTICE_MS < begin_ms)
+            continue;
+        deadline_ms += try_ms + (truth_last_ms(h, FLAWS_NEED_TIME) + NOTICE_MS >= begin_ms ? NEEDS_TIME_MS : 0);
+    }
+    return deadline_ms + try_ms * (w->truth.faults - later(w->truth.block_faults, able->truth.chance_faults));
+}
+
+void check_progress(struct world *w)
+{
+    if (w->now_ms <= w->last_acked_ms + single_fault_ms(w))
+        return;
+    for (const struct host *h = w->hosts; h < w->hosts + w->host_count; h++) {
+        if (h->truth.chance_ms == 0 || w->now_ms <= find_deadline_ms(w, h))
+            continue;
+        describe(w);
+        if (is_single_fault(w, h))
+            world_fail(w, "no block for %" PRIu64 " ms after a single fault: %s", w->now_ms - w->last_acked_ms,
+                       w->playing);
+        world_fail(w, "no block for %" PRIu64 " ms, and %s has been able for %" PRIu64 " ms: %s",
+                   w->now_ms - w->last_acked_ms, h->options.server_id, w->now_ms - h->truth.chance_ms, w->playing);
+    }
+}

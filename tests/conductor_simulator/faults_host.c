@@ -1,0 +1,82 @@
+/* The faults of one host that last for a time. */
+#include "tests/conductor_simulator/world.h"
+
+#include <inttypes.h>
+#include <stddef.h>
+
+#define WRITE_MIN_MS 100
+#define WRITE_MAX_MS 700
+
+#define UNTIL(field) offsetof(struct host, field)
+
+static const struct {
+    const char *name;
+    size_t until;
+} FAULTS[HOST_FAULT_COUNT] = {
+    [HOST_OP_NODE_HANGS] = {"op-node hangs", UNTIL(opnode.hang_until_ms)},
+    [HOST_REFUSES_START] = {"op-node refuses to start", UNTIL(opnode.refuse_until_ms)},
+    [HOST_STOP_HANGS] = {"op-node hangs on stop", UNTIL(opnode.stop_hangs_until_ms)},
+    [HOST_SYNCS] = {"the client is syncing", UNTIL(opnode.syncing_until_ms)},
+    [HOST_ADOPTS_NOTHING] = {"op-node adopts nothing", UNTIL(opnode.deaf_until_ms)},
+    [HOST_CLIENT_HANGS] = {"the client hangs", UNTIL(opnode.client_hang_until_ms)},
+    [HOST_BUILDS_NOTHING] = {"op-node builds nothing", UNTIL(opnode.idle_until_ms)},
+    [HOST_COMMITS_REFUSED] = {"op-node builds blocks that are refused", UNTIL(opnode.spoiled_until_ms)},
+    [HOST_NO_L1] = {"op-node has no L1", UNTIL(opnode.blind_until_ms)},
+    [HOST_NO_PEERS] = {"op-node has no peers", UNTIL(opnode.lonely_until_ms)},
+    [HOST_BUILDER_PARTIAL] = {"the builder is down", UNTIL(builder.partial_until_ms)},
+    [HOST_BUILDER_DOWN] = {"rollup-boost is unhealthy", UNTIL(builder.down_until_ms)},
+    [HOST_LOSES_LARGE_PACKETS] = {"the link loses large packets", UNTIL(loses_large_until_ms)},
+    [HOST_SLOW_DISK] = {"the disk is slow", UNTIL(storage.slow_until_ms)},
+    [HOST_DISK_HANGS] = {"the disk hangs", UNTIL(storage.hangs_until_ms)},
+    [HOST_CONSENSUS_FREEZES] = {"consensus stands still", UNTIL(cons.frozen_until_ms)},
+    [HOST_SUPERVISOR_FREEZES] = {"the supervisor stands still", UNTIL(sup.frozen_until_ms)},
+};
+
+static uint64_t *find_until(struct host *h, unsigned fault)
+{
+    return (uint64_t *)(void *)((char *)h + FAULTS[fault].until);
+}
+
+const char *faults_name(enum host_fault fault)
+{
+    return FAULTS[fault].name;
+}
+
+void faults_hit(struct host *h, enum host_fault fault, uint64_t until_ms)
+{
+    struct world *w = h->world;
+    world_log(w, h, "%s until %" PRIu64, FAULTS[fault].name, until_ms);
+    if (fault == HOST_NO_L1) {
+        until_ms = later(until_ms, h->node_l1.lag_until_ms);
+        l1_source_lag(w, &h->node_l1, NEVER, until_ms);
+    }
+    if (fault == HOST_DISK_HANGS) {
+        until_ms = later(until_ms, h->storage.disk.busy_until_ms);
+        h->storage.disk.busy_until_ms = until_ms;
+    }
+    if (fault == HOST_SLOW_DISK) {
+        h->storage.slow_write_ms = WRITE_MIN_MS + dice_below(&w->dice, WRITE_MAX_MS - WRITE_MIN_MS + 1);
+        world_log(w, h, "a write takes %" PRIu64 " ms", h->storage.slow_write_ms);
+    }
+    *find_until(h, fault) = until_ms;
+    world_wake(w);
+}
+
+void faults_hit_all(struct world *w, enum host_fault fault, uint64_t until_ms)
+{
+    for (struct host *h = w->hosts; h < w->hosts + w->host_count; h++) {
+        faults_hit(h, fault, until_ms);
+        if (fault == HOST_SLOW_DISK)
+            h->storage.slow_write_ms = w->hosts[0].storage.slow_write_ms;
+    }
+}
+
+/* Writes that are under way take their time. */
+void faults_end_on(struct host *h)
+{
+    for (unsigned fault = 0; fault < HOST_FAULT_COUNT; fault++)
+        if (fault != HOST_DISK_HANGS)
+            *find_until(h, fault) = 0;
+    h->cons.frozen_until_ms = h->storage.vote_done_ms;
+    h->node_l1.lag_until_ms = 0;
+}
