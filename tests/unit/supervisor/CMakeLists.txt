@@ -3,12 +3,15 @@ oc_add_unit_test(config_options SOURCES config/options_test.c config/options_err
                  LIBS oc_conductor)
 target_compile_definitions(config_options PRIVATE JWT_SECRET_FILE="${CMAKE_CURRENT_SOURCE_DIR}/config/jwt.hex")
 
-foreach(name clock_check commit_permit course foreign_blocks op_node_owner op_node_place sequencer_states)
+foreach(name clock_check commit_permit course decide foreign_blocks give_way op_node_owner op_node_place progress ranking
+             sequencer_states tenure)
   oc_add_unit_test(conductor_${name} SOURCES conductor/${name}_test.c LIBS oc_conductor)
 endforeach()
-foreach(name other_cluster cluster conductor record_events head feed_follower leave_blocks operator readiness)
-  oc_add_unit_test(conductor_${name} SOURCES conductor/${name}_test.c conductor/fake_node.c conductor/fixture.c
-                   LIBS oc_conductor)
+add_library(conductor_fake_node STATIC conductor/fake_node.c conductor/fixture.c)
+target_link_libraries(conductor_fake_node PUBLIC oc_conductor PkgConfig::CMOCKA)
+foreach(name cluster conductor feed_follower handover head lateness leave_blocks operator other_cluster readiness
+             record_events)
+  oc_add_unit_test(conductor_${name} SOURCES conductor/${name}_test.c LIBS conductor_fake_node)
 endforeach()
 
 foreach(name backoff broker child_environment lifecycle spawn)

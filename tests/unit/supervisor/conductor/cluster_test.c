@@ -323,7 +323,7 @@ static void test_none_can_until_one_can(void **state)
     assert_in_range(sim->transfers, NODES, 5 * NODES);
     sim->nodes[2].can_start = true;
     sim->nodes[2].healthy = true;
-    run_ms(LIMIT_TRIED_MAX_MS);
+    run_ms(12000);
     expect_sequencing(2);
 }
 

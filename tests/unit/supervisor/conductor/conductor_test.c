@@ -129,6 +129,7 @@ static void test_a_silent_healthd_is_found_out(void **state)
     fake_expect_none(f, MSG_NODE_CMD);
     fake_run_ms(f, 1000);
     assert_int_equal(f->record.reason, READY_UNKNOWN);
+    fake_run_ms(f, 800); /* now its block is late, too */
     assert_int_equal(fake_take(f, MSG_NODE_CMD).body.node_cmd.verb, NODE_CMD_STOP);
 }
 
@@ -272,6 +273,9 @@ static void test_a_hanging_op_node_is_not_waited_for(void **state)
     lead_beside(READY_OK);
     fake_run_ms(f, 2500);
     fake_say(f, MSG_HEALTH, &h);
+    fake_run_ms(f, 1799); /* its first block may still come */
+    assert_int_equal(f->sent_count, 0);
+    fake_run_ms(f, 1);
     struct fake_sent s = fake_take(f, MSG_TRANSFER);
     fake_expect_none(f, MSG_NODE_CMD);
     fake_transfer_result(f, s.request_id, 0);

@@ -21,6 +21,15 @@ int setup_managed(void **state)
     return 0;
 }
 
+int setup_building(void **state)
+{
+    (void)setup(state);
+    lead_beside(READY_OK);
+    f->consensus.servers[1].record.fitness.ability = ABILITY_FULL;
+    build_blocks(3, 1000);
+    return 0;
+}
+
 int teardown(void **state)
 {
     (void)state;

@@ -8,6 +8,8 @@ extern struct fake_node *f;
 
 int setup(void **state);
 int setup_managed(void **state);
+/* "a" has committed the blocks 11 to 13, and knows their pace. "b" is a fully able voter. */
+int setup_building(void **state);
 int teardown(void **state);
 
 /* "a" leads and sequences, and "b" is another voter. */

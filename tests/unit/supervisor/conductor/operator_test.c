@@ -356,6 +356,7 @@ static void test_held_down_it_keeps_what_an_operator_gave(void **state)
 static void wait_for_turn(void)
 {
     fake_expect_none(f, MSG_EXPORT);
+    assert_int_equal(f->page.wait_reason, WAIT_TURN);
     fake_run_ms(f, fence_turn_wait_ms("a", f->now_ns / 1000000 + FAKE_WALL_MS));
 }
 

@@ -1,6 +1,8 @@
 /* What a conductor does while another cluster, or a member whose operator sequences by hand, may build its chain. */
 #include "fixture.h"
 
+#include "shared/base/err.h"
+
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdlib.h>
@@ -115,6 +117,7 @@ static void a_members_sequencer_that_stands_still_is_not_waited_for(void **state
     watch_ms(5000, 1);
     fake_leadership(f, 7, true, "a");
     watch_ms(9000, 0);
+    assert_int_equal(f->page.wait_reason, WAIT_OTHER_SEQUENCER);
     fake_expect_none(f, MSG_EXPORT);
     watch_ms(1500, 0);
     (void)fake_take(f, MSG_EXPORT);
@@ -148,15 +151,79 @@ static void a_leaders_blocks_may_come_before_its_word(void **state)
     (void)fake_take(f, MSG_EXPORT);
 }
 
+static void ask_to_resume_beside_a_rival(void)
+{
+    fake_heads(f, number, number, NODE_NO);
+    lead_anew(OTHER_CLUSTER_NONE);
+    watch_ms(5000, 1);
+    assert_int_equal(f->record.reason, READY_RIVAL);
+    fake_admin(f, 5, ADMIN_RESUME, "");
+    watch_ms(1500, 1); /* these may have been on their way */
+    fake_expect_none(f, MSG_ADMIN_RESULT);
+}
+
+static void a_later_block_refuses_a_resume(void **state)
+{
+    (void)state;
+    ask_to_resume_beside_a_rival();
+    watch_ms(500, 1);
+    assert_int_equal(fake_take(f, MSG_ADMIN_RESULT).body.admin_result.rc, OC_ECONFLICT);
+}
+
+/* The operator has stopped the rival just before. */
+static void earlier_blocks_only_delay_it(void **state)
+{
+    (void)state;
+    ask_to_resume_beside_a_rival();
+    watch_ms(9500, 0);
+    assert_true(f->page.paused);
+    watch_ms(500, 0);
+    assert_int_equal(fake_take(f, MSG_ADMIN_RESULT).body.admin_result.rc, 0);
+    assert_false(f->page.paused);
+}
+
+static void a_later_pause_outweighs_it(void **state)
+{
+    (void)state;
+    ask_to_resume_beside_a_rival();
+    fake_admin(f, 6, ADMIN_PAUSE, "");
+    watch_ms(15000, 0);
+    assert_int_equal(fake_take(f, MSG_ADMIN_RESULT).request_id, 6);
+    assert_int_equal(fake_take(f, MSG_ADMIN_RESULT).body.admin_result.rc, OC_ECONFLICT);
+    assert_true(f->page.paused);
+}
+
+/* After the sequencing window has expired, op-node makes blocks by itself. */
+static void derived_blocks_are_no_rivals(void **state)
+{
+    (void)state;
+    fake_set_head(f, 10);
+    f->derived_l1 = 50;
+    for (unsigned i = 0; i < 10; i++) {
+        f->more.safe_head = fake_block(number + 1);
+        watch_ms(500, 1);
+    }
+    fake_leadership(f, 8, true, "a");
+    (void)fake_take(f, MSG_EXPORT);
+}
+
 #define TB(name) cmocka_unit_test_setup_teardown(name, setup_two, teardown)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TB(a_sequencer_left_over_is_stopped),          TB(a_new_cluster_does_not_know_whose_sequencer_runs),
-        TB(a_paused_member_does_not_know_it_either),   TM(a_managed_sequencer_was_started_here),
-        TB(nothing_starts_beside_a_members_sequencer), TB(a_members_sequencer_that_stands_still_is_not_waited_for),
-        TB(blocks_beyond_the_head_are_a_strangers),    TB(a_leaders_blocks_may_come_before_its_word),
+        TB(a_sequencer_left_over_is_stopped),
+        TB(a_new_cluster_does_not_know_whose_sequencer_runs),
+        TB(a_paused_member_does_not_know_it_either),
+        TM(a_managed_sequencer_was_started_here),
+        TB(nothing_starts_beside_a_members_sequencer),
+        TB(a_members_sequencer_that_stands_still_is_not_waited_for),
+        TB(blocks_beyond_the_head_are_a_strangers),
+        TB(a_leaders_blocks_may_come_before_its_word),
+        TB(a_later_block_refuses_a_resume),
+        TB(earlier_blocks_only_delay_it),
+        TB(a_later_pause_outweighs_it),
+        TB(derived_blocks_are_no_rivals),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,134 @@
+/* Rules that every decision must follow, over all inputs. */
+#include "supervisor/conductor/decide/decide.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+
+#include <cmocka.h>
+
+#define NOW (100000 * MS_NS)
+#define LATER (NOW + MS_NS)
+
+static unsigned take(unsigned *code, unsigned count)
+{
+    unsigned value = *code % count;
+    *code /= count;
+    return value;
+}
+
+/* Returns false for a code above the last. */
+static bool make_input(unsigned code, struct decide_input *in)
+{
+    static const enum wait_reason steps[] = {WAIT_NONE, WAIT_START, WAIT_STOP, WAIT_BLOCK_END, WAIT_HANDOVER};
+    static const struct give_way verdicts[] = {
+        {.why = ""}, {.why = "", .wait = {WAIT_LASTING_FAULT, LATER}}, {.is_due = true, .why = "outranked"}};
+    *in = (struct decide_input){.now_ns = NOW};
+    in->standing = take(&code, STANDING_COUNT);
+    in->standing_since_ns = take(&code, 2) != 0 ? NOW : 0;
+    in->order = take(&code, ORDER_COUNT);
+    in->sequencer = take(&code, SEQUENCER_STATE_COUNT);
+    in->step = steps[take(&code, 5)];
+    in->has_started = take(&code, 2);
+    in->may_command = take(&code, 2);
+    in->way = take(&code, WAY_COUNT);
+    in->permit = take(&code, DECIDE_PERMIT_COUNT);
+    in->start = take(&code, 2) != 0 ? (struct wait){WAIT_QUIET, LATER} : (struct wait){0};
+    in->stop = (struct wait){WAIT_RETRY, take(&code, 2) != 0 ? LATER : NOW};
+    in->block = take(&code, 2) != 0 ? (struct wait){WAIT_BLOCK, LATER} : (struct wait){WAIT_NONE, NOW};
+    in->give_way = verdicts[take(&code, 3)];
+    return code == 0;
+}
+
+static bool is_allowed(const struct decide_input *in, enum decide_action action)
+{
+    bool leads = in->standing == STANDING_LEADER && in->order != ORDER_SHUT_DOWN;
+    bool commands = in->order == ORDER_SEQUENCE && in->may_command;
+    bool may_start = leads && commands && in->step == WAIT_NONE && in->start.until_ns <= NOW;
+    switch (action) {
+    case DECIDE_START:
+        return may_start && in->sequencer != SEQUENCER_RUNS && course_gives_blocks(in->way);
+    case DECIDE_ADOPT:
+        return may_start && in->sequencer == SEQUENCER_RUNS && in->way == WAY_JOIN && in->permit == NO_PERMIT;
+    case DECIDE_RESTART:
+        return may_start && in->sequencer < SEQUENCER_MAY_RUN && in->way == WAY_OWN_HEAD;
+    case DECIDE_STOP:
+        if (!leads && in->step == WAIT_START)
+            return commands && in->stop.until_ns <= NOW;
+        return commands && in->stop.until_ns <= NOW && in->step == WAIT_NONE && in->sequencer >= SEQUENCER_MAY_RUN &&
+               (leads ? in->way != WAY_JOIN && in->permit != PERMIT_GIVEN : in->standing != STANDING_OUTSIDER);
+    case DECIDE_TRANSFER:
+        return leads && in->give_way.is_due && in->step != WAIT_BLOCK_END && in->step != WAIT_HANDOVER &&
+               (in->step != WAIT_START || in->has_started);
+    case DECIDE_PERMIT:
+        return leads && in->step == WAIT_NONE && in->sequencer == SEQUENCER_RUNS && in->permit == PERMIT_EARNED;
+    default:
+        return true;
+    }
+}
+
+/* Returns the rule that the decision breaks, or NULL. */
+static const char *find_broken_rule(const struct decide_input *in, const struct decide_output *out)
+{
+    bool leads = in->standing == STANDING_LEADER && in->order != ORDER_SHUT_DOWN;
+    bool builds = in->sequencer > SEQUENCER_IDLE && in->permit == PERMIT_GIVEN && in->block.reason == WAIT_NONE;
+    bool is_deposed = in->standing == STANDING_FOLLOWER || in->standing == STANDING_DEPOSED ||
+                      (in->standing == STANDING_CUT_OFF && in->standing_since_ns == 0);
+    if (!is_allowed(in, out->action))
+        return "the action is not allowed";
+    if (is_allowed(in, DECIDE_TRANSFER) && out->action != DECIDE_TRANSFER)
+        return "a handover that is due comes first";
+    if (!leads && is_allowed(in, DECIDE_STOP) && (is_deposed || in->step == WAIT_START) != (out->action == DECIDE_STOP))
+        return "a sequencer is stopped when its node is known not to lead";
+    if (out->action != DECIDE_NOTHING)
+        return *out->why == '\0' ? "an action says why" : NULL;
+    if (out->wait.until_ns <= NOW)
+        return "a wait ends in the future";
+    if (leads && !builds && out->wait.reason == WAIT_NONE)
+        return "a leader that does not build names what it waits for";
+    if (leads && (in->give_way.wait.until_ns == LATER || in->block.until_ns == LATER) && out->wait.until_ns != LATER)
+        return "a leader wakes when its block or its handover is due";
+    return NULL;
+}
+
+static void test_every_input(void **state)
+{
+    struct decide_input in;
+    (void)state;
+    for (unsigned code = 0; make_input(code, &in); code++) {
+        const struct decide_output out = decide_next(&in);
+        const char *rule = find_broken_rule(&in, &out);
+        if (rule != NULL)
+            fail_msg("input %u, action %d: %s", code, (int)out.action, rule);
+    }
+}
+
+/* An unhealthy leader is outranked here. */
+static void test_the_eight_cases_of_the_go_conductor(void **state)
+{
+    static const enum decide_action actions[2][2][2] = {
+        /* by leader, healthy, active */
+        {{DECIDE_NOTHING, DECIDE_STOP}, {DECIDE_NOTHING, DECIDE_STOP}},
+        {{DECIDE_TRANSFER, DECIDE_TRANSFER}, {DECIDE_START, DECIDE_NOTHING}},
+    };
+    (void)state;
+    for (unsigned i = 0; i < 8; i++) {
+        unsigned leader = i / 4, healthy = i / 2 % 2, active = i % 2;
+        const struct decide_input in = {.now_ns = NOW,
+                                        .standing = leader ? STANDING_LEADER : STANDING_FOLLOWER,
+                                        .sequencer = active ? SEQUENCER_RUNS : SEQUENCER_IDLE,
+                                        .may_command = true,
+                                        .permit = leader && active ? PERMIT_GIVEN : NO_PERMIT,
+                                        .give_way = {.is_due = leader && !healthy, .why = "unhealthy"}};
+        assert_int_equal(decide_next(&in).action, actions[leader][healthy][active]);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_every_input),
+        cmocka_unit_test(test_the_eight_cases_of_the_go_conductor),
+    };
+    return cmocka_run_group_tests_name("decide", tests, NULL, NULL);
+}

@@ -1,0 +1,245 @@
+/* Leadership follows progress. "a" has committed three blocks of one second, and "b" is a fully able voter. */
+#include "fixture.h"
+
+#include "shared/base/err.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+
+#include <cmocka.h>
+
+#define LATE_MS 2300
+#define FAILS(check) HEALTH_BIT(HEALTH_##check)
+
+static struct fitness *other(void)
+{
+    return &f->consensus.servers[1].record.fitness;
+}
+
+static void expect_stepping_down(void)
+{
+    fake_expect_none(f, MSG_LAST_BLOCK);
+    const struct fake_sent s = stop_for_transfer();
+    assert_string_equal(s.body.transfer.target_id, "b");
+    assert_true(s.body.transfer.steps_down);
+}
+
+static void expect_staying(enum wait_reason reason)
+{
+    assert_int_equal(f->sent_count, 0);
+    assert_int_equal(f->page.wait_reason, reason);
+}
+
+/* ---- no blocks ---- */
+
+static void test_a_late_leader_gives_way_although_all_looks_well(void **state)
+{
+    (void)state;
+    stay(LATE_MS - 50, 13, NODE_YES);
+    expect_staying(WAIT_NONE);
+    fake_run_ms(f, 50);
+    assert_int_equal(f->page.wait_reason, WAIT_HANDOVER);
+    expect_stepping_down();
+}
+
+static void test_an_adoption_is_no_progress(void **state)
+{
+    (void)state;
+    for (unsigned i = 0; i < 4; i++) {
+        fake_run_ms(f, 500);
+        fake_conflict(f, 13, false);
+        (void)expect_command(NODE_CMD_CHECK);
+        fake_heads(f, 13, 13, NODE_YES);
+        fake_export_result(f, fake_take(f, MSG_EXPORT).request_id, 0);
+        const struct fake_sent adopt = expect_command(NODE_CMD_ADOPT);
+        fake_node_result(f, &adopt, NODE_OK, NODE_YES);
+    }
+    fake_run_ms(f, LATE_MS - 2000);
+    expect_stepping_down();
+}
+
+static void test_a_fault_that_all_share_moves_nothing_and_slows_nothing(void **state)
+{
+    (void)state;
+    other()->failing = f->more.failing = FAILS(PEERS) | FAILS(SAFE_LAG) | FAILS(BOOST_UNHEALTHY);
+    build_blocks(40, 1000);
+    expect_staying(WAIT_NONE);
+    fake_run_ms(f, LATE_MS);
+    expect_stepping_down();
+}
+
+static void test_slow_disks_of_the_others_earn_time(void **state)
+{
+    (void)state;
+    f->consensus.servers[1].record.disk_ms = 500;
+    stay(LATE_MS + 1000 - 50, 13, NODE_YES);
+    expect_staying(WAIT_NONE);
+    fake_run_ms(f, 50);
+    expect_stepping_down();
+}
+
+static void test_a_late_leader_stays_until_somebody_is_better(void **state)
+{
+    (void)state;
+    other()->ability = ABILITY_TRIED;
+    stay(20000, 13, NODE_YES);
+    expect_staying(WAIT_BETTER_VOTER);
+    other()->ability = ABILITY_MAYBE;
+    stay(250, 13, NODE_YES);
+    expect_stepping_down();
+}
+
+static void test_a_voter_on_another_branch_gets_its_turn_in_the_end(void **state)
+{
+    (void)state;
+    f->consensus.servers[1].record.reason = READY_OTHER_BRANCH;
+    stay(9750, 13, NODE_YES);
+    expect_staying(WAIT_BETTER_VOTER);
+    stay(250, 13, NODE_YES);
+    expect_stepping_down();
+}
+
+static void test_a_witness_hands_over_at_once(void **state)
+{
+    (void)state;
+    fake_leadership(f, 2, false, "b");
+    f->opts.raft_witness = true;
+    fake_heads(f, 13, 13, NODE_NO);
+    fake_leadership(f, 3, true, "a");
+    assert_string_equal(fake_take(f, MSG_TRANSFER).body.transfer.target_id, "b");
+}
+
+static void test_after_a_failed_transfer_the_next_voter_is_asked(void **state)
+{
+    (void)state;
+    fake_add_server(f, "c", READY_OK)->record = f->consensus.servers[1].record;
+    stay(LATE_MS, 13, NODE_YES);
+    fake_transfer_result(f, stop_for_transfer().request_id, OC_EDEADLINE);
+    fake_expect_none(f, MSG_TRANSFER);
+    fake_run_ms(f, 100);
+    assert_string_equal(fake_take(f, MSG_TRANSFER).body.transfer.target_id, "c");
+}
+
+static void test_the_limit_on_the_safe_lag_holds(void **state)
+{
+    (void)state;
+    f->opts.max_safe_lag = 10;
+    f->more.safe_head = fake_block(3);
+    other()->failing = FAILS(SAFE_LAG);
+    stay(60000, 13, NODE_YES);
+    expect_staying(WAIT_SAFE_HEAD);
+    f->more.safe_head = fake_block(4); /* now blocks are due again */
+    stay(2000, 13, NODE_YES);
+    expect_staying(WAIT_BLOCK);
+    stay(500, 13, NODE_YES);
+    expect_stepping_down();
+}
+
+/* ---- blocks, but flaws ---- */
+
+static void test_a_leader_that_catches_up_stays_and_one_that_falls_behind_goes(void **state)
+{
+    (void)state;
+    other()->ability = ABILITY_NONE;
+    stay(100000, 13, NODE_YES);
+    f->more.failing = FAILS(UNSAFE_LAG);
+    other()->failing = FAILS(UNSAFE_LAG);
+    build_blocks(1, 500);
+    other()->ability = ABILITY_FULL;
+    build_blocks(60, 500);
+    expect_staying(WAIT_NONE);
+    build_blocks(10, 1100);
+    expect_staying(WAIT_NONE);
+    build_blocks(3, 1100);
+    end_block();
+}
+
+static void test_a_flaw_that_flickers_hides_none_that_lasts(void **state)
+{
+    (void)state;
+    for (unsigned i = 0; i < 3; i++) {
+        f->more.failing = FAILS(PEERS) | (i % 2 == 0 ? FAILS(BOOST_PARTIAL) : 0);
+        build_blocks(1, 1000);
+    }
+    end_block();
+}
+
+static void test_a_blind_leader_goes(void **state)
+{
+    (void)state;
+    other()->l1_timestamp = 31;
+    build_blocks(30, 1000);
+    expect_staying(WAIT_LASTING_FAULT);
+    build_blocks(2, 1000);
+    end_block();
+}
+
+static void test_a_blind_heir_comes_last(void **state)
+{
+    (void)state;
+    fake_add_server(f, "c", READY_OK)->record.fitness = (struct fitness){.ability = ABILITY_FULL, .l1_timestamp = 31};
+    f->consensus.servers[1].record.priority = 9;
+    stay(LATE_MS, 13, NODE_YES);
+    assert_string_equal(stop_for_transfer().body.transfer.target_id, "c");
+}
+
+/* After a standstill, rollup-boost says 503 on a node that is current. */
+static void test_a_stale_503_does_not_slow_a_failover(void **state)
+{
+    (void)state;
+    other()->failing = FAILS(BOOST_UNHEALTHY);
+    f->consensus.servers[1].record.reason = READY_UNHEALTHY;
+    f->more.failing = FAILS(EL_GONE);
+    stay(250, 13, NODE_YES);
+    expect_stepping_down();
+}
+
+/* ---- elections ---- */
+
+static void test_who_goes_later_in_an_election(void **state)
+{
+    static const struct {
+        uint32_t own, others; /* the checks that fail here, and on "c". The leader "b" fails none */
+        bool goes_later;
+    } rows[] = {
+        {0, 0, false},
+        {FAILS(PEERS), FAILS(PEERS), false},
+        {FAILS(BOOST_PARTIAL), FAILS(BOOST_UNHEALTHY), false},
+        {FAILS(BOOST_PARTIAL), 0, true},
+        {FAILS(EL_LOST), FAILS(PEERS), true},
+    };
+    (void)state;
+    struct page_server *c = fake_add_server(f, "c", READY_OK);
+    fake_leadership(f, 2, false, "b");
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        f->more.failing = rows[i].own;
+        c->record.fitness = (struct fitness){.ability = ABILITY_FULL, .failing = rows[i].others};
+        stay(250, 13, NODE_NO);
+        assert_int_equal(f->record.goes_later, rows[i].goes_later);
+    }
+}
+
+#define TL(name) cmocka_unit_test_setup_teardown(name, setup_building, teardown)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TL(test_a_late_leader_gives_way_although_all_looks_well),
+        TL(test_an_adoption_is_no_progress),
+        TL(test_a_fault_that_all_share_moves_nothing_and_slows_nothing),
+        TL(test_slow_disks_of_the_others_earn_time),
+        TL(test_a_late_leader_stays_until_somebody_is_better),
+        TL(test_a_voter_on_another_branch_gets_its_turn_in_the_end),
+        TL(test_a_witness_hands_over_at_once),
+        TL(test_after_a_failed_transfer_the_next_voter_is_asked),
+        TL(test_the_limit_on_the_safe_lag_holds),
+        TL(test_a_leader_that_catches_up_stays_and_one_that_falls_behind_goes),
+        TL(test_a_flaw_that_flickers_hides_none_that_lasts),
+        TL(test_a_blind_leader_goes),
+        TL(test_a_blind_heir_comes_last),
+        TL(test_a_stale_503_does_not_slow_a_failover),
+        TL(test_who_goes_later_in_an_election),
+    };
+    return cmocka_run_group_tests_name("lateness", tests, NULL, NULL);
+}

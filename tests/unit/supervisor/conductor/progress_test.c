@@ -1,0 +1,113 @@
+/* What counts as progress of the chain, and how long a block takes. */
+#include "supervisor/conductor/observe/block_time.h"
+#include "supervisor/conductor/observe/progress.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+
+#include <cmocka.h>
+
+#define S UINT64_C(1000000000)
+#define LATE (2 * S)
+
+static struct page_consensus page = {.head_valid = 1};
+
+static void test_rows_of_blocks(void **state)
+{
+    /* Each letter is a second. b: a block; r: another block of that height; w: a rewind; .: nothing. */
+    static const struct {
+        const char *seconds;
+        unsigned in_a_row;
+        uint64_t block_s, steady_s;
+    } rows[] = {
+        {"bbbb", 4, 4, 0},    {"bbbbbbb", 5, 7, 7}, {"bb.bbb", 5, 6, 6},  {"bb..bbb", 3, 7, 0},
+        {"bbbbbrr", 0, 5, 5}, {"bbbbw", 0, 4, 0},   {"bbbbwb.", 1, 6, 0},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        struct progress p = {0};
+        page.head.number = 10;
+        for (uint64_t s = 0; rows[i].seconds[s] != '\0'; s++) {
+            page.head.number += rows[i].seconds[s] == 'b';
+            page.head.number -= rows[i].seconds[s] == 'w';
+            if (rows[i].seconds[s] == 'r')
+                page.head.hash[0]++;
+            progress_take_page(&p, &page, LATE, (s + 1) * S);
+        }
+        if (p.in_a_row != rows[i].in_a_row || p.block_ns != rows[i].block_s * S || p.steady_ns != rows[i].steady_s * S)
+            fail_msg("\"%s\": %u in a row", rows[i].seconds, p.in_a_row);
+    }
+}
+
+static void test_the_page_says_when_unless_that_is_in_the_future(void **state)
+{
+    struct progress p = {0};
+    (void)state;
+    page.head_changed_ms = 4900;
+    progress_take_page(&p, &page, LATE, 5 * S);
+    assert_int_equal(p.block_ns, 4900 * MS_NS);
+    page.head.number++;
+    page.head_changed_ms = UINT64_MAX;
+    progress_take_page(&p, &page, LATE, 6 * S);
+    assert_int_equal(p.block_ns, 6 * S);
+}
+
+static void test_an_old_head_must_get_younger(void **state)
+{
+    struct progress p = {.in_a_row = LIMIT_BLOCKS_IN_A_ROW};
+    (void)state;
+    progress_take_age(&p, 100, 10 * S);
+    progress_take_age(&p, 99, 20 * S);
+    progress_take_age(&p, 99, 30 * S);
+    assert_false(progress_falls_behind(&p, 32 * S - 1));
+    assert_true(progress_falls_behind(&p, 32 * S));
+    p.in_a_row = 1; /* after a pause, the way back begins anew */
+    progress_take_age(&p, 200, 33 * S);
+    assert_false(progress_falls_behind(&p, 44 * S));
+    progress_take_age(&p, 0, 44 * S);
+    assert_false(progress_falls_behind(&p, 900 * S));
+}
+
+static void test_the_block_time(void **state)
+{
+    static const uint64_t times_ms[] = {2000, 1000, 250, 200};
+    (void)state;
+    for (size_t i = 0; i < sizeof times_ms / sizeof times_ms[0]; i++)
+        for (uint64_t first = 100; first < 105; first++) {
+            const uint64_t ms = times_ms[i], step = limit_longer(1000 / ms, 1); /* one check a second */
+            struct block_time t = {0};
+            block_time_take_head(&t, 0, 5); /* the genesis block may be of any age */
+            for (uint64_t n = first; n < 400; n += step) {
+                block_time_take_head(&t, n, 1000 + n * ms / 1000);
+                assert_in_range(t.ms, n == first ? 0 : ms, ms >= 1000 ? ms : ms * 3 / 2);
+            }
+            const uint64_t measured_ms = t.ms;
+            assert_in_range(measured_ms, ms, ms * 11 / 10);
+            block_time_take_head(&t, 0, 0); /* a reset, and a rewind */
+            block_time_take_head(&t, 50, 1000 + 50 * ms / 1000);
+            assert_int_equal(t.ms, measured_ms);
+        }
+}
+
+static void test_the_block_time_may_change(void **state)
+{
+    struct block_time t = {0};
+    uint64_t timestamp = 1000;
+    (void)state;
+    for (uint64_t n = 1; n < 1130; n++)
+        block_time_take_head(&t, n, timestamp += n < 1000 ? 2 : 1);
+    assert_int_equal(t.ms, 1000);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_rows_of_blocks),
+        cmocka_unit_test(test_the_page_says_when_unless_that_is_in_the_future),
+        cmocka_unit_test(test_an_old_head_must_get_younger),
+        cmocka_unit_test(test_the_block_time),
+        cmocka_unit_test(test_the_block_time_may_change),
+    };
+    return cmocka_run_group_tests_name("progress", tests, NULL, NULL);
+}

@@ -1,0 +1,220 @@
+/* Which node outranks which, and who is the best voter. The consensus head is 100. */
+#include "supervisor/conductor/decide/ranking.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+
+#include <cmocka.h>
+
+#define L1_NOW 1000
+#define FAILS(check) HEALTH_BIT(HEALTH_##check)
+
+static const struct pace pace = {.block_ms = 1000, .election_ms = 300, .check_ms = 1000};
+static const struct msg_self_record fit = {.fitness = {.ability = ABILITY_FULL, .l1_timestamp = L1_NOW},
+                                           .unsafe_head.number = 100};
+static struct page_consensus page;
+
+static void reset(void)
+{
+    page = (struct page_consensus){
+        .head_valid = 1,
+        .head.number = 100,
+        .server_count = 3,
+        .servers = {{.id = "a", .record = fit}, {.id = "b", .record = fit}, {.id = "c", .record = fit}}};
+}
+
+static unsigned outranks(const struct msg_self_record *a, const struct msg_self_record *b)
+{
+    const struct rank_scale scale = rank_scale_of(&page, true, &pace);
+    const struct rank x = rank_of(a, &scale), y = rank_of(b, &scale);
+    return rank_outranks(&x, &y);
+}
+
+/* A fully able node that has a flaw on each of these grounds. */
+static struct msg_self_record flawed(unsigned grounds)
+{
+    struct msg_self_record r = fit;
+    r.fitness.failing |= (grounds & GROUND_BIT(GROUND_CHECKS)) != 0 ? FAILS(PEERS) : 0;
+    r.fitness.is_behind = (grounds & GROUND_BIT(GROUND_HEAD)) != 0;
+    r.fitness.l1_timestamp -= (grounds & GROUND_BIT(GROUND_L1)) != 0 ? 31 : 30;
+    r.fitness.failing |= (grounds & GROUND_BIT(GROUND_BUILDER)) != 0 ? FAILS(BOOST_PARTIAL) : 0;
+    r.disk_ms = (grounds & GROUND_BIT(GROUND_DISK)) != 0 ? 151 : 150;
+    return r;
+}
+
+/* The first ground on which two nodes differ decides. So the order has no circle, and a shared flaw changes nothing. */
+static void test_every_pair_of_flaws(void **state)
+{
+    (void)state;
+    reset();
+    for (unsigned a = 0; a < GROUND_BIT(GROUND_COUNT); a += 2)
+        for (unsigned b = 0; b < GROUND_BIT(GROUND_COUNT); b += 2) {
+            const struct msg_self_record x = flawed(a), y = flawed(b);
+            bool is_better = a != b && (b & GROUND_BIT(__builtin_ctz(a ^ b))) != 0;
+            assert_int_equal(outranks(&x, &y), is_better ? b & ~a : 0);
+        }
+}
+
+static void test_ability_comes_first_and_flaws_count_only_among_the_able(void **state)
+{
+    (void)state;
+    reset();
+    for (enum ability a = ABILITY_NONE; a < ABILITY_COUNT; a++)
+        for (enum ability b = ABILITY_NONE; b < ABILITY_COUNT; b++) {
+            struct msg_self_record bad = flawed(~0U), good = fit;
+            bad.fitness.ability = a;
+            good.fitness.ability = b;
+            assert_int_equal(outranks(&bad, &good), a > b ? GROUND_BIT(GROUND_ABILITY) : 0);
+            assert_int_equal(outranks(&good, &bad) != 0, b > a || b == ABILITY_FULL);
+        }
+}
+
+static void test_failed_checks(void **state)
+{
+    static const struct {
+        uint32_t better, worse;
+        unsigned grounds;
+    } rows[] = {
+        {FAILS(PEERS), FAILS(PEERS) | FAILS(EL_PEERS), GROUND_BIT(GROUND_CHECKS)},
+        {FAILS(PEERS), FAILS(EL_PEERS), 0},
+        {0, FAILS(UNSAFE_LAG), 0}, /* only is_behind says whose fault that is */
+        {0, FAILS(SAFE_LAG), GROUND_BIT(GROUND_L1)},
+        {FAILS(BOOST_PARTIAL), FAILS(BOOST_UNHEALTHY), GROUND_BIT(GROUND_BUILDER)},
+        {FAILS(BOOST_UNHEALTHY), FAILS(BOOST_UNREACHABLE), 0},
+    };
+    (void)state;
+    reset();
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        struct msg_self_record a = fit, b = fit;
+        a.fitness.failing = rows[i].better;
+        b.fitness.failing = rows[i].worse;
+        if (outranks(&a, &b) != rows[i].grounds || outranks(&b, &a) != 0)
+            fail_msg("row %zu", i);
+    }
+}
+
+/* It says nothing of L1, which must not count as a flaw. */
+static void test_an_earlier_release(void **state)
+{
+    static const enum ability abilities[READY_REASON_COUNT] = {
+        [READY_OK] = ABILITY_FULL,           [READY_HELD_DOWN] = ABILITY_DOUBTED, [READY_UNKNOWN] = ABILITY_MAYBE,
+        [READY_UNHEALTHY] = ABILITY_MAYBE,   [READY_LAGGING] = ABILITY_MAYBE,     [READY_COMPARING] = ABILITY_MAYBE,
+        [READY_OTHER_BRANCH] = ABILITY_MAYBE};
+    (void)state;
+    reset();
+    const struct rank_scale scale = rank_scale_of(&page, true, &pace);
+    for (uint32_t reason = 0; reason < READY_REASON_COUNT; reason++) {
+        const struct rank r = rank_of(&(struct msg_self_record){.reason = reason}, &scale);
+        assert_int_equal(r.ability, abilities[reason] != ABILITY_UNTOLD ? abilities[reason] : ABILITY_NONE);
+        assert_int_equal(r.flaws[GROUND_L1], 0);
+    }
+}
+
+/* The name of the best voter besides "a"; '-': none. */
+static char find_best(struct rank_filter filter)
+{
+    const struct rank_scale scale = rank_scale_of(&page, true, &pace);
+    struct rank rank;
+    filter.self_id = "a";
+    const struct page_server *best = rank_find_best(&scale, &filter, &rank);
+    return best != NULL ? best->id[0] : '-';
+}
+
+static void test_who_is_never_chosen(void **state)
+{
+    const struct page_server rows[] = {
+        {.id = "b", .record = fit, .suffrage = SUFFRAGE_NONVOTER},
+        {.id = "b", .record = fit, .contact_age_ms = RECORD_MAX_AGE_MS + 1},
+        {.id = "b", .record = fit, .record_age_ms = RECORD_MAX_AGE_MS + 1},
+        {.id = "b", .record.paused = 1},
+        {.id = "b", .record.fitness.ability = ABILITY_NONE},
+    };
+    (void)state;
+    reset();
+    page.server_count = 2;
+    assert_int_equal(find_best((struct rank_filter){0}), 'b');
+    assert_int_equal(find_best((struct rank_filter){.other_id = "b"}), '-');
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        page.servers[1] = rows[i];
+        assert_int_equal(find_best((struct rank_filter){0}), '-');
+    }
+    page.server_count = UINT32_MAX; /* the page may hold garbage */
+    assert_int_equal(find_best((struct rank_filter){0}), 'c');
+}
+
+/* Each step outweighs all before it. */
+static void test_the_choice_among_equals(void **state)
+{
+    struct msg_self_record *b = &page.servers[1].record, *c = &page.servers[2].record;
+    struct rank_filter filter = {0};
+    (void)state;
+    reset();
+    assert_int_equal(find_best(filter), 'b');
+    b->unsafe_head.number = 99;
+    assert_int_equal(find_best(filter), 'c');
+    b->priority = 1;
+    assert_int_equal(find_best(filter), 'b');
+    b->fitness.failures = 1;
+    assert_int_equal(find_best(filter), 'c');
+    assert_int_equal(outranks(b, c) | outranks(c, b), 0); /* none of that is a reason to hand over */
+    c->disk_ms = 1000;
+    assert_int_equal(find_best(filter), 'b');
+    filter.failed_places = 1U << 1;
+    assert_int_equal(find_best(filter), 'c');
+    c->fitness.ability = ABILITY_DOUBTED;
+    assert_int_equal(find_best(filter), 'b');
+}
+
+static void test_voters_that_may_be_able_take_turns(void **state)
+{
+    (void)state;
+    reset();
+    page.servers[1].record.fitness = (struct fitness){.ability = ABILITY_MAYBE, .failures = 1, .l1_timestamp = L1_NOW};
+    page.servers[2].record.fitness = (struct fitness){.ability = ABILITY_MAYBE, .failing = FAILS(PEERS)};
+    assert_int_equal(find_best((struct rank_filter){0}), 'c');
+}
+
+static void test_a_voter_on_other_blocks(void **state)
+{
+    struct msg_self_record *b = &page.servers[1].record;
+    (void)state;
+    reset();
+    b->unsafe_head.number = 101;
+    assert_int_equal(outranks(&fit, b), GROUND_BIT(GROUND_ABILITY));
+    const struct rank_scale of_follower = rank_scale_of(&page, false, &pace);
+    assert_int_equal(rank_of(b, &of_follower).ability, ABILITY_FULL); /* gossip may be faster than consensus */
+    page.servers[2].record.fitness.ability = ABILITY_TRIED;
+    assert_int_equal(find_best((struct rank_filter){0}), 'b');
+    assert_int_equal(find_best((struct rank_filter){.no_ahead = true}), 'c');
+    b->unsafe_head.number = 100;
+    b->reason = READY_OTHER_BRANCH;
+    assert_int_equal(find_best((struct rank_filter){.no_ahead = true}), 'b');
+    assert_int_equal(find_best((struct rank_filter){.no_astray = true}), 'c');
+}
+
+static void test_without_a_head_the_highest_goes_first(void **state)
+{
+    (void)state;
+    reset();
+    page.head_valid = 0;
+    page.servers[2].record = flawed(~0U);
+    page.servers[2].record.unsafe_head.number = 101;
+    assert_int_equal(find_best((struct rank_filter){0}), 'c');
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_every_pair_of_flaws),
+        cmocka_unit_test(test_ability_comes_first_and_flaws_count_only_among_the_able),
+        cmocka_unit_test(test_failed_checks),
+        cmocka_unit_test(test_an_earlier_release),
+        cmocka_unit_test(test_who_is_never_chosen),
+        cmocka_unit_test(test_the_choice_among_equals),
+        cmocka_unit_test(test_voters_that_may_be_able_take_turns),
+        cmocka_unit_test(test_a_voter_on_other_blocks),
+        cmocka_unit_test(test_without_a_head_the_highest_goes_first),
+    };
+    return cmocka_run_group_tests_name("ranking", tests, NULL, NULL);
+}
