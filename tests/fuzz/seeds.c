@@ -236,6 +236,7 @@ static void add_sequencing_leader(void)
                                       .node_incarnation = 1,
                                       .is_full_check = 1,
                                       .checked_mono_ns = 1000000000,
+                                      .l1_timestamp = fit.fitness.l1_timestamp,
                                       .unsafe_head = head};
     const struct msg_leadership leadership = {
         .state = RAFT_ROLE_LEADER, .leader_ready = 1, .term = 1, .leader_id = "a", .head_valid = 1, .head = head};
