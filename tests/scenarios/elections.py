@@ -77,6 +77,22 @@ def transfer_on_slow_disks(s):
     cl.wait_for(lambda: all(n.try_status()["disk_ms"] < 150 for n in s.c.nodes), 10, "the disks to count as fast")
 
 
+@scenario(form=False, block_time_ms=1000)
+def blocks_keep_up_on_slow_disks(s):
+    """Each write takes 600 ms. A second write in front of a block's would make its commit too late, so the disks leave
+    out their housekeeping. The leader stays."""
+    disks = begin_with_disks(s)
+    lead = s.c.wait_sequencer()
+    slow_down(s, disks, s.c.nodes, 600)
+    before, head = term(lead), s.chain_head()
+    s.leads_for(lead, 12)
+    blocks = s.chain_head() - head
+    print(f"  {blocks} blocks in 12 s", flush=True)
+    assert blocks >= 10 and term(lead) == before
+    for disk in disks.values():
+        disk.set(0)
+
+
 @scenario(form=False, payload_bytes=20_000)
 def leader_loses_large_packets(s):
     """The leader's heartbeats pass, its blocks do not. No transfer can succeed, so it steps down."""
@@ -97,17 +113,19 @@ def leader_answer_after_a_freeze(s):
     old one never says that it leads."""
     with contextlib.closing(links.ProxyLinks(s.c, cl.free_ports(3))) as net:
         s.begin()
-        old = s.c.wait_sequencer()
-        old.kill_tree(signal.SIGSTOP)
-        net.set_around(old.name, blocked=True)
-        cl.wait_for(lambda: any(cl.answers(n, "conductor_leader") for n in s.others(old)), 10, "a new leader")
-        old.kill_tree(signal.SIGCONT)
-        end = time.monotonic() + 1
-        while time.monotonic() < end:
-            assert old.call("conductor_leader") is False
-            assert old.call("conductor_status")["leader_ready"] is False
-        net.heal()
-        s.wait_caught_up(old)
+        for _ in range(3):  # it depends on where in its beat the leader stops
+            old = s.c.wait_sequencer()
+            old.kill_tree(signal.SIGSTOP)
+            net.set_around(old.name, blocked=True)
+            cl.wait_for(lambda: any(cl.answers(n, "conductor_leader") for n in s.others(old)), 10, "a new leader")
+            old.kill_tree(signal.SIGCONT)
+            end = time.monotonic() + 1
+            while time.monotonic() < end:
+                assert old.call("conductor_leader") is False
+                assert old.call("conductor_status")["leader_ready"] is False
+            net.heal()
+            s.wait_caught_up(old)
+            s.wait_ready(*s.c.nodes)
         s.c.stop()
 
 
