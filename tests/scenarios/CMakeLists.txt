@@ -28,6 +28,7 @@ oc_add_scenarios(operating rolling_restart tokens_on_a_running_cluster witness_a
                  not_the_leader_while_shutting_down)
 oc_add_scenarios(elections election_on_slow_disks transfer_on_slow_disks leader_answer_after_a_freeze
                  reset_connections_on_a_long_link)
+oc_add_scenarios(slow_and_lossy blocks_keep_up_on_slow_disks leader_loses_large_packets)
 oc_add_scenarios(tls plain_to_tls wrong_certificates)
 oc_add_scenarios(cut_over cut_over_from_the_go_op_conductor)
 oc_add_scenarios(runbooks majority_lost_for_good)
