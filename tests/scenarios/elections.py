@@ -98,6 +98,7 @@ def leader_loses_large_packets(s):
     """The leader's heartbeats pass, its blocks do not. No transfer can succeed, so it steps down."""
     with contextlib.closing(links.ProxyLinks(s.c, cl.free_ports(3))) as net:
         s.begin()
+        s.wait_moving(25)  # the leader has measured the block time by then
         lead = s.c.wait_sequencer()
         s.cost("the leader's link loses large packets", lambda: net.set_outgoing(lead.name, loses_large=True),
                lambda: s.c.wait_sequencer(10, not_this=lead), 3)
