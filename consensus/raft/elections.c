@@ -275,7 +275,9 @@ static void tick_as_leader(struct driver *d)
         return;
     if (raft_transferee(&d->raft) != 0)
         d->raft.leader_state.transfer_start = d->now_ms < d->transfer_end_ms ? d->now_ms : 0;
-    if (d->ready_term != raft_current_term(&d->raft))
+    /* A voter that was not needed for the election may still be writing its vote, and be needed now. */
+    if (d->ready_term != raft_current_term(&d->raft) ||
+        d->now_ms < d->vote.end_ms + limit_first_entry_ms(driver_election_ms(d)))
         raft_set_election_timeout(&d->raft, (unsigned)driver_election_ms(d));
     step_timeout(d);
     raft_set_election_timeout(&d->raft, d->options.election_timeout_ms);

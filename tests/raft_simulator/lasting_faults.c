@@ -9,7 +9,7 @@
 #define ET SIM_ET_MS
 #define ALL SIM_NODES
 
-enum event { KILL, HANG, TRANSFER, STEP_DOWN, STEP_DOWN_BESIDE_A_DEAD_ONE, ELECT_THE_MUTE };
+enum event { KILL, HANG, TRANSFER, TRANSFER_AND_DIE, STEP_DOWN, STEP_DOWN_BESIDE_A_DEAD_ONE, ELECT_THE_MUTE };
 
 struct play {
     const char *name;
@@ -35,6 +35,7 @@ static const struct play PLAYS[] = {
     {"killed, one very slow that does not say so", KILL, 1, 5 * ET, .hides_disks = true, .within_ms = 150 * ET},
     {"transfer, all slow", TRANSFER, ALL, 7 * ET / 3, .within_ms = 11 * ET, .terms_max = 1},
     {"transfer, very slow target", TRANSFER, 1, 5 * ET, .within_ms = 17 * ET, .terms_max = 1},
+    {"transfer, then only a slow voter is left", TRANSFER_AND_DIE, 1, 7 * ET / 3, .within_ms = ET / 3, .terms_max = 1},
     {"entries are lost", STEP_DOWN, .within_ms = ET / 3, .terms_max = 1},
     {"entries are lost, all slow", STEP_DOWN, ALL, 2 * ET, .within_ms = 9 * ET, .terms_max = 1},
     {"entries are lost, and its vote is needed", STEP_DOWN_BESIDE_A_DEAD_ONE, .within_ms = ET / 3, .terms_max = 1},
@@ -62,7 +63,8 @@ static void expect_commits(struct sim *s, const struct play *p, struct sim_node 
     const uint64_t term = driver_view(leader->driver).term;
     for (unsigned i = 0; i < count; i++) {
         const uint64_t index = sim_propose(s, leader);
-        sim_run_ms(s, ET + 2 * p->write_ms + 4 * p->delay_ms, NULL);
+        const unsigned writes = p->event == TRANSFER_AND_DIE ? 3 : 2; /* the slow voter's vote comes first */
+        sim_run_ms(s, ET + writes * p->write_ms + 4 * p->delay_ms, NULL);
         if (index == 0 || leader->last_applied < index || driver_view(leader->driver).term != term)
             sim_fail(s, "%s: node %" PRIu64 " does not go on committing", p->name, leader->id);
     }
@@ -93,6 +95,12 @@ static struct sim_node *begin_event(struct sim *s, const struct play *p, struct 
     case TRANSFER:
         sim_propose(s, leader);
         driver_transfer(leader->driver, s->now_ms, heir->id, false);
+        return heir;
+    case TRANSFER_AND_DIE:
+        heir = after(s, leader, 2);
+        driver_transfer(leader->driver, s->now_ms, heir->id, false);
+        sim_run_ms(s, ET / 4, NULL);
+        kill_node(s, leader);
         return heir;
     case STEP_DOWN_BESIDE_A_DEAD_ONE:
         for (unsigned i = 0; i < s->node_count / 2; i++)
