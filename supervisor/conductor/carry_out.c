@@ -37,7 +37,7 @@ static void give_way(struct conductor *c, const struct situation *s, const struc
     LOG_WARN("handing leadership over", LOG_S("server", c->facts.opts->server_id),
              LOG_S("to", handover.target.target_id), LOG_S("reason", verdict->why),
              LOG_S("state", ready_reason_words(readiness_of_node(s))->sentence));
-    tenure_note_giving_way(&c->tenure);
+    tenure_note_giving_way(&c->tenure, true);
     report_record(c); /* else the heir could still find this node able, and hand back */
     sequencer_hand_over(&c->sequencer, &handover);
 }
@@ -69,13 +69,21 @@ static bool act(struct conductor *c, const struct situation *s, const struct dec
     }
 }
 
-/* While the block is being built, the chosen heir may fall ill. */
-static void choose_heir_again(struct conductor *c, const struct situation *s)
+/* While the block is being built, the heir may fall ill, or this node recover. Returns false if the handover is off. */
+static bool choose_heir_again(struct conductor *c, const struct situation *s)
 {
-    const struct page_server *heir = decide_find_heir(s, !c->tenure.gives_way);
+    bool is_asked = c->sequencer.work.handover.asked_verb != 0 || c->facts.orders.is_shutting_down;
+    const struct page_server *heir = decide_find_heir(s, is_asked);
     const struct msg_transfer target = carry_out_target(heir);
+    if (!is_asked && c->tenure.grounds == 0) {
+        LOG_INFO("keeping leadership: no other voter is better any more", LOG_S("server", c->facts.opts->server_id));
+        tenure_note_giving_way(&c->tenure, false);
+        sequencer_on_event(&c->sequencer, EVENT_NOT_NEEDED);
+        return false;
+    }
     if (heir != NULL)
         sequencer_set_target(&c->sequencer, &target);
+    return true;
 }
 
 void carry_out_decisions(struct conductor *c)
@@ -87,8 +95,8 @@ void carry_out_decisions(struct conductor *c)
             const struct tenure_look look = decide_look(&s);
             tenure_take_look(&c->tenure, &look, now_ns);
         }
-        if (s.doing.step == WAIT_BLOCK_END)
-            choose_heir_again(c, &s);
+        if (s.doing.step == WAIT_BLOCK_END && !choose_heir_again(c, &s))
+            continue;
         const struct decide_input in = decide_gather_input(&s);
         const struct decide_output out = decide_next(&in);
         c->wait = out.wait;

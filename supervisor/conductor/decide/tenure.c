@@ -64,9 +64,9 @@ void tenure_note_fed(struct tenure *t, uint64_t now_ns)
     t->fed_ns = now_ns;
 }
 
-void tenure_note_giving_way(struct tenure *t)
+void tenure_note_giving_way(struct tenure *t, bool gives_way)
 {
-    t->gives_way = true;
+    t->gives_way = gives_way;
 }
 
 void tenure_note_failed_transfer(struct tenure *t, unsigned place, uint64_t now_ns)

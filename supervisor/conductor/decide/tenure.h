@@ -50,7 +50,7 @@ void tenure_note_rewind(struct tenure *t, uint64_t now_ns);
 /* op-node was restarted, or passes a check again. What made this node fail may be gone. */
 void tenure_note_repair(struct tenure *t);
 void tenure_note_fed(struct tenure *t, uint64_t now_ns);
-void tenure_note_giving_way(struct tenure *t);
+void tenure_note_giving_way(struct tenure *t, bool gives_way);
 /* place: of the target on consensus's page; CLUSTER_SERVERS_MAX: not known. */
 void tenure_note_failed_transfer(struct tenure *t, unsigned place, uint64_t now_ns);
 

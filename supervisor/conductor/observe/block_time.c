@@ -13,7 +13,7 @@ void block_time_take_head(struct block_time *t, uint64_t number, uint64_t timest
         return;
     bool goes_on = t->from_number != 0 && number >= t->from_number && seconds < SECONDS_MAX;
     if (goes_on && blocks > 0 && seconds > 0 && (blocks >= t->blocks || blocks >= MEAN_OF_BLOCKS)) {
-        /* Several blocks share a second. Rather too long a time than too short. */
+        /* Several blocks share a second. Half a second more keeps the result above three quarters of the truth. */
         uint64_t ms = seconds * 1000 + (seconds < blocks ? 500 : 0);
         t->ms = (ms + blocks - 1) / blocks;
         t->blocks = blocks;

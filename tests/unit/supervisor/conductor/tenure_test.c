@@ -15,7 +15,7 @@ static void fail_once(struct tenure *t, enum ability tried_as)
 {
     tenure_begin(t, 10, false, THEN - S);
     tenure_take_look(t, &(struct tenure_look){.tried_as = tried_as}, THEN);
-    tenure_note_giving_way(t);
+    tenure_note_giving_way(t, true);
     tenure_end(t, THEN);
 }
 
@@ -59,7 +59,7 @@ static void test_what_is_no_failure(void **state)
     struct tenure t = {0};
     (void)state;
     tenure_begin(&t, 10, false, THEN);
-    tenure_note_giving_way(&t);
+    tenure_note_giving_way(&t, true);
     tenure_note_failed_transfer(&t, 1, THEN);
     tenure_end(&t, THEN); /* it lost an election, or an operator moved leadership */
     assert_int_equal(tenure_judge(&t, ABILITY_FULL, 0, THEN), ABILITY_FULL);
