@@ -56,8 +56,11 @@ static void check_target(const struct host *from, const struct host *to)
     struct world *w = from->world;
     if (is_recent(w, truth_last_ms(from, FLAW(WORKER) | FLAW(CONSENSUS)), STALE_MS))
         return; /* it may have stood still since it chose */
+    /* A new healthd must find out anew that op-node does not answer. */
+    bool is_unchecked = !to->witness && is_recent(w, to->truth.last_ms[FLAW_WORKER], STALE_MS);
+    unsigned plain = is_unchecked ? FLAWS_PLAIN & ~FLAW(GONE) : FLAWS_PLAIN;
     for (unsigned flaw = 0; flaw < FLAW_COUNT; flaw++)
-        if ((to->truth.flaws & FLAWS_PLAIN & 1U << flaw) != 0 && !is_recent(w, to->truth.since_ms[flaw], STALE_MS))
+        if ((to->truth.flaws & plain & 1U << flaw) != 0 && !is_recent(w, to->truth.since_ms[flaw], STALE_MS))
             world_fail(w, "%s hands over to %s, which has had %s for %" PRIu64 " ms", from->options.server_id,
                        to->options.server_id, truth_name_flaw((enum flaw)flaw), w->now_ms - to->truth.since_ms[flaw]);
 }
