@@ -13,7 +13,7 @@
 #define FLAWS_REMEMBERED (FLAW(WORKER) | FLAW(L1) | FLAW(RESET) | FLAW(ASTRAY))
 /* Nobody can overlook these for long. */
 #define FLAWS_PLAIN (FLAW(FORBIDDEN) | FLAW(GONE) | FLAW(CONSENSUS))
-/* The conductor measures the block time, and counts from the moment at which it applied the last block. */
+/* The conductor only knows the block time that it has measured. */
 #define LATE_SLACK_MS 50
 /* A node that gave way pauses this long, twice as long each further time, and at most so long. */
 #define PAUSE_FIRST_MS 5000
@@ -82,6 +82,19 @@ static void check_rate(const struct host *from)
                    lasted_ms, w->playing);
 }
 
+/* A leader counts from its last commit. op-node may hear of that much later. */
+static bool is_overdue(const struct world *w)
+{
+    return w->now_ms + LATE_SLACK_MS >= earlier(w->truth.committed_ms, w->last_acked_ms) + progress_late_ms(w);
+}
+
+void check_handover_note_commit(struct world *w)
+{
+    if (is_overdue(w))
+        w->truth.overdue_ms = w->now_ms;
+    w->truth.committed_ms = w->now_ms;
+}
+
 void check_handover(struct host *from, const struct host *to)
 {
     struct world *w = from->world;
@@ -92,8 +105,8 @@ void check_handover(struct host *from, const struct host *to)
     uint64_t term = node_view(from->node).term;
     bool has_committed = t->sequencer == from && t->sequencer_term == term;
     /* A late block may still come while op-node is being stopped. */
-    bool is_late = is_recent(w, t->late_ms, t->late_ms > t->sequencer_since_ms ? STALE_MS : LATE_SLACK_MS);
-    is_late = is_late || w->now_ms >= w->last_acked_ms + progress_late_ms(w) - LATE_SLACK_MS;
+    uint64_t late_ms = is_overdue(w) ? w->now_ms : later(t->late_ms, t->overdue_ms);
+    bool is_late = is_recent(w, late_ms, late_ms > t->sequencer_since_ms ? STALE_MS : LATE_SLACK_MS);
     bool is_held = (from->truth.flaws & FLAW(HELD)) != 0 && (to == NULL || (to->truth.flaws & FLAW(HELD)) != 0);
     bool is_preferred = !has_committed && to != NULL && to->options.raft_priority > from->options.raft_priority;
     if (to != NULL)

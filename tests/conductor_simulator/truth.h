@@ -58,8 +58,9 @@ struct truth {
     /* Trouble ends with some blocks in a row that are on time. */
     unsigned blocks_in_a_row;
     uint64_t trouble_ms, trouble_handovers, handover_ms;
-    uint64_t block_faults; /* `faults` at the last block */
-    uint64_t late_ms;      /* the last time at which a block was overdue */
+    uint64_t block_faults;             /* `faults` at the last block */
+    uint64_t late_ms;                  /* the last time at which a block was overdue */
+    uint64_t committed_ms, overdue_ms; /* when the last block was applied, and the last late one */
     const struct host *sequencer;
     uint64_t sequencer_term, sequencer_since_ms; /* of the last block, and of the first one in that term */
 };
@@ -91,5 +92,7 @@ uint64_t progress_late_ms(const struct world *w);
 /* ---- check_handover.c ---- */
 /* No handover goes to a node that is no better. `to` is NULL if the leader names nobody. */
 void check_handover(struct host *from, const struct host *to);
+/* A new block is applied for the first time anywhere. */
+void check_handover_note_commit(struct world *w);
 
 #endif
