@@ -116,6 +116,20 @@ static void test_but_not_one_that_an_operator_has_named(void **state)
     assert_string_equal(stop_for_transfer().body.transfer.target_id, "c");
 }
 
+static void test_it_is_called_off_when_nobody_is_better_any_more(void **state)
+{
+    (void)state;
+    f->more.failing = HEALTH_BIT(HEALTH_PEERS);
+    build_blocks(3, 1000);
+    const struct fake_sent asked = fake_take(f, MSG_LAST_BLOCK);
+    f->consensus.servers[1].record.fitness.ability = ABILITY_NONE;
+    stay(250, 16, NODE_YES);
+    assert_false(fake_take(f, MSG_LAST_BLOCK).body.last_block.is_wanted);
+    fake_say(f, MSG_LAST_BLOCK_DONE, &asked.body.last_block); /* it was on its way */
+    build_blocks(1, 750);
+    assert_int_equal(f->sent_count, 0);
+}
+
 #define TL(name) cmocka_unit_test_setup_teardown(name, setup_building, teardown)
 
 int main(void)
@@ -130,6 +144,7 @@ int main(void)
         TL(test_a_request_joins_the_handover_that_is_under_way),
         TL(test_an_heir_that_falls_ill_meanwhile_is_replaced),
         TL(test_but_not_one_that_an_operator_has_named),
+        TL(test_it_is_called_off_when_nobody_is_better_any_more),
     };
     return cmocka_run_group_tests_name("handover", tests, NULL, NULL);
 }
