@@ -205,7 +205,9 @@ void check_started(struct opnode *o)
     bool is_moved = block_is_ancestor(w, o->head, ours) && w->blocks[ours].acked_ms + DUPLICATE_MS > w->now_ms;
     /* Consensus may give the newest blocks up at that moment, too. Then the sequencer's next block is refused. */
     bool is_rewound = block_is_ancestor(w, ours, o->head) && h->node->head_changed_ms + START_MS > w->now_ms;
-    if ((w->late_duplicates && is_moved) || is_rewound)
+    /* Or it takes back the blocks that this start was meant to leave. */
+    bool is_taken_back = w->blocks[o->head].was_given_up && h->node->head_changed_ms + START_MS > w->now_ms;
+    if ((w->late_duplicates && is_moved) || is_rewound || is_taken_back)
         return;
     if (!may_start_astray(w, o->head, ours))
         world_fail(w, "%s starts to sequence on %" PRIu64 ", the consensus head is %" PRIu64, h->options.server_id,

@@ -102,6 +102,7 @@ void check_handover(struct host *from, const struct host *to)
     if (!from->cons.up || from->leaving || is_recent(w, from->truth.asked_ms, ORDER_MS) ||
         node_view(from->node).state != RAFT_ROLE_LEADER)
         return;
+    truth_look(w);
     uint64_t term = node_view(from->node).term;
     bool has_committed = t->sequencer == from && t->sequencer_term == term;
     /* A late block may still come while op-node is being stopped. */

@@ -124,7 +124,7 @@ static void scenario_succession(struct world *w)
     if (dice_chance(&w->dice, 50))
         faults_power_off(leader, NEVER);
     else
-        leader->cons.frozen_until_ms = w->now_ms + 2 * ELECTION_MS;
+        leader->cons.frozen_until_ms = w->now_ms + UINT64_C(2) * ELECTION_MS;
     world_wake(w);
     struct host *next = NULL;
     for (uint64_t end = w->now_ms + ELECTION_MS; next == NULL || next == leader; world_step(w)) {

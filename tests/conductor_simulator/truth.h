@@ -66,7 +66,7 @@ struct truth {
 };
 
 /* ---- truth.c ---- */
-/* Call it at look_ms. */
+/* Call it at look_ms, or sooner. */
 void truth_look(struct world *w);
 /* A fault that may be over before the next look. */
 void truth_note_flaw(struct host *h, enum flaw flaw);
