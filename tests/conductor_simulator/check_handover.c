@@ -44,10 +44,6 @@ static bool is_worse(const struct host *from, const struct host *to, bool commit
         bool is_health = (FLAWS_UNABLE & 1U << flaw) == 0;
         if (flaw == FLAW_HELD || !is_recent(w, from->truth.last_ms[flaw], life_ms))
             continue;
-        /* Whole seconds blur when a safe head becomes old. A lower one is worse in any case. */
-        if (flaw == FLAW_OLD_SAFE_HEAD && !commits && to != NULL &&
-            w->blocks[from->opnode.safe].id.number < w->blocks[to->opnode.safe].id.number)
-            return true;
         uint64_t moment_ms = commits ? from->options.health_interval_ms : 0;
         if (!is_health || (to != NULL && !is_shared(from, to, (enum flaw)flaw, moment_ms)))
             return true;
