@@ -205,6 +205,7 @@ static void take_identity(struct monitor *m, const struct round_facts *f, uint64
     m->page.last.is_identified = 1;
     m->page.last.facts.chain = f->chain;
     m->page.last.facts.node_id = f->node_id;
+    m->page.last.block_time_ms = f->block_time_ms;
     m->next_identity_ns = now_ns + MONITOR_IDENTITY_MS * MS_NS;
 }
 

@@ -126,10 +126,12 @@ static bool read_el_block(const struct rpc_answer *a, struct block_id *ret)
 static void read_identity(struct round_facts *f, enum round_call which, const struct rpc_answer *a)
 {
     f->identity_answers += a->rc == NODE_OK || a->rc == NODE_REFUSED;
-    if (a->rc == NODE_OK && which == CALL_CHAIN)
+    if (a->rc == NODE_OK && which == CALL_CHAIN) {
         f->chain = node_status_read_chain(a->result);
-    else if (a->rc == NODE_OK)
+        f->block_time_ms = node_status_read_block_time_ms(a->result);
+    } else if (a->rc == NODE_OK) {
         f->node_id = node_status_read_id(a->result);
+    }
 }
 
 static bool is_to_node(enum round_call which)

@@ -49,6 +49,7 @@ struct round_facts {
     /* Only if they were asked for: */
     unsigned identity_answers; /* of two. An error is an answer */
     struct chain_id chain;
+    uint64_t block_time_ms;
     uint64_t node_id;
     struct block_id ancestor;
 };

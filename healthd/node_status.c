@@ -5,6 +5,8 @@
 
 #include <string.h>
 
+#define BLOCK_TIME_MAX_S 3600
+
 static int get_integer(const cJSON *object, const char *name, uint64_t *ret)
 {
     const cJSON *item = cJSON_GetObjectItemCaseSensitive(object, name);
@@ -59,6 +61,12 @@ struct chain_id node_status_read_chain(const cJSON *config)
         return (struct chain_id){0};
     memcpy(chain.genesis, genesis.hash, HASH_SIZE);
     return chain;
+}
+
+uint64_t node_status_read_block_time_ms(const cJSON *config)
+{
+    uint64_t seconds;
+    return get_integer(config, "block_time", &seconds) == 0 && seconds < BLOCK_TIME_MAX_S ? seconds * 1000 : 0;
 }
 
 uint64_t node_status_read_id(const cJSON *self)

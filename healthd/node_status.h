@@ -25,6 +25,8 @@ int node_status_parse(const cJSON *result, struct node_status *ret);
 
 /* Read optimism_rollupConfig and opp2p_self. All zero: the answer does not say. */
 struct chain_id node_status_read_chain(const cJSON *rollup_config);
+/* From the same answer. 0: it names none that makes sense. */
+uint64_t node_status_read_block_time_ms(const cJSON *config);
 uint64_t node_status_read_id(const cJSON *self);
 
 /* Whether op-node has no unsafe head yet. It reports zeros until its engine is initialised. */

@@ -22,7 +22,7 @@ struct pace {
 #define PACE_ANSWER_MS UINT64_C(1000)
 /* op-node asks for L1's head this often, and L1 has a new one this often. */
 #define PACE_L1_MS UINT64_C(12000)
-/* The block time of most chains. It counts until one is measured. */
+/* The block time of most chains. It counts until op-node names or shows its own. */
 #define PACE_USUAL_BLOCK_MS UINT64_C(2000)
 
 /* ---- reports ---- */
@@ -202,6 +202,12 @@ static inline uint64_t limit_entry_ms(uint64_t election_ms, uint64_t disk_ms)
 static inline uint64_t limit_stand_ms(uint64_t election_ms, uint64_t disk_ms)
 {
     return limit_entry_ms(election_ms, disk_ms) + limit_write_ms(disk_ms);
+}
+
+/* A whole transfer. The target also stores the new leader's first entry. */
+static inline uint64_t limit_transfer_ms(uint64_t disk_ms)
+{
+    return LIMIT_TRANSFER_MS + limit_shorter(4 * limit_write_ms(disk_ms), LIMIT_NO_BLOCK_MS);
 }
 
 /* A new leader steps down if its first entry gets nowhere for this long. whole_ms: limit_election_ms. */

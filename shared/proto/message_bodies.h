@@ -324,6 +324,7 @@ struct msg_health {
     uint64_t l1_jumps;      /* … or has done that or skipped some */
     uint64_t is_identified; /* op-node has said who it is, and no other process can have taken its place since */
     uint64_t derived_l1;    /* the number of the L1 block that op-node has read the batches up to */
+    uint64_t block_time_ms; /* as its rollup config has it, in whole seconds; 0: not known */
     struct block_id el_head;
     uint64_t peer_count;
     /* The last time that op-node left blocks that its client had not lost: the newest, and where it went back to. */

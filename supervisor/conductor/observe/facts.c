@@ -64,12 +64,9 @@ void facts_take_healthd(struct facts *f, bool is_up)
 
 struct pace facts_pace(const struct facts *f)
 {
-    struct pace p = {f->node.block_time.ms, f->opts->election_timeout_ms, f->opts->health_interval_ms};
-    /* Until blocks show their pace, only the operator has said how long a running sequencer may take. */
-    uint64_t allowed_ms = f->node.sequencer == SEQUENCER_RUNS ? f->opts->unsafe_interval_ms : 0;
-    if (p.block_ms == 0)
-        p.block_ms = limit_longer(PACE_USUAL_BLOCK_MS, limit_shorter(allowed_ms, LIMIT_TRIED_MAX_MS) / 2);
-    return p;
+    uint64_t block_ms = f->node.block_time.ms != 0 ? f->node.block_time.ms : f->node.health.block_time_ms;
+    return (struct pace){block_ms != 0 ? block_ms : PACE_USUAL_BLOCK_MS, f->opts->election_timeout_ms,
+                         f->opts->health_interval_ms};
 }
 
 uint64_t facts_late_ns(const struct facts *f)
