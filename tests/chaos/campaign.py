@@ -278,12 +278,14 @@ class Campaign:
         for n in self.c.nodes:
             newest = n.call("conductor_events", 0, 1)["next_sequence"]
             for e in n.call("conductor_events", max(0, newest - EVENTS_MAX), EVENTS_MAX)["events"]:
-                at_ms = round(wall_at_boot_ms + e["mono_us"] / 1000)
-                if e["kind"] != "transfer" or e["code"] != 0 or not from_ms < at_ms <= to_ms:
+                # Its beginning counts: a late block may still arrive while the sequencer is being stopped.
+                at_ms = round(wall_at_boot_ms + (e["mono_us"] - e["duration_us"]) / 1000)
+                end_ms = at_ms + e["duration_us"] // 1000
+                if e["kind"] != "transfer" or e["code"] != 0 or not from_ms < end_ms <= to_ms:
                     continue
                 target = e["subject"]
                 if target not in names:  # consensus has chosen it
-                    starts = self.c.journal_events("sequencer_started", at_ms - e["duration_us"] // 1000)
+                    starts = self.c.journal_events("sequencer_started", at_ms)
                     target = starts[0]["node"] if starts else n.name
                 yield rules.Handover(at_ms, n.name, target)
 

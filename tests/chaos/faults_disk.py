@@ -10,6 +10,7 @@ import time
 from campaign import Fault, cl, wall_ms
 
 DISK_MB = 640  # four segments of 64 MiB, two snapshots of up to 64 MiB, and room
+FULL_DISK_BYTES = 200 << 20  # more than three segments
 FIFREEZE, FITHAW = 0xC0045877, 0xC0045878
 EXT4_IOC_SHUTDOWN = 0x8004587D
 SHUTDOWN_NO_FLUSH = 2
@@ -127,23 +128,32 @@ def big_blocks(ch, size):
 
 
 def full(role):
-    """The disk is full. The node works until it needs a new segment. Then it must say why it stops."""
+    """The disk is full. The node works while it can use its segments again. If it needs a new one, it must say why it
+    stops."""
 
     def inject(ch):
         node = lead_on_disk(ch, role)
         log_at = ch.log_size(node)
         disk_of(ch).fill()
         big_blocks(ch, filling_bytes(ch))
+        enough = ch.c.head() + FULL_DISK_BYTES // filling_bytes(ch)
+
+        def outcome():
+            disk_of(ch).fill()  # takes what the node has freed
+            if "No space left" in ch.log_since(node, log_at):
+                return "stopped"
+            head = (node.try_status() or {}).get("unsafe_head")
+            return "went on" if head and head["number"] >= enough else None
+
         try:
-            cl.wait_for(lambda: "No space left" in ch.log_since(node, log_at), 60 + 60 * ch.c.block_time_ms / 1000,
-                        f"{node.name} to say that its disk is full")
-            if role == "leader":
+            what = cl.wait_for(outcome, 60 + 60 * ch.c.block_time_ms / 1000, f"{node.name} to go on, or to say that its disk is full")
+            if role == "leader" and what == "stopped":
                 ch.c.wait_sequencer(30, not_this=node)
             ch.c.wait_blocks(2, 30)
         finally:
             big_blocks(ch, ch.c.payload_bytes)
             disk_of(ch).empty()
-        return node.name
+        return f"{node.name} {what}"
 
     return inject
 

@@ -209,6 +209,11 @@ def replaced_or_not(ch, node, name, pid):
     return "replaced"
 
 
+def large_bytes(ch):
+    """More than a limited worker has room for. But 4 MB five times a second would overload all nodes, not just one."""
+    return max(1_500_000, 4000 * min(ch.c.block_time_ms, 1000))
+
+
 def memory_limit(name):
     """A worker gets no more memory. It may refuse work, or end and be restarted. The other workers must not notice."""
 
@@ -221,7 +226,7 @@ def memory_limit(name):
         resource.prlimit(pid, resource.RLIMIT_AS, (used + (1 << 20), limits[1]))
         try:
             for n in ch.c.nodes:
-                n.node_call("sim_set", {"payload_bytes": 4_000_000})
+                n.node_call("sim_set", {"payload_bytes": large_bytes(ch)})
             time.sleep(4)
         finally:
             for n in ch.c.nodes:
@@ -245,7 +250,7 @@ def need_by_consensus(ch, node):
     ch.count_death(other, "consensus")
     other.kill_child("consensus")
     for n in ch.c.nodes:
-        n.node_call("sim_set", {"payload_bytes": 4_000_000})
+        n.node_call("sim_set", {"payload_bytes": large_bytes(ch)})
 
 
 def need_by_healthd(ch, node):
@@ -263,8 +268,8 @@ def descriptor_limit(name, need):
         log_at = ch.log_size(node)
         pid = node.process.pid if name == "supervisor" else node.child_pid(name)
         limits = resource.prlimit(pid, resource.RLIMIT_NOFILE)
-        # healthd would get back the descriptors of the connections that it closes.
-        used = STARTED_WITH if name == "healthd" else max(int(fd) for fd in os.listdir(f"/proc/{pid}/fd")) + 1
+        # A worker would get back the descriptors of the connections and files that it closes.
+        used = STARTED_WITH if name != "supervisor" else max(int(fd) for fd in os.listdir(f"/proc/{pid}/fd")) + 1
         resource.prlimit(pid, resource.RLIMIT_NOFILE, (used, limits[1]))
         try:
             need(ch, node)
@@ -318,7 +323,8 @@ def worker_crash_loop(ch):
 
 
 def worker_extra_ms(name, number, role):
-    """A commit waits in a hung rpcd until that is replaced. Then op-node waits a second before it tries again."""
+    """A commit waits in a hung rpcd until that is replaced. Then op-node waits a second before it tries again. That can
+    make the leader late, so that it gives way."""
     if role == "follower" or name == "healthd":
         return 0
     if number == signal.SIGSTOP:
@@ -335,7 +341,7 @@ def faults():
                     f"{number.name} {name}, {role}", worker_signal(name, number, role), "process",
                     extra_ms=worker_extra_ms(name, number, role),
                     no_missed=name != "consensus" or role == "follower" or number != signal.SIGSTOP,
-                    same_leader=name != "consensus"))
+                    same_leader=name != "consensus" and (name, number, role) != ("rpcd", signal.SIGSTOP, "leader")))
     for name in ("healthd", "rpcd"):
         found.append(Fault(f"restart {name}, leader", restart_worker(name), "operator", same_leader=True))
     found += [

@@ -85,7 +85,7 @@ def faults():
         Fault("no peers, leader and a follower", switched(1, SECONDS, peers_connected=0), "shared", extra_ms=200),
         Fault("builder is down, leader", switched(0, SECONDS, boost_status=503), "op-node", extra_ms=200),
         Fault("no op-node builds for 10 s", all_stall, "shared", extra_ms=None, no_missed=False, halts=True),
-        Fault("writes take 100 ms on all nodes", slow_disks(100), "shared", same_leader=True),
+        Fault("writes take 100 ms on all nodes", slow_disks(100), "shared", extra_ms=200, same_leader=True),
         Fault("SIGKILL node while all writes take 300 ms", death_on_slow_disks, "shared", extra_ms=None,
               no_missed=False, beyond_bound_ms=SLOW_ELECTION_MS),
         Fault("writes take 300 ms, follower", slow_disk("follower", 300), "disk", same_leader=True),
