@@ -13,6 +13,7 @@ from campaign import Fault, WORKERS, child_of, cl, wall_ms
 SERVE_AGAIN_MS = 50
 HUNG_REPLACED_MS = {"consensus": 2500, "healthd": 1500, "rpcd": 1500}
 NO_DESCRIPTOR = "Too many open files"
+TCP_ESTABLISHED = "01"  # in /proc/net/tcp
 STARTED_WITH = 5  # descriptors of a worker: three of a process, channel, configuration
 BOOT_MS = 1000  # until a node that was started can vote
 STATUS_LOOK_MS = 30  # what asking by RPC adds to a measured time
@@ -259,6 +260,21 @@ def need_by_healthd(ch, node):
     node.kill_child("op-node")
 
 
+def starving_limit(name, pid):
+    """A worker must not get back the descriptors of the connections that it closes."""
+    if name == "healthd":
+        return STARTED_WITH
+    targets = {}
+    for path in pathlib.Path(f"/proc/{pid}/fd").iterdir():
+        with contextlib.suppress(FileNotFoundError):
+            targets[int(path.name)] = os.readlink(path)
+    if name == "supervisor":
+        return max(targets) + 1
+    rows = [line.split() for line in pathlib.Path(f"/proc/{pid}/net/tcp").read_text().splitlines()]
+    connections = {f"socket:[{row[9]}]" for row in rows if row[3] == TCP_ESTABLISHED}
+    return min(fd for fd, target in targets.items() if target in connections)
+
+
 def descriptor_limit(name, need):
     """A process gets no more descriptors. It must say so, nothing may hang, and it must recover when the limit is
     lifted."""
@@ -268,8 +284,7 @@ def descriptor_limit(name, need):
         log_at = ch.log_size(node)
         pid = node.process.pid if name == "supervisor" else node.child_pid(name)
         limits = resource.prlimit(pid, resource.RLIMIT_NOFILE)
-        # A worker would get back the descriptors of the connections and files that it closes.
-        used = STARTED_WITH if name != "supervisor" else max(int(fd) for fd in os.listdir(f"/proc/{pid}/fd")) + 1
+        used = starving_limit(name, pid)
         resource.prlimit(pid, resource.RLIMIT_NOFILE, (used, limits[1]))
         try:
             need(ch, node)
