@@ -25,6 +25,8 @@ static void fill_server(const struct node *n, const struct member *m, uint64_t n
         s->contact_age_ms = !heard ? UINT64_MAX : now_ms > heard ? now_ms - heard : 0;
     s->queued_bytes = peers_queued_bytes(n->peers, m->id);
     s->is_placeholder = identity_is_placeholder(m);
+    s->is_absent =
+        node_view(n).state == RAFT_ROLE_LEADER && m->id != n->raft_id && !driver_is_followed_by(n->driver, m->id);
     s->awaited = driver_awaits_log_end_of(n->driver, m->id);
     s->level = peers_announced_level(n->peers, m->id);
     snprintf(s->version, sizeof s->version, "%s", peers_version(n->peers, m->id));

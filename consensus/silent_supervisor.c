@@ -33,7 +33,7 @@ void silent_supervisor_tick(struct node *n, uint64_t now_ms)
         return;
     driver_set_turn(n->driver, now_ms, DRIVER_TURN_LAST);
     /* While blocks arrive, the sequencer needs no supervisor. */
-    if (!view.leader_ready || view.transferring || (own.sequencing && now_ms < n->head_changed_ms + LIMIT_NO_BLOCK_MS))
+    if (!view.leader_ready || view.transferring || (own.sequencing && now_ms < n->head_changed_ms + own.late_ms))
         return;
     uint64_t successor = find_successor(n, now_ms);
     if (successor != 0 && driver_transfer(n->driver, now_ms, successor, false) == 0)

@@ -86,7 +86,8 @@ static inline uint64_t limit_late_ms(const struct pace *p, uint64_t disk_ms)
 
 /* So long may a leader try that is known to need time. It has then seen a new L1 block. */
 #define LIMIT_TRY_MS PACE_L1_MS
-/* A leader whose op-node went back waits this long for evidence. Then another node may go on from the old head. */
+/* A leader whose op-node went back waits at most this long for evidence. Then another node may go on from the old head.
+ */
 #define LIMIT_COMPARE_MS (3 * PACE_ANSWER_MS)
 /* Within this time every op-node that has L1 notices what happened there, and acts on it. */
 #define LIMIT_NOTICE_MS (5 * PACE_L1_MS / 2)

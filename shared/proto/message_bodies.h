@@ -265,6 +265,7 @@ struct msg_self_record {
     uint64_t disk_ms; /* consensus fills it in: how long a durable write takes lately */
     /* Not for peers: */
     uint64_t goes_later;      /* in an election, better voters go first */
+    uint64_t late_ms;         /* after this long without a block, a leader is late */
     uint64_t went_back_ns;    /* 0: op-node's L1 heads have broken or skipped since */
     uint64_t went_back_again; /* it had done the same on an earlier L1 head */
 };

@@ -25,6 +25,7 @@ struct page_server {
     uint64_t queued_bytes;   /* that wait to be sent to it */
     uint64_t is_placeholder; /* an initial member that has never started */
     uint64_t awaited;        /* it may have the entries that this node lost: see lost_index */
+    uint64_t is_absent;      /* this node leads, and that one has not followed it in this term */
     uint64_t record_age_ms;  /* of `record`; UINT64_MAX = there is none */
     uint64_t level;          /* that it announces (consensus/entries/level.h); 0: it was never connected */
     struct msg_self_record record;

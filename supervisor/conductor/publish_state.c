@@ -69,6 +69,7 @@ void report_record(struct conductor *c)
         .wall_ms = c->report.record.wall_ms,
         .unsafe_origin = f->node.health.unsafe_origin,
         .safe_head = f->node.health.safe_head,
+        .late_ms = facts_late_ns(f) / MS_NS,
     };
     place_report(&f->place, &f->node.health, &r);
     fitness_report(&situation, &r);

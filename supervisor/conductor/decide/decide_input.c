@@ -123,7 +123,7 @@ static const struct page_server *find_heir(const struct situation *s, const stru
     const struct rank_filter filter = {
         .self_id = f->cluster.self_id,
         .no_astray = !is_asked && f->now_ns < f->progress.moved_ns + LIMIT_NO_BLOCK_MS * MS_NS,
-        .no_ahead = !is_asked && facts_is_ahead(f),
+        .no_ahead = !is_asked && may_be_adopted(f),
         .failed_places = s->tenure->failed_places,
     };
     return rank_find_best(scale, &filter, ret_rank);
@@ -190,7 +190,7 @@ static struct wait find_kept(const struct situation *s)
     const struct wait waits[] = {
         {WAIT_BLOCK, k->last.asked != 0 ? k->since_ns + LIMIT_START_MS * MS_NS : 0},
         {WAIT_HEALTH_CHECK, facts_is_left_alone(f) ? 0 : first_check_ns(f)},
-        {WAIT_EVIDENCE, course_of(f).reason == READY_COMPARING ? f->place.went_back_ns + LIMIT_COMPARE_MS * MS_NS : 0},
+        {WAIT_EVIDENCE, course_of(f).reason == READY_COMPARING ? fitness_due_from_ns(s) + facts_late_ns(f) : 0},
         /* Another leader would build on the old head, beside blocks that a majority may have. */
         {WAIT_ADOPTION, may_be_adopted(f) && !facts_is_left_alone(f) ? fitness_tried_ns(s) : 0},
     };

@@ -11,16 +11,18 @@ static bool has_verdict(const struct facts *f)
     return f->now_ns < facts_verdict_ends_ns(f);
 }
 
-static bool rules_out(enum ready_reason reason)
+static bool is_ruled_out(const struct situation *s)
 {
-    return reason == READY_WITNESS || reason == READY_NO_RPC || reason == READY_OTHER_CHAIN ||
-           reason == READY_SHARED_NODE || reason == READY_CONDUCTOR_DISABLED || reason == READY_REFUSES;
+    enum ready_reason reason = readiness_of_node(s);
+    return reason == READY_WITNESS || (reason == READY_NO_RPC && s->facts->rpcd.down_ns != 0) ||
+           reason == READY_OTHER_CHAIN || reason == READY_SHARED_NODE || reason == READY_CONDUCTOR_DISABLED ||
+           reason == READY_REFUSES;
 }
 
 bool fitness_is_out(const struct situation *s)
 {
     const struct op_node *n = &s->facts->node;
-    return rules_out(readiness_of_node(s)) || n->sequencer == SEQUENCER_DOWN ||
+    return is_ruled_out(s) || n->sequencer == SEQUENCER_DOWN ||
            (has_verdict(s->facts) && (!op_node_answers(n) || op_node_fails(n, HEALTH_EL_GONE)));
 }
 
@@ -31,7 +33,7 @@ enum ability fitness_looks(const struct situation *s)
     enum placement placement = f->place.placement;
     if (fitness_is_out(s))
         return ABILITY_NONE;
-    if (!has_verdict(f))
+    if (!has_verdict(f) || !rpcd_health_serves(&f->rpcd, f->now_ns))
         return ABILITY_MAYBE;
     if (n->health.el_syncing == NODE_YES)
         return ABILITY_NONE;
@@ -48,7 +50,7 @@ bool fitness_is_lost(const struct situation *s)
 {
     const struct facts *f = s->facts;
     const struct op_node *n = &f->node;
-    return rules_out(readiness_of_node(s)) || course_of(f).reason == READY_OTHER_BRANCH ||
+    return is_ruled_out(s) || !rpcd_health_serves(&f->rpcd, f->now_ns) || course_of(f).reason == READY_OTHER_BRANCH ||
            (has_verdict(f) && (op_node_fails(n, HEALTH_EL_GONE) || op_node_fails(n, HEALTH_EL_LOST)));
 }
 
@@ -125,6 +127,7 @@ static struct rank rank_with(const struct facts *f, const struct fitness *fitnes
     const struct page_server *self = cluster_find_member(&f->cluster, f->cluster.self_id);
     const struct msg_self_record record = {.fitness = *fitness,
                                            .unsafe_head = f->node.health.unsafe_head,
+                                           .safe_head = f->node.health.safe_head,
                                            .disk_ms = self != NULL ? self->record.disk_ms : 0};
     return rank_of(&record, scale);
 }

@@ -23,9 +23,10 @@ static struct fitness guess_fitness(const struct msg_self_record *r)
     }
 }
 
+/* The report of the last leader is still fresh when it has just died. */
 static bool is_heard_voter(const struct page_server *s)
 {
-    return s->suffrage == SUFFRAGE_VOTER && s->contact_age_ms <= RECORD_MAX_AGE_MS &&
+    return s->suffrage == SUFFRAGE_VOTER && !s->is_absent && s->contact_age_ms <= RECORD_MAX_AGE_MS &&
            s->record_age_ms <= RECORD_MAX_AGE_MS;
 }
 
@@ -39,8 +40,10 @@ struct rank_scale rank_scale_of(const struct page_consensus *page, bool leads, c
     struct rank_scale scale = {
         .page = page, .knows_head = leads && page->head_valid, .disk_max_ms = limit_disk_ms(pace)};
     for (const struct page_server *s = page->servers; s < end_of_servers(page); s++)
-        if (is_heard_voter(s) && s->record.fitness.ability > ABILITY_NONE)
+        if (is_heard_voter(s) && s->record.fitness.ability > ABILITY_NONE) {
             scale.l1_timestamp = limit_longer(scale.l1_timestamp, s->record.fitness.l1_timestamp);
+            scale.safe_number = limit_longer(scale.safe_number, s->record.safe_head.number);
+        }
     return scale;
 }
 
@@ -53,7 +56,7 @@ static uint64_t head_distance(const struct page_consensus *page, uint64_t number
 
 struct rank rank_of(const struct msg_self_record *record, const struct rank_scale *scale)
 {
-    bool is_told = record->fitness.ability != ABILITY_UNTOLD;
+    bool is_told = record->fitness.ability != ABILITY_UNTOLD && record->fitness.ability < ABILITY_COUNT;
     const struct fitness f = is_told ? record->fitness : guess_fitness(record);
     struct rank r = {.ability = (enum ability)f.ability,
                      .is_ahead = scale->knows_head && record->unsafe_head.number > scale->page->head.number,
@@ -62,13 +65,16 @@ struct rank rank_of(const struct msg_self_record *record, const struct rank_scal
                      .distance = head_distance(scale->page, record->unsafe_head.number)};
     bool lacks_l1 = is_told && scale->l1_timestamp > f.l1_timestamp &&
                     scale->l1_timestamp - f.l1_timestamp > LIMIT_NOTICE_MS / 1000;
+    /* Clocks and settings may differ, so the same safe head may look old on one node only. */
+    bool lacks_batches =
+        (f.failing & HEALTH_BIT(HEALTH_SAFE_LAG)) != 0 && record->safe_head.number < scale->safe_number;
     r.is_astray = r.is_ahead || record->reason == READY_OTHER_BRANCH;
     if (r.is_astray && r.ability > ABILITY_MAYBE && r.ability != ABILITY_SHAKY)
         r.ability = ABILITY_MAYBE;
     r.flaws[GROUND_ABILITY] = ABILITY_FULL - r.ability;
     r.flaws[GROUND_CHECKS] = (unsigned)__builtin_popcount(f.failing & ~HEALTH_BITS_OF_PROGRESS);
     r.flaws[GROUND_HEAD] = r.is_astray ? 2 : f.is_behind != 0;
-    r.flaws[GROUND_L1] = (unsigned)lacks_l1 + ((f.failing & HEALTH_BIT(HEALTH_SAFE_LAG)) != 0);
+    r.flaws[GROUND_L1] = (unsigned)lacks_l1 + (unsigned)lacks_batches;
     r.flaws[GROUND_BUILDER] = (f.failing & BUILDER_DOWN) != 0 ? 2 : (f.failing & HEALTH_BITS_BUILDER) != 0;
     r.flaws[GROUND_DISK] = record->disk_ms > scale->disk_max_ms;
     return r;

@@ -7,15 +7,19 @@ void progress_take_page(struct progress *p, const struct page_consensus *page, u
     /* The page is read only a few times a second, so it says when. */
     bool says_when = page->head_changed_ms != 0 && page->head_changed_ms <= now_ns / MS_NS;
     p->moved_ns = says_when ? page->head_changed_ms * MS_NS : now_ns;
-    if (page->head.number <= p->head.number || p->moved_ns > p->block_ns + late_ns)
+    /* A block may also replace one that nobody was told of. That happens once for a height, if its commit succeeds. */
+    bool is_block =
+        page->head.number > p->head.number || (page->head.number == p->head.number && page->commits_total > p->commits);
+    if (!is_block || p->moved_ns > p->block_ns + late_ns)
         p->in_a_row = 0;
-    if (page->head.number > p->head.number) {
+    if (is_block) {
         p->block_ns = p->moved_ns;
         p->in_a_row += p->in_a_row < LIMIT_BLOCKS_IN_A_ROW;
     }
     if (p->in_a_row == LIMIT_BLOCKS_IN_A_ROW)
         p->steady_ns = p->block_ns;
     p->head = page->head;
+    p->commits = page->commits_total;
 }
 
 void progress_take_age(struct progress *p, uint64_t age_s, uint64_t now_ns)

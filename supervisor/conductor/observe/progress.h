@@ -6,6 +6,7 @@
 
 struct progress {
     struct block_id head; /* of consensus */
+    uint64_t commits;     /* that had succeeded here by then */
     uint64_t moved_ns;    /* when it last changed in any way; 0: there has been none */
     uint64_t block_ns;    /* when it last rose */
     unsigned in_a_row;    /* so often it has risen without being late, up to LIMIT_BLOCKS_IN_A_ROW */

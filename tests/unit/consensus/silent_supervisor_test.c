@@ -88,6 +88,7 @@ static int setup(void **state)
     for (unsigned i = 0; i < 3; i++)
         f.members.members[i] = (struct member){.id = SELF + i, .role = MEMBER_VOTER};
     f.voices[0].age_ms = 2000;
+    f.voices[0].record.late_ms = 10000;
     f.voices[1].record.reason = READY_UNHEALTHY;
     return 0;
 }
