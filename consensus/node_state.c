@@ -144,6 +144,10 @@ void node_take_self_record(struct node *n, const struct msg_self_record *record)
     n->commits.is_idle = !record->paused && !record->sequencing;
     n->commits.is_paused = record->paused != 0;
     n->is_stopped = record->reason == READY_STOPPED;
+    /* op-node has gone on from there. If it comes back, L1 may have changed, and its block must show that anew. */
+    if (block_id_equal(&n->self_head, &n->head_watch.rebuilt.parent) &&
+        record->unsafe_head.number > n->self_head.number)
+        n->head_watch.rebuilt = (struct rebuilt_block){0};
     n->self_head = record->unsafe_head;
     n->head_watch.went_back_ns = record->went_back_ns;
     n->head_watch.rebuilt.is_repeated = record->went_back_again != 0;

@@ -169,10 +169,11 @@ static void on_up(struct conn *c)
 static void dial_addr(struct dialer *d)
 {
     const struct sockaddr_storage *addr = d->hint.ss_family != AF_UNSPEC ? &d->hint : &d->addr;
+    int rc;
     d->conn =
-        conn_dial(d->peer->peers, (const struct sockaddr *)addr, d->peer->is_plain, d->purpose, on_up, on_down, d);
+        conn_dial(d->peer->peers, (const struct sockaddr *)addr, d->peer->is_plain, d->purpose, on_up, on_down, d, &rc);
     if (d->conn == NULL) {
-        dial_failed(d, UV_ENOMEM);
+        dial_failed(d, rc);
         return;
     }
     d->conn->dialed_peer = d->peer;

@@ -203,9 +203,9 @@ void conn_send_block(struct conn *c, uint64_t number, struct entry *e);
 void conn_forget_snapshot(struct conn *c);
 
 /* ---- socket_io.c ---- */
-/* is_plain: without TLS, although there are certificates. NULL: out of memory or descriptors. */
+/* is_plain: without TLS, although there are certificates. NULL: it has failed at once, with *ret_rc. */
 struct conn *conn_dial(struct peers *p, const struct sockaddr *addr, bool is_plain, enum frame_purpose purpose,
-                       conn_up_fn up, conn_down_fn down, void *owner);
+                       conn_up_fn up, conn_down_fn down, void *owner, int *ret_rc);
 /* Sends head, which is copied, and then payload, which must stay valid until release(arg) is called. That happens
  * exactly once, also on failure. release may be NULL. */
 void conn_write(struct conn *c, const void *head, size_t head_len, const void *payload, size_t payload_len,

@@ -149,9 +149,11 @@ static void on_slow(uv_timer_t *timer)
 static void dial(struct peer_probe *b)
 {
     uv_timer_start(&b->timer, on_slow, left_ms(b) < HINT_PATIENCE_MS ? left_ms(b) : HINT_PATIENCE_MS, 0);
-    b->conn = conn_dial(b->peers, (const struct sockaddr *)&b->addr, b->is_plain, PURPOSE_PROBE, on_up, on_down, b);
+    int rc;
+    b->conn =
+        conn_dial(b->peers, (const struct sockaddr *)&b->addr, b->is_plain, PURPOSE_PROBE, on_up, on_down, b, &rc);
     if (b->conn == NULL)
-        refuse(b, -ENOMEM, "%s", err_text(-ENOMEM));
+        refuse(b, rc, "%s", err_text(rc));
 }
 
 static void on_lookup(void *ctx, int rc, const struct sockaddr *addr, unsigned count)

@@ -95,9 +95,10 @@ static void on_connect(uv_connect_t *req, int status)
 }
 
 struct conn *conn_dial(struct peers *p, const struct sockaddr *addr, bool is_plain, enum frame_purpose purpose,
-                       conn_up_fn up, conn_down_fn down, void *owner)
+                       conn_up_fn up, conn_down_fn down, void *owner, int *ret_rc)
 {
     struct conn *c = conn_new(p, true);
+    *ret_rc = UV_ENOMEM;
     if (c == NULL)
         return NULL;
     c->uses_tls = p->certificates != NULL && !is_plain;
@@ -107,7 +108,8 @@ struct conn *conn_dial(struct peers *p, const struct sockaddr *addr, bool is_pla
     c->owner = owner;
     c->ip = hint_ip_of(addr);
     format_addr(addr, c->address, sizeof c->address);
-    if (uv_tcp_connect(&c->connect, &c->tcp, addr, on_connect) == 0)
+    *ret_rc = uv_tcp_connect(&c->connect, &c->tcp, addr, on_connect);
+    if (*ret_rc == 0)
         return c;
     conn_close(c);
     return NULL;

@@ -70,10 +70,7 @@ static struct decide_output decide_staying(const struct decide_input *in)
 
 static struct decide_output decide_leader(const struct decide_input *in)
 {
-    /* The first start has a deadline of its own, and may bring many blocks. Any later one is only a repair. */
-    bool is_busy =
-        in->step == WAIT_BLOCK_END || in->step == WAIT_HANDOVER || (in->step == WAIT_START && !in->has_started);
-    if (in->give_way.is_due && !is_busy)
+    if (in->give_way.is_due && in->step != WAIT_BLOCK_END && in->step != WAIT_HANDOVER)
         return act(DECIDE_TRANSFER, in->give_way.why);
     struct decide_output out = decide_staying(in);
     if (out.action != DECIDE_NOTHING)

@@ -45,7 +45,6 @@ struct decide_input {
     enum decide_order order;
     enum sequencer_state sequencer;
     enum wait_reason step; /* see struct doing */
-    bool has_started;      /* see struct tenure */
     bool may_command;
     enum course_way way;
     enum decide_permit permit;

@@ -187,10 +187,12 @@ static struct wait find_kept(const struct situation *s)
 {
     const struct facts *f = s->facts;
     const struct known_cluster *k = &f->cluster;
+    uint64_t late_ns = fitness_due_from_ns(s) + facts_late_ns(f), started_ns = k->since_ns + LIMIT_START_MS * MS_NS;
     const struct wait waits[] = {
-        {WAIT_BLOCK, k->last.asked != 0 ? k->since_ns + LIMIT_START_MS * MS_NS : 0},
+        /* An operator has chosen it. */
+        {WAIT_BLOCK, k->last.asked != 0 ? limit_shorter(started_ns, s->tenure->has_started ? late_ns : started_ns) : 0},
         {WAIT_HEALTH_CHECK, facts_is_left_alone(f) ? 0 : first_check_ns(f)},
-        {WAIT_EVIDENCE, course_of(f).reason == READY_COMPARING ? fitness_due_from_ns(s) + facts_late_ns(f) : 0},
+        {WAIT_EVIDENCE, course_of(f).reason == READY_COMPARING ? late_ns : 0},
         /* Another leader would build on the old head, beside blocks that a majority may have. */
         {WAIT_ADOPTION, may_be_adopted(f) && !facts_is_left_alone(f) ? fitness_tried_ns(s) : 0},
     };
@@ -227,7 +229,6 @@ struct decide_input decide_gather_input(const struct situation *s)
         .order = find_order(f),
         .sequencer = f->node.sequencer,
         .step = s->doing.step,
-        .has_started = s->tenure->has_started,
         .may_command = facts_may_command(f),
         .stop = {WAIT_RETRY, s->doing.stop_retry_ns},
     };

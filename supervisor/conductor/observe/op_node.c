@@ -98,6 +98,8 @@ struct op_node_news op_node_take_health(struct op_node *n, const struct msg_heal
         return news;
     news.is_taken = true;
     news.has_left_blocks = h->left_count > n->health.left_count;
+    if (h->is_identified != 0 && chain_id_differs(&h->facts.chain, &n->health.facts.chain))
+        n->block_time = (struct block_time){0};
     block_time_take_head(&n->block_time, h->unsafe_head.number, h->unsafe_timestamp);
     if (h->unsafe_head.number > n->health.unsafe_head.number)
         n->moved_ns = now_ns;

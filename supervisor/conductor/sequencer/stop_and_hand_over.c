@@ -116,7 +116,8 @@ void handover_request_transfer(struct sequencer *q)
         return;
     }
     const struct page_server *heir = cluster_find_member(&q->facts->cluster, h->target.target_id);
-    h->target.timeout_ms = (uint32_t)limit_transfer_ms(heir != NULL ? heir->record.disk_ms : 0);
+    /* An operator wants that very node, and a true answer. Else a slow disk is not worth the wait. */
+    h->target.timeout_ms = (uint32_t)limit_transfer_ms(heir != NULL && h->asked_verb != 0 ? heir->record.disk_ms : 0);
     h->target.steps_down = h->is_urgent && h->asked_verb == 0;
     LOG_INFO("transferring leadership", LOG_S("server", q->facts->opts->server_id), LOG_S("to", h->target.target_id));
     work_request(q, ROLE_CONSENSUS, MSG_TRANSFER, &h->target, -1, sequencer_after(q, h->target.timeout_ms));

@@ -29,7 +29,6 @@ static bool make_input(unsigned code, struct decide_input *in)
     in->order = take(&code, ORDER_COUNT);
     in->sequencer = take(&code, SEQUENCER_STATE_COUNT);
     in->step = steps[take(&code, 5)];
-    in->has_started = take(&code, 2);
     in->may_command = take(&code, 2);
     in->way = take(&code, WAY_COUNT);
     in->permit = take(&code, DECIDE_PERMIT_COUNT);
@@ -58,8 +57,7 @@ static bool is_allowed(const struct decide_input *in, enum decide_action action)
         return commands && in->stop.until_ns <= NOW && in->step == WAIT_NONE && in->sequencer >= SEQUENCER_MAY_RUN &&
                (leads ? in->way != WAY_JOIN && in->permit != PERMIT_GIVEN : in->standing != STANDING_OUTSIDER);
     case DECIDE_TRANSFER:
-        return leads && in->give_way.is_due && in->step != WAIT_BLOCK_END && in->step != WAIT_HANDOVER &&
-               (in->step != WAIT_START || in->has_started);
+        return leads && in->give_way.is_due && in->step != WAIT_BLOCK_END && in->step != WAIT_HANDOVER;
     case DECIDE_PERMIT:
         return leads && in->step == WAIT_NONE && in->sequencer == SEQUENCER_RUNS && in->permit == PERMIT_EARNED;
     default:
