@@ -144,21 +144,7 @@ void node_take_self_record(struct node *n, const struct msg_self_record *record)
     n->commits.is_idle = !record->paused && !record->sequencing;
     n->commits.is_paused = record->paused != 0;
     n->is_stopped = record->reason == READY_STOPPED;
-    /* op-node has gone on from there. If it comes back, L1 may have changed, and its block must show that anew. */
-    if (block_id_equal(&n->self_head, &n->head_watch.rebuilt.parent) &&
-        record->unsafe_head.number > n->self_head.number)
-        n->head_watch.rebuilt = (struct rebuilt_block){0};
-    n->self_head = record->unsafe_head;
-    n->head_watch.went_back_ns = record->went_back_ns;
-    n->head_watch.rebuilt.is_repeated = record->went_back_again != 0;
-    /* Blocks that op-node derives from L1 are no sign of a sequencer. */
-    bool is_derived =
-        record->facts.node_l1.head.number != 0 && block_id_equal(&record->unsafe_head, &record->safe_head);
-    if (record->unsafe_head.number > n->self_high)
-        n->self_moved_ms = clock_mono_ms();
-    if (is_derived)
-        n->self_moved_ms = 0;
-    n->self_high = limit_longer(n->self_high, record->unsafe_head.number);
+    move_head_take_own_report(n, record, clock_mono_ms());
     driver_set_turn(n->driver, clock_mono_ms(), turn_of(record));
     driver_set_preferred(n->driver, find_preferred(n, record->priority, clock_mono_ms()));
     leader_view_take(n, &view);

@@ -80,6 +80,25 @@ static struct block_id find_unproven(const struct head_case *c, const struct hea
     return behind;
 }
 
+void move_head_take_own_report(struct node *n, const struct msg_self_record *record, uint64_t now_ms)
+{
+    /* op-node has gone on from there. If it comes back, L1 may have changed, and its block must show that anew. */
+    if (block_id_equal(&n->self_head, &n->head_watch.rebuilt.parent) &&
+        record->unsafe_head.number > n->self_head.number)
+        n->head_watch.rebuilt = (struct rebuilt_block){0};
+    n->self_head = record->unsafe_head;
+    n->head_watch.went_back_ns = record->went_back_ns;
+    n->head_watch.rebuilt.is_repeated = record->went_back_again != 0;
+    /* Blocks that op-node derives from L1 are no sign of a sequencer. */
+    bool is_derived =
+        record->facts.node_l1.head.number != 0 && block_id_equal(&record->unsafe_head, &record->safe_head);
+    if (record->unsafe_head.number > n->self_high)
+        n->self_moved_ms = now_ms;
+    if (is_derived)
+        n->self_moved_ms = 0;
+    n->self_high = limit_longer(n->self_high, record->unsafe_head.number);
+}
+
 void move_head_judge(struct node *n, const struct leader_view *v, uint64_t now_ms)
 {
     struct head_watch *w = &n->head_watch;

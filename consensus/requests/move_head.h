@@ -29,6 +29,8 @@ struct head_watch {
     struct msg_question question; /* the last one that was sent */
 };
 
+/* What this node's supervisor says of op-node. */
+void move_head_take_own_report(struct node *n, const struct msg_self_record *record, uint64_t now_ms);
 /* Judges, and does what follows. Call it several times a second. */
 void move_head_look(struct node *n, const struct leader_view *v, uint64_t now_ms);
 /* Only judges. Call it when the head has moved without a commit. */

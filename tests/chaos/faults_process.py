@@ -12,7 +12,7 @@ from campaign import Fault, WORKERS, child_of, cl, wall_ms
 
 SERVE_AGAIN_MS = 50
 HUNG_REPLACED_MS = {"consensus": 2500, "healthd": 1500, "rpcd": 1500}
-NO_DESCRIPTOR = "Too many open files"
+NO_DESCRIPTOR = "oo many open files"  # libc and libuv differ in the first letter
 TCP_ESTABLISHED = "01"  # in /proc/net/tcp
 STARTED_WITH = 5  # descriptors of a worker: three of a process, channel, configuration
 BOOT_MS = 1000  # until a node that was started can vote

@@ -511,6 +511,32 @@ static void healthd_is_asked_when_there_is_news(void **state)
     assert_int_equal(played.question.first_origin, 1001 - ORIGINS_ASKED_MAX);
 }
 
+static void a_block_from_an_earlier_reorg_does_not_speak_against_the_next(void **state)
+{
+    const struct rebuilt_block block = {.parent = make_block(111, 1), .origin = make_l1_block(28, 1)};
+    (void)state;
+    SELF->facts.node_l1 = make_blind_view(L1_HEAD, 2);
+    member_goes_back(SELF, 111);
+    take_view();
+    move_head_on_refused(&node, &view, &block, 1000);
+    assert_int_equal(node.head_watch.placement, PLACED_ON_CHAIN);
+    move_head_take_own_report(&node, &(struct msg_self_record){.unsafe_head = make_block(112, 1)}, played.start_ms);
+    assert_int_equal(look(0), 0); /* it has gone back again */
+    assert_int_equal(node.head_watch.placement, PLACED_IN_DOUBT);
+}
+
+static void a_derived_head_need_not_stand_still(void **state)
+{
+    struct msg_self_record own = {.unsafe_head = make_block(125, 1), .facts.node_l1.head.number = L1_HEAD};
+    (void)state;
+    go_on_without_consensus();
+    move_head_take_own_report(&node, &own, played.start_ms + 20000);
+    assert_int_equal(look(20000), 0);
+    own.safe_head = own.unsafe_head;
+    move_head_take_own_report(&node, &own, played.start_ms + 20000);
+    assert_int_equal(look(20000), 1);
+}
+
 #define T(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
 
 int main(void)
@@ -537,6 +563,8 @@ int main(void)
         T(a_lagging_op_node_is_named_only_if_nobody_confirms_the_heads_origin),
         T(an_op_node_that_went_back_is_named_although_another_confirms),
         T(an_operator_is_told_after_a_minute_that_one_derives_blocks_that_l1_lost),
+        T(a_block_from_an_earlier_reorg_does_not_speak_against_the_next),
+        T(a_derived_head_need_not_stand_still),
         T(with_a_proof_no_operator_is_needed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

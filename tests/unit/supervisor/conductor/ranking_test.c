@@ -79,7 +79,7 @@ static void test_failed_checks(void **state)
         {FAILS(PEERS), FAILS(PEERS) | FAILS(EL_PEERS), GROUND_BIT(GROUND_CHECKS)},
         {FAILS(PEERS), FAILS(EL_PEERS), 0},
         {0, FAILS(UNSAFE_LAG), 0}, /* only is_behind says whose fault that is */
-        {0, FAILS(SAFE_LAG), GROUND_BIT(GROUND_L1)},
+        {0, FAILS(SAFE_LAG), 0},   /* they have the same safe head */
         {FAILS(BOOST_PARTIAL), FAILS(BOOST_UNHEALTHY), GROUND_BIT(GROUND_BUILDER)},
         {FAILS(BOOST_UNHEALTHY), FAILS(BOOST_UNREACHABLE), 0},
     };
@@ -92,6 +92,30 @@ static void test_failed_checks(void **state)
         if (outranks(&a, &b) != rows[i].grounds || outranks(&b, &a) != 0)
             fail_msg("row %zu", i);
     }
+}
+
+static void test_an_old_safe_head_counts_if_it_is_lower(void **state)
+{
+    struct msg_self_record *newer = &page.servers[0].record, lower = fit;
+    (void)state;
+    reset();
+    newer->safe_head.number = lower.safe_head.number + 1;
+    assert_int_equal(outranks(newer, &lower), 0);
+    lower.fitness.failing = FAILS(SAFE_LAG);
+    assert_int_equal(outranks(newer, &lower), GROUND_BIT(GROUND_L1));
+}
+
+/* The last leader may have died a moment ago. */
+static void test_no_heir_that_does_not_follow(void **state)
+{
+    struct rank rank;
+    (void)state;
+    reset();
+    const struct rank_scale scale = rank_scale_of(&page, true, &pace);
+    const struct rank_filter filter = {.self_id = "a"};
+    assert_string_equal(rank_find_best(&scale, &filter, &rank)->id, "b");
+    page.servers[1].is_absent = 1;
+    assert_string_equal(rank_find_best(&scale, &filter, &rank)->id, "c");
 }
 
 /* It says nothing of L1, which must not count as a flaw. */
@@ -209,6 +233,8 @@ int main(void)
         cmocka_unit_test(test_every_pair_of_flaws),
         cmocka_unit_test(test_ability_comes_first_and_flaws_count_only_among_the_able),
         cmocka_unit_test(test_failed_checks),
+        cmocka_unit_test(test_an_old_safe_head_counts_if_it_is_lower),
+        cmocka_unit_test(test_no_heir_that_does_not_follow),
         cmocka_unit_test(test_an_earlier_release),
         cmocka_unit_test(test_who_is_never_chosen),
         cmocka_unit_test(test_the_choice_among_equals),
