@@ -34,9 +34,14 @@ void news_learn(struct conductor *c, enum sequencer_news news)
 void news_take_health(struct conductor *c, const struct msg_health *h)
 {
     struct facts *f = &c->facts;
+    bool was_disproved = f->safe_lag.is_disproved;
     const struct op_node_news news = facts_take_health(f, h);
     if (!news.is_taken)
         return;
+    if (f->safe_lag.is_disproved && !was_disproved)
+        LOG_WARN("op-node builds blocks beyond --sequencer.max-safe-lag, so the conductor ignores that flag. Give both "
+                 "the same value",
+                 LOG_U("limit", f->opts->max_safe_lag));
     if (news.has_verdict && !f->node.is_healthy) /* at every check, because alerts count these lines */
         LOG_ERROR("Sequencer is unhealthy", LOG_S("server", f->opts->server_id), LOG_S("err", f->node.health.text));
     if (c->sequencer.step != WORK_START) /* then only its own result counts: this check may have been made before it */

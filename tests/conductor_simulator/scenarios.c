@@ -182,6 +182,7 @@ static bool make_useless(struct world *w, struct host *leader, struct host *able
     case 3:
         leader->sup.frozen_until_ms = NEVER;
         opnode_stop_by_hand(&leader->opnode);
+        truth_note_accident(w); /* these are two faults */
         return true;
     default:
         return w->host_count == 3 && leave_it_to_a_paused_one(w, leader, able);

@@ -79,13 +79,8 @@ def cluster_without_a_head_beside_a_live_chain(s):
     """All conductors of a running chain get empty disks, and the first leader's op-node is behind. No block is built on
     its old head."""
     s.wait_moving(12)
-    lagging, lead = s.c.nodes[0], s.c.wait_sequencer()
-    for n in s.c.nodes:
-        n.call("conductor_pause")
-        s.wait_seen(n, "paused")
-    lead.node_call("admin_stopSequencer")  # else only the disks would have the last block
-    cl.wait_for(lambda: len({s.el_head(n) for n in s.c.nodes}) == 1, 10, "the last block to arrive everywhere")
-    s.c.stop()
+    lagging = s.c.nodes[0]
+    s.stop_on_one_head()
     for n in s.c.nodes:
         empty_disk(n)
     s.node_sim[0] = ["--lose-blocks=5", "--sim=no_sync=1", "--sim=gossip_drop_in=100"]

@@ -228,6 +228,16 @@ class Scene:
         target = self.chain_head() + blocks
         cl.wait_for(lambda: self.chain_head() >= target, timeout, f"{blocks} more blocks (height {target})")
 
+    def stop_on_one_head(self):
+        """Stops all nodes, so that no block is on the conductors' disks only."""
+        lead = self.c.wait_sequencer()
+        for n in self.c.nodes:
+            n.call("conductor_pause")
+            self.wait_seen(n, "paused")
+        lead.node_call("admin_stopSequencer")
+        cl.wait_for(lambda: len({self.el_head(n) for n in self.c.nodes}) == 1, 10, "the last block to arrive everywhere")
+        self.c.stop()
+
     def sequencing_nodes(self):
         found = []
         for n in self.c.nodes:

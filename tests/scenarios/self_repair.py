@@ -158,7 +158,7 @@ def old_disks_of_another_cluster(s):
     old cluster. They are the majority and go on. The third keeps its log, and joins them when an operator has emptied it."""
     s.c.sim_extra.append("--sim=safe_after_blocks=10000")
     begin(s)
-    s.c.stop()
+    s.stop_on_one_head()
     for n in s.c.nodes:
         n.raft_dir.rename(n.dir / "old")
     start(s, *s.c.nodes)

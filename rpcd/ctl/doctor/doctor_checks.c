@@ -179,7 +179,8 @@ static void judge_flashblocks(struct doctor_report *r, const cJSON *status)
     enum doctor_severity severity = DOCTOR_OK;
     if (!cJSON_IsObject(relay) || strcmp(state, "down") == 0) /* judge_processes reports that */
         return;
-    if (strcmp(state, "no_source") == 0 || strcmp(state, "silent") == 0)
+    bool is_due = strcmp(field_text(status, "waits_for"), "safe_head") != 0;
+    if (strcmp(state, "no_source") == 0 || (strcmp(state, "silent") == 0 && is_due))
         severity = field_is(status, "sequencer_active") ? DOCTOR_ERROR : DOCTOR_WARNING;
     doctor_add(r, severity, "flashblocks",
                "check that rollup-boost and the builder run, and that --rollupboost.ws-url is right. If this node "

@@ -161,6 +161,19 @@ static unsigned find_grounds(const struct situation *s, enum ability *ret_abilit
     return find_heir(s, &scale, false, &best) != NULL ? rank_outranks(&best, &own) : 0;
 }
 
+/* Whether this leader's op-node stands at its limit on the safe lag, and no other able voter's would build. */
+static bool all_hold_back(const struct facts *f)
+{
+    if (f->node.sequencer != SEQUENCER_RUNS || !facts_is_at_safe_lag(f))
+        return false;
+    const struct rank_scale scale = fitness_scale(f);
+    for (const struct page_server *s = NULL; (s = cluster_next_other(&f->cluster, s)) != NULL;)
+        if (rank_is_candidate(s) && rank_of(&s->record, &scale).ability > ABILITY_MAYBE &&
+            s->record.safe_head.number >= scale.safe_needed)
+            return false;
+    return true;
+}
+
 struct tenure_look decide_look(const struct situation *s)
 {
     const struct facts *f = s->facts;
@@ -169,10 +182,14 @@ struct tenure_look decide_look(const struct situation *s)
     /* A cluster is being formed beside a sequencer that does not commit to it yet. */
     bool is_moving_in =
         facts_head(f) == NULL && f->now_ns < f->node.moved_ns + PACE_ANSWER_MS * MS_NS + facts_late_ns(f);
+    /* The batch that ends a stall of all may reach another voter first. */
+    bool is_held_back = all_hold_back(f);
+    bool awaits_batch = sequences && facts_is_at_safe_lag(f) && f->now_ns < s->tenure->batch_due_ns;
     enum ability ability;
     unsigned grounds = find_grounds(s, &ability);
     return (struct tenure_look){
-        .is_excused = is_fenced || (sequences && (facts_is_at_safe_lag(f) || is_moving_in)),
+        .is_excused = is_fenced || is_held_back || awaits_batch || (sequences && is_moving_in),
+        .is_held_back = is_held_back,
         .needs_time = fitness_needs_time(s),
         .sequences = sequences,
         .has_succeeded = f->progress.in_a_row == LIMIT_BLOCKS_IN_A_ROW && f->progress.age_s == 0 &&
@@ -193,6 +210,7 @@ static struct wait find_kept(const struct situation *s)
         {WAIT_BLOCK, k->last.asked != 0 ? limit_shorter(started_ns, s->tenure->has_started ? late_ns : started_ns) : 0},
         {WAIT_HEALTH_CHECK, facts_is_left_alone(f) ? 0 : first_check_ns(f)},
         {WAIT_EVIDENCE, course_of(f).reason == READY_COMPARING ? late_ns : 0},
+        {WAIT_SAFE_HEAD, all_hold_back(f) ? DECIDE_NEVER : 0}, /* each start would build one more block */
         /* Another leader would build on the old head, beside blocks that a majority may have. */
         {WAIT_ADOPTION, may_be_adopted(f) && !facts_is_left_alone(f) ? fitness_tried_ns(s) : 0},
     };

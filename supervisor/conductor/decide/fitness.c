@@ -92,8 +92,9 @@ static enum ability find_ability(const struct situation *s)
         return ABILITY_TRIED;
     if (is_late)
         return ABILITY_MAYBE;
-    /* Now that it leads, it has a new try. But one who has not failed may still go first. */
-    return s->tenure->has_started ? looks : (enum ability)limit_longer(shown, ABILITY_MAYBE);
+    /* Now that it leads, it has a new try. But if its last try has failed, another may still go first. */
+    return s->tenure->has_started || shown == ABILITY_DOUBTED ? looks
+                                                              : (enum ability)limit_longer(shown, ABILITY_MAYBE);
 }
 
 struct fitness fitness_of_node(const struct situation *s)
@@ -119,7 +120,9 @@ struct fitness fitness_of_node(const struct situation *s)
 struct rank_scale fitness_scale(const struct facts *f)
 {
     const struct pace pace = facts_pace(f);
-    return rank_scale_of(&f->cluster.view, cluster_is_led_here(&f->cluster), &pace);
+    struct rank_scale scale = rank_scale_of(&f->cluster.view, cluster_is_led_here(&f->cluster), &pace);
+    scale.safe_needed = facts_safe_needed(f);
+    return scale;
 }
 
 static struct rank rank_with(const struct facts *f, const struct fitness *fitness, const struct rank_scale *scale)
@@ -135,7 +138,9 @@ static struct rank rank_with(const struct facts *f, const struct fitness *fitnes
 struct rank fitness_rank(const struct situation *s, const struct rank_scale *scale)
 {
     const struct fitness own = fitness_of_node(s);
-    return rank_with(s->facts, &own, scale);
+    struct rank_scale lenient = *scale;
+    lenient.safe_needed = 0; /* the next batch may come in time. Else it is late */
+    return rank_with(s->facts, &own, &lenient);
 }
 
 void fitness_report(const struct situation *s, struct msg_self_record *record)
@@ -146,7 +151,9 @@ void fitness_report(const struct situation *s, struct msg_self_record *record)
     const struct rank_filter others = {.self_id = f->cluster.self_id, .other_id = f->cluster.leader_id};
     struct rank best;
     record->fitness = fitness_of_node(s);
-    if (facts_is_left_alone(f) || f->orders.is_shutting_down || record->reason == READY_RIVAL)
+    /* An operator may want to stop op-node after this handover, so leadership must not come back at once. */
+    bool is_sent_away = s->doing.step == WAIT_HANDOVER && !s->tenure->gives_way;
+    if (facts_is_left_alone(f) || f->orders.is_shutting_down || record->reason == READY_RIVAL || is_sent_away)
         record->fitness.ability = ABILITY_NONE;
     const struct rank own = rank_with(f, &record->fitness, &scale);
     record->goes_later = own.ability <= ABILITY_MAYBE ||

@@ -20,7 +20,6 @@ static const char *explain(const struct give_way_input *in)
         [ABILITY_NONE] = "it cannot sequence, and another voter may",
         [ABILITY_TRIED] = "it commits no blocks, and another voter may",
         [ABILITY_MAYBE] = "it cannot build now, and another voter can",
-        [ABILITY_DOUBTED] = "it had to give way a short time ago, and another voter did not",
         [ABILITY_SHAKY] = "it may not go on building, and another voter can",
     };
     static const char *const by_ground[GROUND_COUNT] = {
@@ -37,6 +36,8 @@ static const char *explain(const struct give_way_input *in)
 struct give_way give_way_judge(const struct give_way_input *in)
 {
     bool is_urgent = in->ability <= ABILITY_MAYBE || in->is_lost;
+    /* One slow write says little. */
+    bool passes_on = in->is_about_to_start && in->grounds != GROUND_BIT(GROUND_DISK);
     if (in->grounds == 0)
         return (struct give_way){.why = ""};
     /* Each failed transfer stops the sequencer for a moment. A leader that builds can afford to try less often. */
@@ -45,7 +46,7 @@ struct give_way give_way_judge(const struct give_way_input *in)
     const struct wait waits[] = {
         in->kept,
         {WAIT_RETRY, in->transfers > 0 ? in->transfer_ns + pause_ms * MS_NS : 0},
-        {WAIT_LASTING_FAULT, is_urgent || in->is_about_to_start ? 0 : find_settled_ns(in)},
+        {WAIT_LASTING_FAULT, is_urgent || passes_on ? 0 : find_settled_ns(in)},
     };
     for (size_t i = 0; i < sizeof waits / sizeof waits[0]; i++)
         if (in->now_ns < waits[i].until_ns)

@@ -24,10 +24,10 @@ static struct fitness guess_fitness(const struct msg_self_record *r)
 }
 
 /* The report of the last leader is still fresh when it has just died. */
-static bool is_heard_voter(const struct page_server *s)
+bool rank_is_candidate(const struct page_server *s)
 {
-    return s->suffrage == SUFFRAGE_VOTER && !s->is_absent && s->contact_age_ms <= RECORD_MAX_AGE_MS &&
-           s->record_age_ms <= RECORD_MAX_AGE_MS;
+    return s->suffrage == SUFFRAGE_VOTER && !s->is_absent && !s->record.paused &&
+           s->contact_age_ms <= RECORD_MAX_AGE_MS && s->record_age_ms <= RECORD_MAX_AGE_MS;
 }
 
 static const struct page_server *end_of_servers(const struct page_consensus *page)
@@ -40,7 +40,7 @@ struct rank_scale rank_scale_of(const struct page_consensus *page, bool leads, c
     struct rank_scale scale = {
         .page = page, .knows_head = leads && page->head_valid, .disk_max_ms = limit_disk_ms(pace)};
     for (const struct page_server *s = page->servers; s < end_of_servers(page); s++)
-        if (is_heard_voter(s) && s->record.fitness.ability > ABILITY_NONE) {
+        if (rank_is_candidate(s) && s->record.fitness.ability > ABILITY_NONE) {
             scale.l1_timestamp = limit_longer(scale.l1_timestamp, s->record.fitness.l1_timestamp);
             scale.safe_number = limit_longer(scale.safe_number, s->record.safe_head.number);
         }
@@ -70,6 +70,9 @@ struct rank rank_of(const struct msg_self_record *record, const struct rank_scal
         (f.failing & HEALTH_BIT(HEALTH_SAFE_LAG)) != 0 && record->safe_head.number < scale->safe_number;
     r.is_astray = r.is_ahead || record->reason == READY_OTHER_BRANCH;
     if (r.is_astray && r.ability > ABILITY_MAYBE && r.ability != ABILITY_SHAKY)
+        r.ability = ABILITY_MAYBE;
+    bool is_held_back = record->safe_head.number < scale->safe_needed && scale->safe_number >= scale->safe_needed;
+    if (is_held_back && r.ability > ABILITY_MAYBE)
         r.ability = ABILITY_MAYBE;
     r.flaws[GROUND_ABILITY] = ABILITY_FULL - r.ability;
     r.flaws[GROUND_CHECKS] = (unsigned)__builtin_popcount(f.failing & ~HEALTH_BITS_OF_PROGRESS);
@@ -139,7 +142,7 @@ const struct page_server *rank_find_best(const struct rank_scale *scale, const s
     const struct page_consensus *page = scale->page;
     struct candidate best = {0};
     for (const struct page_server *s = page->servers; s < end_of_servers(page); s++) {
-        if (!is_heard_voter(s) || s->record.paused || strcmp(s->id, filter->self_id) == 0 ||
+        if (!rank_is_candidate(s) || strcmp(s->id, filter->self_id) == 0 ||
             (filter->other_id != NULL && strcmp(s->id, filter->other_id) == 0))
             continue;
         const struct candidate c = {s, rank_of(&s->record, scale), (filter->failed_places >> (s - page->servers)) & 1};

@@ -41,8 +41,11 @@ struct rank_scale {
     uint64_t l1_timestamp; /* the newest of any voter */
     uint64_t safe_number;  /* likewise */
     uint64_t disk_max_ms;
+    uint64_t safe_needed; /* an op-node with a lower safe head builds nothing (safe_lag.h) */
 };
 
+/* Whether it is a voter that is heard, and not paused. */
+bool rank_is_candidate(const struct page_server *s);
 struct rank_scale rank_scale_of(const struct page_consensus *page, bool leads, const struct pace *pace);
 struct rank rank_of(const struct msg_self_record *record, const struct rank_scale *scale);
 /* The grounds on which `a` is better, as bits. 0: it is no better on the whole. Flaws count only between nodes that are

@@ -27,6 +27,8 @@ void tenure_take_look(struct tenure *t, const struct tenure_look *look, uint64_t
     if (look->needs_time)
         t->needed_ns = now_ns;
     t->has_started |= look->sequences;
+    if (look->is_held_back)
+        t->batch_due_ns = now_ns + LIMIT_TRY_MS * MS_NS;
     t->tried_as = look->tried_as;
     if (look->has_succeeded)
         t->failures = 0;

@@ -14,6 +14,7 @@ struct tenure {
     uint64_t allowed_ns;                 /* no block is due before this time */
     uint64_t needed_ns;                  /* when it last had a known reason to need time */
     uint64_t fed_ns;                     /* when op-node last took some of many blocks that it lacks */
+    uint64_t batch_due_ns;               /* until when a batch that ends a stall of all may be on its way to op-node */
     bool has_started;                    /* its sequencer has run */
     bool gives_way;                      /* it has decided to hand over */
     enum ability tried_as;               /* it is late now, and looks that able. ABILITY_NONE: it is not late */
@@ -30,7 +31,8 @@ struct tenure {
 
 /* What a leader has found in one look at itself and the others. */
 struct tenure_look {
-    bool is_excused; /* no block can be expected of it now, for a reason that another leader would have, too */
+    bool is_excused;   /* no block can be expected of it now, for a reason that another leader would have, too */
+    bool is_held_back; /* as all others are, by the limit on the safe lag */
     bool needs_time;
     bool sequences;
     bool has_succeeded; /* it has committed a row of blocks, and they are not old */

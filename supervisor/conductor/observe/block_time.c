@@ -1,5 +1,7 @@
 #include "supervisor/conductor/observe/block_time.h"
 
+#include "shared/base/time_limits.h"
+
 #include <stdbool.h>
 
 /* Timestamps have whole seconds, so the mean of more blocks is better. But a chain may change its block time. */
@@ -13,9 +15,9 @@ void block_time_take_head(struct block_time *t, uint64_t number, uint64_t timest
         return;
     bool goes_on = t->from_number != 0 && number >= t->from_number && seconds < SECONDS_MAX;
     if (goes_on && blocks > 0 && seconds > 0 && (blocks >= t->blocks || blocks >= MEAN_OF_BLOCKS)) {
-        /* Several blocks share a second. Half a second more keeps the result above three quarters of the truth. */
-        uint64_t ms = seconds * 1000 + (seconds < blocks ? 500 : 0);
-        t->ms = (ms + blocks - 1) / blocks;
+        /* Several blocks share a second. Then it is a whole number of them, and the result is above half the truth. */
+        t->ms = seconds < blocks ? 1000 / limit_shorter((blocks + seconds / 2) / seconds, 1000)
+                                 : (seconds * 1000 + blocks - 1) / blocks;
         t->blocks = blocks;
     }
     if (!goes_on || blocks >= MEAN_OF_BLOCKS) {

@@ -45,6 +45,8 @@ struct op_node_news facts_take_health(struct facts *f, const struct msg_health *
     bool is_old = op_node_fails(&f->node, HEALTH_UNSAFE_LAG) && facts_is_building(f) && now_s > h->unsafe_timestamp;
     if (news.has_verdict)
         progress_take_age(&f->progress, is_old ? now_s - h->unsafe_timestamp : 0, f->now_ns);
+    if (news.is_taken)
+        safe_lag_take_health(&f->safe_lag, f->opts->max_safe_lag, h);
     if (news.has_left_blocks)
         place_note_back(&f->place, h, f->now_ns);
     return news;
@@ -121,11 +123,15 @@ bool facts_can_catch_up(const struct facts *f)
     return count_lacking(f) <= f->cluster.view.kept_count || facts_is_near(f);
 }
 
+uint64_t facts_safe_needed(const struct facts *f)
+{
+    return facts_head(f) != NULL ? safe_lag_needed(&f->safe_lag, f->opts->max_safe_lag, facts_head(f)->number) : 0;
+}
+
 bool facts_is_at_safe_lag(const struct facts *f)
 {
-    const struct block_id *safe = &f->node.health.safe_head, *head = facts_head(f);
-    return f->opts->max_safe_lag != 0 && head != NULL && hash_is_known(safe->hash) && head->number >= safe->number &&
-           head->number - safe->number >= f->opts->max_safe_lag;
+    const struct block_id *safe = &f->node.health.safe_head;
+    return hash_is_known(safe->hash) && safe->number < facts_safe_needed(f);
 }
 
 struct ownership facts_ownership(const struct facts *f)

@@ -10,6 +10,7 @@
 #include "supervisor/conductor/observe/op_node_place.h"
 #include "supervisor/conductor/observe/progress.h"
 #include "supervisor/conductor/observe/rpcd_health.h"
+#include "supervisor/conductor/observe/safe_lag.h"
 #include "supervisor/config/options.h"
 
 enum pause {
@@ -34,6 +35,7 @@ struct facts {
     struct known_cluster cluster;
     struct progress progress;
     struct op_node node;
+    struct safe_lag safe_lag;
     struct place place;
     struct rpcd_life rpcd;
     struct clock_check clock;
@@ -66,7 +68,9 @@ bool facts_is_ahead(const struct facts *f);
 bool facts_can_catch_up(const struct facts *f);
 /* … and whether they are few enough to take over at once. */
 bool facts_is_near(const struct facts *f);
-/* Whether op-node builds nothing on purpose: see --sequencer.max-safe-lag. */
+/* With a lower safe head, an op-node builds nothing on purpose (safe_lag.h) … */
+uint64_t facts_safe_needed(const struct facts *f);
+/* … and whether this node's has one. */
 bool facts_is_at_safe_lag(const struct facts *f);
 struct ownership facts_ownership(const struct facts *f);
 /* Whether healthd is up, and op-node is this node's to command. */

@@ -6,6 +6,13 @@
 
 /* ---- the last block ---- */
 
+/* A new leader's first block has flashblocks, too. */
+static bool is_in_block(const struct facts *f)
+{
+    return facts_is_building(f) || (f->node.sequencer == SEQUENCER_RUNS && cluster_is_led_here(&f->cluster) &&
+                                    facts_head(f) != NULL && f->now_ns < f->cluster.since_ns + facts_late_ns(f));
+}
+
 void sequencer_hand_over(struct sequencer *q, const struct handover *handover)
 {
     struct handover *running = &q->work.handover;
@@ -16,7 +23,7 @@ void sequencer_hand_over(struct sequencer *q, const struct handover *handover)
         return;
     }
     sequencer_on_event(q, EVENT_CANCEL);
-    bool is_planned = !handover->is_urgent && facts_is_building(q->facts);
+    bool is_planned = !handover->is_urgent && is_in_block(q->facts);
     work_begin(q, is_planned ? EVENT_WANT_PLANNED : EVENT_WANT_HANDOVER, &(struct work){.handover = *handover});
 }
 
@@ -162,7 +169,7 @@ bool handover_on_time(struct sequencer *q)
 {
     const struct facts *f = q->facts;
     bool is_over = f->now_ns >= q->work.deadline_ns;
-    if (q->step == WORK_LAST_BLOCK && (is_over || !facts_is_building(f))) {
+    if (q->step == WORK_LAST_BLOCK && (is_over || !is_in_block(f))) {
         q->work.handover.is_urgent = true;
     } else if (q->step == WORK_SUCCESSOR && has_successor(&f->cluster)) {
         work_report(q, OUTCOME_SUCCESSOR, NULL, NULL);

@@ -384,3 +384,13 @@ void fake_become_sequencing_leader(struct fake_node *f)
     assert_int_equal(f->page.leader, 1);
     f->sent_count = 0;
 }
+
+void fake_end_block(struct fake_node *f)
+{
+    const struct fake_sent s = fake_take(f, MSG_LAST_BLOCK);
+    assert_true(s.body.last_block.is_wanted);
+    fake_expect_none(f, MSG_NODE_CMD);
+    fake_expect_none(f, MSG_TRANSFER);
+    fake_set_head(f, f->consensus.head.number + 1);
+    fake_say(f, MSG_LAST_BLOCK_DONE, &s.body.last_block);
+}

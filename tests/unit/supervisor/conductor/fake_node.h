@@ -102,5 +102,7 @@ void fake_admin(struct fake_node *f, uint64_t request_id, enum admin_verb verb, 
 
 /* Makes the node leader in term 1, with a running sequencer that has its permit. Checks every step. */
 void fake_become_sequencing_leader(struct fake_node *f);
+/* Expects a planned handover to ask for the last block, and commits that. */
+void fake_end_block(struct fake_node *f);
 
 #endif

@@ -75,12 +75,7 @@ struct fake_sent expect_command(enum node_verb verb)
 
 void end_block(void)
 {
-    const struct fake_sent s = fake_take(f, MSG_LAST_BLOCK);
-    assert_true(s.body.last_block.is_wanted);
-    fake_expect_none(f, MSG_NODE_CMD);
-    fake_expect_none(f, MSG_TRANSFER);
-    fake_set_head(f, f->consensus.head.number + 1);
-    fake_say(f, MSG_LAST_BLOCK_DONE, &s.body.last_block);
+    fake_end_block(f);
 }
 
 struct fake_sent stop_for_transfer(void)

@@ -121,12 +121,64 @@ static void test_after_a_failed_transfer_the_next_voter_is_asked(void **state)
     assert_string_equal(fake_take(f, MSG_TRANSFER).body.transfer.target_id, "c");
 }
 
+static void reach_the_limit(void)
+{
+    f->opts.max_safe_lag = 10;
+    f->consensus.servers[1].record.safe_head = f->more.safe_head = fake_block(3);
+    other()->failing = FAILS(SAFE_LAG);
+}
+
+static void test_a_leader_that_is_alone_at_the_limit_gives_way(void **state)
+{
+    (void)state;
+    reach_the_limit();
+    f->consensus.servers[1].record.safe_head = fake_block(12);
+    other()->failing = 0;
+    stay(LATE_MS, 13, NODE_YES);
+    expect_stepping_down();
+}
+
+static void test_at_the_limit_neither_a_flaw_nor_an_earlier_batch_moves_leadership(void **state)
+{
+    (void)state;
+    reach_the_limit();
+    f->more.failing = FAILS(PEERS);
+    stay(20000, 13, NODE_YES);
+    expect_staying(WAIT_SAFE_HEAD);
+    f->more.failing = 0;
+    stay(1000, 13, NODE_YES);
+    f->consensus.servers[1].record.safe_head = fake_block(12);
+    other()->failing = 0;
+    stay(12000, 13, NODE_YES);
+    expect_staying(WAIT_SAFE_HEAD);
+    stay(LATE_MS, 13, NODE_YES); /* it does not get that batch */
+    expect_stepping_down();
+}
+
+static void test_a_voter_at_the_limit_is_no_better_than_a_leader_that_builds(void **state)
+{
+    (void)state;
+    reach_the_limit();
+    f->consensus.servers[0].record.safe_head = f->more.safe_head = fake_block(13);
+    f->consensus.servers[0].record.fitness.ability = ABILITY_FULL;
+    f->more.failing = FAILS(PEERS);
+    build_blocks(8, 1000);
+    expect_staying(WAIT_NONE);
+}
+
+static void test_a_limit_that_op_node_does_not_keep_excuses_nothing(void **state)
+{
+    (void)state;
+    reach_the_limit();
+    build_blocks(6, 1000);
+    fake_run_ms(f, LATE_MS);
+    expect_stepping_down();
+}
+
 static void test_the_limit_on_the_safe_lag_holds(void **state)
 {
     (void)state;
-    f->opts.max_safe_lag = 10;
-    f->more.safe_head = fake_block(3);
-    other()->failing = FAILS(SAFE_LAG);
+    reach_the_limit();
     stay(60000, 13, NODE_YES);
     expect_staying(WAIT_SAFE_HEAD);
     f->more.safe_head = fake_block(4); /* now blocks are due again */
@@ -234,6 +286,10 @@ int main(void)
         TL(test_a_witness_hands_over_at_once),
         TL(test_after_a_failed_transfer_the_next_voter_is_asked),
         TL(test_the_limit_on_the_safe_lag_holds),
+        TL(test_a_leader_that_is_alone_at_the_limit_gives_way),
+        TL(test_at_the_limit_neither_a_flaw_nor_an_earlier_batch_moves_leadership),
+        TL(test_a_voter_at_the_limit_is_no_better_than_a_leader_that_builds),
+        TL(test_a_limit_that_op_node_does_not_keep_excuses_nothing),
         TL(test_a_leader_that_catches_up_stays_and_one_that_falls_behind_goes),
         TL(test_a_flaw_that_flickers_hides_none_that_lasts),
         TL(test_a_blind_leader_goes),

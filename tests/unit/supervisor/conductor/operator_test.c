@@ -16,6 +16,7 @@ static void test_failed_transfer_resumes_here(void **state)
     (void)state;
     lead_beside(READY_OK);
     fake_admin(f, 9, ADMIN_TRANSFER_TO, "b");
+    end_block();
     struct fake_sent s = fake_take(f, MSG_NODE_CMD);
     assert_int_equal(s.body.node_cmd.verb, NODE_CMD_STOP);
     fake_expect_none(f, MSG_ADMIN_RESULT);
@@ -65,6 +66,7 @@ static void test_stop_that_hangs_does_not_hold_a_transfer_up(void **state)
     (void)state;
     lead_beside(READY_OK);
     fake_admin(f, 9, ADMIN_TRANSFER, "");
+    end_block();
     (void)fake_take(f, MSG_NODE_CMD);
     fake_run_ms(f, 4000);
     struct fake_sent s = fake_take(f, MSG_TRANSFER);
@@ -80,6 +82,7 @@ static void test_op_node_found_silent_while_it_is_stopped(void **state)
     (void)state;
     lead_beside(READY_OK);
     fake_admin(f, 9, ADMIN_TRANSFER, "");
+    end_block();
     assert_int_equal(fake_take(f, MSG_NODE_CMD).body.node_cmd.verb, NODE_CMD_STOP);
     fake_run_ms(f, 100);
     fake_expect_none(f, MSG_TRANSFER);
@@ -101,6 +104,7 @@ static void test_paused_does_nothing_by_itself(void **state)
     assert_int_equal(f->sent_count, 0);
     /* An operator's transfer works, but does not stop the sequencer. */
     fake_admin(f, 2, ADMIN_TRANSFER, "");
+    end_block();
     fake_expect_none(f, MSG_NODE_CMD);
     s = fake_take(f, MSG_TRANSFER);
     fake_transfer_result(f, s.request_id, 0);
@@ -199,6 +203,7 @@ static void test_shutdown_of_a_leader(void **state)
     (void)state;
     lead_beside(READY_OK);
     conductor_begin_shutdown(f->c, f->now_ns);
+    end_block();
     struct fake_sent s = fake_take(f, MSG_NODE_CMD);
     assert_int_equal(s.body.node_cmd.verb, NODE_CMD_STOP);
     fake_node_result(f, &s, NODE_OK, NODE_NO);
@@ -253,6 +258,7 @@ static void test_conductor_stop(void **state)
     fake_workers_up(f);
     fake_become_sequencing_leader(f);
     fake_admin(f, 7, ADMIN_STOP, "");
+    end_block();
     struct fake_sent s = fake_take(f, MSG_NODE_CMD);
     fake_expect_none(f, MSG_ADMIN_RESULT);
     fake_node_result(f, &s, NODE_OK, NODE_NO);
@@ -285,6 +291,7 @@ static void test_stopping_op_node_hands_over_first(void **state)
     (void)state;
     lead_beside(READY_OK);
     fake_admin(f, 3, ADMIN_NODE_RESTART, "");
+    end_block();
     assert_int_equal(f->node_restarts, 0);
     fake_node_result(f, (s = fake_take(f, MSG_NODE_CMD), &s), NODE_OK, NODE_NO);
     fake_transfer_result(f, fake_take(f, MSG_TRANSFER).request_id, 0);
@@ -334,12 +341,14 @@ static void get_leadership(uint32_t asked)
     fake_say(f, MSG_LEADERSHIP, &m);
 }
 
-static void test_held_down_it_passes_leadership_on(void **state)
+/* A doubt is for choosing an heir. It is no proof that another voter is better. */
+static void test_held_down_it_starts_when_it_is_elected(void **state)
 {
     (void)state;
     hand_over_and_recover();
     get_leadership(0);
-    assert_string_equal(fake_take(f, MSG_TRANSFER).body.transfer.target_id, "b");
+    (void)fake_take(f, MSG_EXPORT);
+    fake_expect_none(f, MSG_TRANSFER);
 }
 
 static void test_held_down_it_keeps_what_an_operator_gave(void **state)
@@ -575,7 +584,7 @@ int main(void)
         T(test_conductor_stop),
         TM(test_stopping_op_node_hands_over_first),
         T(test_other_requests),
-        T(test_held_down_it_passes_leadership_on),
+        T(test_held_down_it_starts_when_it_is_elected),
         T(test_held_down_it_keeps_what_an_operator_gave),
         T(test_fresh_bootstrap_waits_for_resume),
         T(test_a_refused_check_tells_nothing),

@@ -80,10 +80,10 @@ static void test_the_block_time(void **state)
             block_time_take_head(&t, 0, 5); /* the genesis block may be of any age */
             for (uint64_t n = first; n < 400; n += step) {
                 block_time_take_head(&t, n, 1000 + n * ms / 1000);
-                assert_in_range(t.ms, n == first ? 0 : ms, ms >= 1000 ? ms : ms * 3 / 2);
+                assert_in_range(t.ms, n == first ? 0 : ms, ms);
             }
             const uint64_t measured_ms = t.ms;
-            assert_in_range(measured_ms, ms, ms * 11 / 10);
+            assert_int_equal(measured_ms, ms);
             block_time_take_head(&t, 0, 0); /* a reset, and a rewind */
             block_time_take_head(&t, 50, 1000 + 50 * ms / 1000);
             assert_int_equal(t.ms, measured_ms);

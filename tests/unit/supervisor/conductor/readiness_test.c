@@ -269,6 +269,7 @@ static void test_names_without_an_end(void **state)
     memset(b->addr, 'b', sizeof b->addr);
     fake_publish(f);
     fake_admin(f, 1, ADMIN_TRANSFER, "");
+    end_block();
     const struct fake_sent s = stop_for_transfer();
     assert_int_equal(strnlen(s.body.transfer.target_id, SERVER_ID_SIZE), SERVER_ID_SIZE - 1);
     assert_int_equal(strnlen(s.body.transfer.target_addr, SERVER_ADDR_SIZE), SERVER_ADDR_SIZE - 1);

@@ -130,6 +130,7 @@ static void an_operators_transfer_is_told_from_request_to_result(void **state)
     const struct event_record *r = told(RECORDED_OPERATOR);
     assert_string_equal(r->subject, "transfer leadership");
     assert_string_equal(r->text, "b");
+    fake_end_block(&f);
     struct fake_sent s = fake_take(&f, MSG_NODE_CMD);
     fake_node_result(&f, &s, NODE_OK, NODE_NO);
     assert_int_equal(told(RECORDED_SEQ_STOP)->code, 0);
@@ -157,6 +158,7 @@ static void refusals_and_failed_transfers_are_told(void **state)
     assert_string_equal(told(RECORDED_OPERATOR)->text, "cannot transfer leadership to itself");
     fake_become_sequencing_leader(&f);
     fake_admin(&f, 2, ADMIN_TRANSFER, "");
+    fake_end_block(&f);
     struct fake_sent s = fake_take(&f, MSG_NODE_CMD);
     fake_node_result(&f, &s, NODE_UNREACHABLE, NODE_DONT_KNOW);
     assert_int_equal(told(RECORDED_SEQ_STOP)->code, NODE_UNREACHABLE);
@@ -258,6 +260,7 @@ static void a_shutdown_waits_for_the_other_and_tells_so(void **state)
     (void)state;
     fake_become_sequencing_leader(&f);
     conductor_begin_shutdown(f.c, f.now_ns);
+    fake_end_block(&f);
     struct fake_sent s = fake_take(&f, MSG_NODE_CMD);
     fake_node_result(&f, &s, NODE_OK, NODE_NO);
     s = fake_take(&f, MSG_TRANSFER);

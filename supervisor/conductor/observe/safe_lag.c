@@ -1,0 +1,28 @@
+#include "supervisor/conductor/observe/safe_lag.h"
+
+/* Each start builds one block beyond the limit, and the blocks that were brought before it may show late. */
+#define BEYOND_MAX 3
+
+static uint64_t count_lag(uint64_t head_number, const struct block_id *safe_head)
+{
+    return hash_is_known(safe_head->hash) && head_number > safe_head->number ? head_number - safe_head->number : 0;
+}
+
+void safe_lag_take_health(struct safe_lag *l, uint64_t limit, const struct msg_health *h)
+{
+    bool has_risen = h->unsafe_head.number > l->number;
+    l->number = h->unsafe_head.number;
+    if (limit == 0 || h->sequencer_active != NODE_YES || count_lag(l->number, &h->safe_head) <= limit)
+        l->beyond = 0;
+    else
+        l->beyond += has_risen;
+    if (l->beyond > BEYOND_MAX)
+        l->is_disproved = true;
+    else if (h->node_reachable == 0) /* it may come back with that flag */
+        l->is_disproved = false;
+}
+
+uint64_t safe_lag_needed(const struct safe_lag *l, uint64_t limit, uint64_t head_number)
+{
+    return limit != 0 && !l->is_disproved && head_number >= limit ? head_number - limit + 1 : 0;
+}
