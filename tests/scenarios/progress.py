@@ -90,6 +90,22 @@ def safe_lag_limit_by_a_flag(s):
     limit_holds(s)
 
 
+@scenario(block_time_ms=500, flags=SOON_OLD, sim=[LIMIT])
+def leader_alone_at_the_safe_lag_limit(s):
+    """Only the leader's safe head stands still. At the limit, another node takes over. That one stays although it has no
+    peers later, because the first one could not build."""
+    s.wait_moving(5)
+    stuck = s.c.wait_sequencer()
+    s.cost("only the leader gets no batches", lambda: s.switch(stuck, **NO_BATCHER),
+           lambda: s.c.wait_sequencer(30, not_this=stuck), 30)
+    assert s.costs[-1]["gap_ms"] <= cl.single_fault_gap_ms(s.c.block_time_ms)
+    time.sleep(HELD_DOWN_FIRST_S)
+    with s.no_handover():
+        for n in s.others(stuck):
+            s.switch(n, peers_connected=0)
+        s.quiet("the others lose their peers", 6, 1500)
+
+
 def head_age_ms(s):
     return wall_ms() - s.c.journal_events("acknowledged")[-1]["slot"]
 
