@@ -165,6 +165,12 @@ def render_kept(figures, about):
                         rest_table(figures)])
 
 
+def render_chain(figures, about):
+    rows = [row for row in verdicts(figures) if row[3] != "not measured"]
+    return "\n\n".join([title(about), table(("what", "measured", "budget", "", "lowest - highest"), rows),
+                        rest_table(figures)])
+
+
 def compare(figures, path):
     old = json.loads(pathlib.Path(path).read_text())["figures"]
     rows = []

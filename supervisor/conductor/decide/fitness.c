@@ -151,9 +151,11 @@ void fitness_report(const struct situation *s, struct msg_self_record *record)
     const struct rank_filter others = {.self_id = f->cluster.self_id, .other_id = f->cluster.leader_id};
     struct rank best;
     record->fitness = fitness_of_node(s);
-    /* An operator may want to stop op-node after this handover, so leadership must not come back at once. */
-    bool is_sent_away = s->doing.step == WAIT_HANDOVER && !s->tenure->gives_way;
-    if (facts_is_left_alone(f) || f->orders.is_shutting_down || record->reason == READY_RIVAL || is_sent_away)
+    /* Its heir must not hand back at once: this node will be doubted, or an operator may want to stop its op-node. */
+    if (s->doing.step == WAIT_HANDOVER)
+        record->fitness.ability =
+            (uint32_t)limit_shorter(record->fitness.ability, s->tenure->gives_way ? ABILITY_DOUBTED : ABILITY_NONE);
+    if (facts_is_left_alone(f) || f->orders.is_shutting_down || record->reason == READY_RIVAL)
         record->fitness.ability = ABILITY_NONE;
     const struct rank own = rank_with(f, &record->fitness, &scale);
     record->goes_later = own.ability <= ABILITY_MAYBE ||

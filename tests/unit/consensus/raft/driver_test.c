@@ -51,7 +51,7 @@ static void leads_commits_and_keeps_its_cadence(void **state)
     assert_true(driver_view(w->driver).leader_ready);
     w->sent_count = 0;
     for (unsigned i = 0; i < 5; i++) {
-        advance(w, ET / 6);
+        advance(w, ET / 4);
         acknowledge(w, 2, driver_view(w->driver).last_index);
     }
     assert_in_range(count_sent(w, WIRE_APPEND, 2), 4, 6);

@@ -321,7 +321,9 @@ static void hand_over_and_recover(void)
     f->more.failing = HEALTH_BIT(HEALTH_PEERS);
     build_blocks(3, 1000);
     end_block();
-    fake_transfer_result(f, stop_for_transfer().request_id, 0);
+    const struct fake_sent transfer = stop_for_transfer();
+    assert_int_equal(f->record.fitness.ability, ABILITY_DOUBTED); /* else the heir could hand back */
+    fake_transfer_result(f, transfer.request_id, 0);
     fake_leadership(f, 2, false, "b");
     fake_set_head(f, f->consensus.head.number + 1);
     fake_health(f, true, NODE_NO);
