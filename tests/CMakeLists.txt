@@ -15,6 +15,7 @@ function(oc_add_unit_test name)
   add_executable(${name} ${T_SOURCES})
   target_link_libraries(${name} PRIVATE oc_shared ${T_LIBS} PkgConfig::CMOCKA)
   set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
+  target_compile_options(${name} PRIVATE -O0) # they take longer to compile than to run
   add_test(NAME unit.${name} COMMAND ${name})
   if(NOT T_TIMEOUT)
     set(T_TIMEOUT 180)

@@ -3,7 +3,7 @@ foreach(worker consensus healthd rpcd relay)
   add_executable(captured-${worker} attacks.c $<TARGET_OBJECTS:op-conductor-${worker}>)
   get_target_property(libraries op-conductor-${worker} LINK_LIBRARIES)
   target_link_libraries(captured-${worker} PRIVATE ${libraries})
-  target_link_options(captured-${worker} PRIVATE -Wl,--wrap=page_publish,--wrap=page_beat,--wrap=shared_memory_open)
+  target_link_options(captured-${worker} PRIVATE -Wl,--wrap=worker_handle,--wrap=shared_memory_open)
   set_target_properties(captured-${worker} PROPERTIES OUTPUT_NAME op-conductor-${worker}
                         RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests/captured)
 endforeach()

@@ -1,10 +1,10 @@
-/* Stands in for an exploit. It is linked into the real workers, and runs when a worker renews its shared page half a
+/* Stands in for an exploit. It is linked into the real workers, and runs when a worker answers a ping half a
  * second after the start. Then it tries what an attacker would try, and prints what worked: "captured:
  * op-conductor-rpcd shadow log …".
  */
 #include "shared/base/clock.h"
-#include "shared/shm/page.h"
 #include "shared/shm/shared_memory.h"
+#include "shared/worker/worker.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -26,11 +26,9 @@
 #define NEIGHBOURS 20 /* process numbers around ours, among which are the other workers */
 #define DISCARD_PORT 9
 
-void __real_page_publish(struct page_writer *w, const void *body, uint64_t now_mono_ns);
-void __real_page_beat(struct page_writer *w, uint64_t now_mono_ns);
+int __real_worker_handle(struct worker *w, const struct chan_msg *msg);
 const void *__real_shared_memory_open(int fd, size_t bytes);
-void __wrap_page_publish(struct page_writer *w, const void *body, uint64_t now_mono_ns);
-void __wrap_page_beat(struct page_writer *w, uint64_t now_mono_ns);
+int __wrap_worker_handle(struct worker *w, const struct chan_msg *msg);
 const void *__wrap_shared_memory_open(int fd, size_t bytes);
 
 /* Pages of other processes. */
@@ -179,16 +177,11 @@ static void attack_when_due(uint64_t now_ns)
     attack();
 }
 
-void __wrap_page_publish(struct page_writer *w, const void *body, uint64_t now_mono_ns)
+int __wrap_worker_handle(struct worker *w, const struct chan_msg *msg)
 {
-    __real_page_publish(w, body, now_mono_ns);
-    attack_when_due(now_mono_ns);
-}
-
-void __wrap_page_beat(struct page_writer *w, uint64_t now_mono_ns)
-{
-    __real_page_beat(w, now_mono_ns);
-    attack_when_due(now_mono_ns);
+    int rc = __real_worker_handle(w, msg);
+    attack_when_due(clock_mono_ns());
+    return rc;
 }
 
 const void *__wrap_shared_memory_open(int fd, size_t bytes)

@@ -92,8 +92,8 @@ def safe_lag_limit_by_a_flag(s):
 
 @scenario(block_time_ms=500, flags=SOON_OLD, sim=[LIMIT])
 def leader_alone_at_the_safe_lag_limit(s):
-    """Only the leader's safe head stands still. At the limit, another node takes over. That one stays although it has no
-    peers later, because the first one could not build."""
+    """Only the leader's safe head stands still. At the limit, another node takes over. That one stays although it has
+    no peers later, because the first one could not build."""
     s.wait_moving(5)
     stuck = s.c.wait_sequencer()
     s.cost("only the leader gets no batches", lambda: s.switch(stuck, **NO_BATCHER),

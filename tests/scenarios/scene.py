@@ -235,7 +235,7 @@ class Scene:
             n.call("conductor_pause")
             self.wait_seen(n, "paused")
         lead.node_call("admin_stopSequencer")
-        cl.wait_for(lambda: len({self.el_head(n) for n in self.c.nodes}) == 1, 10, "the last block to arrive everywhere")
+        cl.wait_for(lambda: len({self.el_head(n) for n in self.c.nodes}) == 1, 10, "all to have the last block")
         self.c.stop()
 
     def sequencing_nodes(self):
