@@ -17,8 +17,8 @@ static uint64_t at_least_1(uint64_t ms)
 }
 
 /* The leader sends heartbeats at a fixed interval, not by the core's heartbeat timer. With that timer, one silent
- * follower brings the others out of step, and new entries wait for the next heartbeat. Heartbeats are most of what
- * an idle follower costs, so there are few. */
+ * follower brings the others out of step, and new entries wait for the next heartbeat. Each one wakes an idle
+ * follower, so there are few. */
 static uint64_t tick_interval_ms(const struct driver *d)
 {
     return at_least_1(d->options.election_timeout_ms / 4);

@@ -182,8 +182,8 @@ struct tenure_look decide_look(const struct situation *s)
     /* A cluster is being formed beside a sequencer that does not commit to it yet. */
     bool is_moving_in =
         facts_head(f) == NULL && f->now_ns < f->node.moved_ns + PACE_ANSWER_MS * MS_NS + facts_late_ns(f);
-    /* The batch that ends a stall of all may reach another voter first. */
     bool is_held_back = all_hold_back(f);
+    /* The batch that ends a stall of all may reach another voter first. */
     bool awaits_batch = sequences && facts_is_at_safe_lag(f) && f->now_ns < s->tenure->batch_due_ns;
     enum ability ability;
     unsigned grounds = find_grounds(s, &ability);
