@@ -20,7 +20,7 @@ enum wire_kind {
     WIRE_APPEND, /* at most one entry: the core mishandles a CHANGE that is not the first one */
     WIRE_APPEND_RESULT,
     WIRE_INSTALL_SNAPSHOT,
-    WIRE_TIMEOUT_NOW,
+    WIRE_TIMEOUT_NOW, /* with last_log_index 0, which matches no voter's log: the sender has ceased to lead */
 };
 
 struct wire_msg {

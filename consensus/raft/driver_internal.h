@@ -208,6 +208,8 @@ bool driver_lacks_log_end(const struct driver *d);
 /* ---- elections.c ---- */
 bool driver_withholds_votes(const struct driver *d);
 void driver_note_state(struct driver *d, bool became_leader);
+/* That server does not lead any more. If this one follows it, the election begins now. */
+void driver_give_leader_up(struct driver *d, uint64_t id);
 /* This server has granted the pre-vote of that peer. */
 void driver_note_pre_vote(struct driver *d, uint64_t candidate_id);
 /* A peer that asks for a pre-vote in this candidate's term has not voted: it still had a leader when it was asked. */
@@ -220,6 +222,8 @@ bool driver_disturbs_election(const struct driver *d, const struct wire_msg *m);
 void driver_note_backlogs(struct driver *d);
 /* Steps down if this leader's first entry gets nowhere. Returns whether it did. */
 bool driver_end_fruitless_term(struct driver *d);
+/* Tells the other voters that the core has stepped down. */
+void driver_resign(struct driver *d);
 /* The heir may store another entry after it was asked to stand. It is then asked again. */
 void driver_remind_heir(struct driver *d, uint64_t from, const struct wire_msg *result);
 /* The end of the log without the entries of that term that are not committed. */

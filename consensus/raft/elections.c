@@ -248,14 +248,19 @@ void driver_set_turn(struct driver *d, uint64_t now_ms, enum driver_turn turn)
     d->early.tries = EARLY_TRIES_MAX - 2;
 }
 
+void driver_give_leader_up(struct driver *d, uint64_t id)
+{
+    if (waits_for_its_turn(d) && driver_leader_id(d) == id && (d->early.leader_id == 0 || d->early.is_silence))
+        begin_early(d, id, EARLY_STEP_MS, false);
+}
+
 void driver_peer_gone(struct driver *d, uint64_t now_ms, uint64_t peer_id)
 {
     if (!driver_enter(d, now_ms))
         return;
     struct driver_peer *p = driver_forget_connection(d, peer_id);
     p->progress_ms = p->answered_ms = 0;
-    if (waits_for_its_turn(d) && driver_leader_id(d) == peer_id && (d->early.leader_id == 0 || d->early.is_silence))
-        begin_early(d, peer_id, EARLY_STEP_MS, false);
+    driver_give_leader_up(d, peer_id);
 }
 
 uint64_t driver_deadline_ms(const struct driver *d)
@@ -282,6 +287,8 @@ static void tick_as_leader(struct driver *d)
         raft_set_election_timeout(&d->raft, (unsigned)driver_election_ms(d));
     step_timeout(d);
     raft_set_election_timeout(&d->raft, d->options.election_timeout_ms);
+    if (d->raft.state == RAFT_FOLLOWER && !d->failed) /* no majority has answered */
+        driver_resign(d);
 }
 
 void driver_tick(struct driver *d, uint64_t now_ms)

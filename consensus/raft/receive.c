@@ -15,6 +15,11 @@ void wire_msg_clear(struct wire_msg *m)
     memset(m, 0, sizeof *m);
 }
 
+static bool is_resignation(const struct wire_msg *m)
+{
+    return m->kind == WIRE_TIMEOUT_NOW && m->timeout_now.last_log_index == 0;
+}
+
 /* Whether the core must not see this message now, although the message is correct. */
 static bool is_ignored(const struct driver *d, uint64_t from, const struct wire_msg *m)
 {
@@ -35,7 +40,7 @@ static bool is_ignored(const struct driver *d, uint64_t from, const struct wire_
          * again, it would believe that. While another snapshot is being installed, the core would leak this one. */
         return d->installing != NULL || m->term < raft_current_term(&d->raft) || driver_is_unreadable(d, m);
     case WIRE_TIMEOUT_NOW:
-        return driver_lacks_log_end(d);
+        return driver_lacks_log_end(d) || is_resignation(m);
     case WIRE_APPEND_RESULT:
         if (m->term != raft_current_term(&d->raft))
             return false;
@@ -248,6 +253,8 @@ int driver_receive(struct driver *d, uint64_t now_ms, uint64_t from_id, struct w
         refill(d, p, m);
         driver_remind_heir(d, from_id, m);
     }
+    if (is_resignation(m) && m->term == raft_current_term(&d->raft))
+        driver_give_leader_up(d, from_id);
     if (is_ignored(d, from_id, m)) {
         wire_msg_clear(m);
         return 0;

@@ -78,6 +78,16 @@ void driver_remind_heir(struct driver *d, uint64_t from, const struct wire_msg *
         ask_heir_to_stand(d, index);
 }
 
+/* Heartbeats that a broken link has held up may still arrive, and would make the others wait for this leader again. The
+ * resignation comes right behind them. */
+void driver_resign(struct driver *d)
+{
+    const struct wire_msg m = {.kind = WIRE_TIMEOUT_NOW, .term = raft_current_term(&d->raft)};
+    for (unsigned i = 0; i < d->latest.count; i++)
+        if (d->latest.members[i].role == MEMBER_VOTER && d->latest.members[i].id != d->options.self_id)
+            d->io.send(d->io.ctx, d->latest.members[i].id, &m);
+}
+
 static void end_term(struct driver *d, uint64_t wanted_id)
 {
     struct raft_event event = {.type = RAFT_TIMEOUT};

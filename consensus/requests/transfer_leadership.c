@@ -16,7 +16,7 @@
 /* text: empty for the error code's own text. */
 static void answer(struct node *n, uint64_t request_id, int rc, const char *text, uint64_t leader_id)
 {
-    struct msg_transfer_result result = {.rc = rc};
+    struct msg_transfer_result result = {.rc = rc, .stepped_down = rc == 0 && n->transfer.has_stepped_down};
     if (rc != 0)
         snprintf(result.text, sizeof result.text, "%s", *text ? text : err_text(rc));
     else
@@ -65,6 +65,7 @@ static void give_up(struct node *n, uint64_t now_ns)
         finish(n, OC_EDEADLINE, TIMEOUT_TEXT, 0);
         return;
     }
+    t->has_stepped_down = true;
     t->is_begun = true; /* transfer_on_view answers, after the supervisor has heard that this node does not lead */
     t->deadline_ns = t->try_ns = UINT64_MAX;
     n->is_dirty = true;

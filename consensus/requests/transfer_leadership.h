@@ -12,7 +12,8 @@ struct transfer {
     bool in_use, is_begun; /* begun: driver_transfer has succeeded */
     bool asked;            /* an operator chose the target */
     bool steps_down;       /* see struct msg_transfer */
-    uint64_t target_id;    /* 0: the most up-to-date voter */
+    bool has_stepped_down;
+    uint64_t target_id; /* 0: the most up-to-date voter */
     uint64_t request_id, deadline_ns;
     uint64_t begin_by_ns, try_ns; /* when to give up unless is_begun, and when to look next */
 };

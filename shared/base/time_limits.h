@@ -109,6 +109,8 @@ static inline uint64_t limit_late_ms(const struct pace *p, uint64_t disk_ms)
 
 /* A handover has helped when so many blocks in a row were not late. */
 #define LIMIT_BLOCKS_IN_A_ROW 5
+/* A try has failed when op-node has refused so many starts. With the pauses between them, that takes 0.7 s. */
+#define LIMIT_REFUSALS_IN_A_ROW 4
 
 /* A fault that all nodes share shows on each within this time. So a difference in health counts only if it lasts
  * longer. */

@@ -105,8 +105,8 @@ struct msg_last_block {
 };
 
 struct msg_transfer_result {
-    int32_t rc; /* 0: another node leads now; OC_* otherwise */
-    uint32_t reserved;
+    int32_t rc;            /* 0: this node leads no more; OC_* otherwise */
+    uint32_t stepped_down; /* 1: because the transfer did not succeed */
     char new_leader_id[SERVER_ID_SIZE];
     char text[TEXT_SIZE];
 };

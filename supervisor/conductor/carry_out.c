@@ -32,8 +32,10 @@ void carry_out_leaving(struct conductor *c, uint32_t asked_verb, uint64_t asked_
 static void give_way(struct conductor *c, const struct situation *s, const struct give_way *verdict,
                      const struct page_server *heir)
 {
-    const struct handover handover = {
-        .has_target = true, .is_urgent = verdict->is_urgent, .target = carry_out_target(heir)};
+    const struct handover handover = {.has_target = true,
+                                      .is_urgent = verdict->is_urgent,
+                                      .stays = !tenure_may_step_down(&c->tenure, c->facts.now_ns),
+                                      .target = carry_out_target(heir)};
     LOG_WARN("handing leadership over", LOG_S("server", c->facts.opts->server_id),
              LOG_S("to", handover.target.target_id), LOG_S("reason", verdict->why),
              LOG_S("state", ready_reason_words(readiness_of_node(s))->sentence));

@@ -114,6 +114,8 @@ static void take_transfer(struct conductor *c, const struct outcome *o)
         return;
     }
     (*(is_decided ? &s->transfers_ok_total : &s->asked_transfers_ok_total))++;
+    if (o->work->handover.has_stepped_down)
+        tenure_note_step_down(&c->tenure, c->facts.now_ns);
     /* Do not wait until consensus reports this: the sequencer would be started here again. */
     news_take_leadership(c, cluster_take_transfer(k, c->facts.now_ns));
 }

@@ -59,6 +59,9 @@ static void check_target(const struct host *from, const struct host *to)
     /* A new healthd must find out anew that op-node does not answer. */
     bool is_unchecked = !to->witness && is_recent(w, to->truth.last_ms[FLAW_WORKER], STALE_MS);
     unsigned plain = is_unchecked ? FLAWS_PLAIN & ~FLAW(GONE) : FLAWS_PLAIN;
+    /* And a new consensus worker, that its disk hangs. */
+    if (to->cons.up && is_recent(w, to->truth.consensus_start_ms, STALE_MS))
+        plain &= ~FLAW(CONSENSUS);
     for (unsigned flaw = 0; flaw < FLAW_COUNT; flaw++)
         if ((to->truth.flaws & plain & 1U << flaw) != 0 && !is_recent(w, to->truth.since_ms[flaw], STALE_MS))
             world_fail(w, "%s hands over to %s, which has had %s for %" PRIu64 " ms", from->options.server_id,

@@ -178,6 +178,7 @@ void consensus_start(struct host *h)
     n->is_started = n->is_dirty = true;
     formation_start(n, w->now_ms);
     node_publish_changes(n);
+    h->truth.consensus_start_ms = w->now_ms;
     world_log(w, h, "consensus starts");
     if (chain_id_is_known(chain_record_id(window_record(n->window))) && !chain_id_is_known(&h->cons_page.body.chain))
         world_fail(w, "%s shows the head of its snapshot, but not which chain it is", h->options.server_id);

@@ -43,6 +43,7 @@ struct host_truth {
     uint64_t chance_faults; /* how many faults had begun then */
     uint64_t led_ms;        /* the last time */
     uint64_t asked_ms;      /* when an operator last told it to hand over */
+    uint64_t consensus_start_ms;
     uint64_t handed_term;
 };
 

@@ -11,6 +11,17 @@ static bool has_verdict(const struct facts *f)
     return f->now_ns < facts_verdict_ends_ns(f);
 }
 
+static bool resets(const struct facts *f)
+{
+    return facts_head(f) != NULL && !hash_is_known(f->node.health.unsafe_head.hash);
+}
+
+static uint64_t own_disk_ms(const struct facts *f)
+{
+    const struct page_server *self = cluster_find_member(&f->cluster, f->cluster.self_id);
+    return self != NULL ? self->record.disk_ms : 0;
+}
+
 static bool is_ruled_out(const struct situation *s)
 {
     enum ready_reason reason = readiness_of_node(s);
@@ -37,11 +48,10 @@ enum ability fitness_looks(const struct situation *s)
         return ABILITY_MAYBE;
     if (n->health.el_syncing == NODE_YES)
         return ABILITY_NONE;
-    bool resets = facts_head(f) != NULL && !hash_is_known(n->health.unsafe_head.hash);
     /* Only a leader's sequencer soon notices that its blocks must go. */
     bool is_doomed = placement == PLACED_DOOMED && !cluster_is_led_here(&f->cluster);
-    if (resets || is_doomed || course_of(f).reason != READY_OK || op_node_fails(n, HEALTH_EL_LOST) ||
-        (!facts_is_near(f) && placement != PLACED_LEFT))
+    if (resets(f) || is_doomed || own_disk_ms(f) > PACE_ANSWER_MS || course_of(f).reason != READY_OK ||
+        op_node_fails(n, HEALTH_EL_LOST) || (!facts_is_near(f) && placement != PLACED_LEFT))
         return ABILITY_MAYBE;
     return ABILITY_FULL;
 }
@@ -70,6 +80,8 @@ uint64_t fitness_tried_ns(const struct situation *s)
 {
     const struct facts *f = s->facts;
     uint64_t from_ns = fitness_due_from_ns(s), late_ns = facts_late_ns(f);
+    if (s->doing.is_start_refused && !resets(f) && !facts_is_left_alone(f)) /* no need to wait and see */
+        return f->now_ns;
     uint64_t able_ns = fitness_needs_time(s) ? f->now_ns + LIMIT_TRY_MS * MS_NS : s->tenure->needed_ns;
     /* An operator can sequence past consensus. Then only op-node's own head moves. */
     uint64_t busy_ns = limit_longer(from_ns, facts_is_left_alone(f) ? f->node.moved_ns : s->tenure->fed_ns);
@@ -127,11 +139,10 @@ struct rank_scale fitness_scale(const struct facts *f)
 
 static struct rank rank_with(const struct facts *f, const struct fitness *fitness, const struct rank_scale *scale)
 {
-    const struct page_server *self = cluster_find_member(&f->cluster, f->cluster.self_id);
     const struct msg_self_record record = {.fitness = *fitness,
                                            .unsafe_head = f->node.health.unsafe_head,
                                            .safe_head = f->node.health.safe_head,
-                                           .disk_ms = self != NULL ? self->record.disk_ms : 0};
+                                           .disk_ms = own_disk_ms(f)};
     return rank_of(&record, scale);
 }
 

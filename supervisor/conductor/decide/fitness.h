@@ -16,7 +16,7 @@ bool fitness_is_lost(const struct situation *s);
 bool fitness_needs_time(const struct situation *s);
 /* From when the time until a leader's next block counts. */
 uint64_t fitness_due_from_ns(const struct situation *s);
-/* When a leader's try has failed, if no block comes. */
+/* When a leader's try has failed, if no block comes. It has when op-node refuses to start. */
 uint64_t fitness_tried_ns(const struct situation *s);
 /* As if nobody had paused or stopped it. */
 struct fitness fitness_of_node(const struct situation *s);

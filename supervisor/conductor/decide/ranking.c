@@ -43,6 +43,8 @@ struct rank_scale rank_scale_of(const struct page_consensus *page, bool leads, c
         if (rank_is_candidate(s) && s->record.fitness.ability > ABILITY_NONE) {
             scale.l1_timestamp = limit_longer(scale.l1_timestamp, s->record.fitness.l1_timestamp);
             scale.safe_number = limit_longer(scale.safe_number, s->record.safe_head.number);
+            if ((s->record.fitness.failing & HEALTH_BIT(HEALTH_SAFE_LAG)) == 0)
+                scale.fresh_safe_number = limit_longer(scale.fresh_safe_number, s->record.safe_head.number);
         }
     return scale;
 }
@@ -67,7 +69,7 @@ struct rank rank_of(const struct msg_self_record *record, const struct rank_scal
                     scale->l1_timestamp - f.l1_timestamp > LIMIT_NOTICE_MS / 1000;
     /* Clocks and settings may differ, so the same safe head may look old on one node only. */
     bool lacks_batches =
-        (f.failing & HEALTH_BIT(HEALTH_SAFE_LAG)) != 0 && record->safe_head.number < scale->safe_number;
+        (f.failing & HEALTH_BIT(HEALTH_SAFE_LAG)) != 0 && record->safe_head.number < scale->fresh_safe_number;
     r.is_astray = r.is_ahead || record->reason == READY_OTHER_BRANCH;
     if (r.is_astray && r.ability > ABILITY_MAYBE && r.ability != ABILITY_SHAKY)
         r.ability = ABILITY_MAYBE;

@@ -15,7 +15,7 @@ enum ground {
     GROUND_ABILITY, /* see enum ability */
     GROUND_CHECKS,  /* how many health checks fail that are not named below */
     GROUND_HEAD,    /* it is current or catching up, or it is behind, or on other blocks */
-    GROUND_L1,      /* its L1 head is far behind that of another voter; its safe head is old, and lower */
+    GROUND_L1, /* its L1 head is far behind that of another voter; its safe head is old, and that of another is not */
     GROUND_BUILDER, /* healthy, partial, unhealthy */
     GROUND_DISK,    /* too slow for the election timeout */
     GROUND_COUNT
@@ -37,9 +37,10 @@ struct rank {
 /* What ranks are measured against. */
 struct rank_scale {
     const struct page_consensus *page;
-    bool knows_head;       /* only a leader does: gossip may bring a follower a block before consensus does */
-    uint64_t l1_timestamp; /* the newest of any voter */
-    uint64_t safe_number;  /* likewise */
+    bool knows_head;            /* only a leader does: gossip may bring a follower a block before consensus does */
+    uint64_t l1_timestamp;      /* the newest of any voter */
+    uint64_t safe_number;       /* likewise */
+    uint64_t fresh_safe_number; /* of any voter that does not find it old */
     uint64_t disk_max_ms;
     uint64_t safe_needed; /* an op-node with a lower safe head builds nothing (safe_lag.h) */
 };

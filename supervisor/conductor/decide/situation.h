@@ -15,6 +15,7 @@ struct doing {
     uint64_t next_number;    /* the first block that op-node needs, if a command has shown that; else 0 */
     bool is_refused;         /* a follower's op-node does not take the next block */
     bool has_tried_start;
+    bool is_start_refused;
     uint64_t start_retry_ns, stop_retry_ns; /* after a failure */
 };
 

@@ -7,7 +7,8 @@ void tenure_begin(struct tenure *t, uint64_t head_number, bool is_named, uint64_
                          .tried_as = ABILITY_NONE,
                          .failures = is_named ? 0 : t->failures,
                          .failed_ns = t->failed_ns,
-                         .failed_as = t->failed_as};
+                         .failed_as = t->failed_as,
+                         .stepped_down_ns = t->stepped_down_ns};
 }
 
 void tenure_end(struct tenure *t, uint64_t now_ns)
@@ -81,6 +82,11 @@ void tenure_note_failed_transfer(struct tenure *t, unsigned place, uint64_t now_
     t->failed_places = (t->failed_places & bit) != 0 ? bit : t->failed_places | bit;
 }
 
+void tenure_note_step_down(struct tenure *t, uint64_t now_ns)
+{
+    t->stepped_down_ns = now_ns;
+}
+
 static uint64_t doubt_ns(const struct tenure *t, uint64_t max_ms)
 {
     return limit_backoff_ms(t->failures, LIMIT_DOUBT_FIRST_MS, max_ms) * MS_NS;
@@ -95,6 +101,12 @@ unsigned tenure_count_failures(const struct tenure *t, uint64_t steady_ns, uint6
 bool tenure_is_doubted(const struct tenure *t, uint64_t now_ns)
 {
     return t->failures > 0 && now_ns < t->failed_ns + doubt_ns(t, LIMIT_DOUBT_MAX_MS);
+}
+
+bool tenure_may_step_down(const struct tenure *t, uint64_t now_ns)
+{
+    return t->failures == 0 || t->stepped_down_ns == 0 ||
+           now_ns >= t->stepped_down_ns + doubt_ns(t, LIMIT_TRIED_MAX_MS);
 }
 
 enum ability tenure_judge(const struct tenure *t, enum ability looks, uint64_t steady_ns, uint64_t now_ns)

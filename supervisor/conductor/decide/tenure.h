@@ -27,6 +27,7 @@ struct tenure {
     unsigned failures; /* in a row */
     uint64_t failed_ns;
     enum ability failed_as; /* tried_as at that time */
+    uint64_t stepped_down_ns;
 };
 
 /* What a leader has found in one look at itself and the others. */
@@ -55,10 +56,14 @@ void tenure_note_fed(struct tenure *t, uint64_t now_ns);
 void tenure_note_giving_way(struct tenure *t, bool gives_way);
 /* place: of the target on consensus's page; CLUSTER_SERVERS_MAX: not known. */
 void tenure_note_failed_transfer(struct tenure *t, unsigned place, uint64_t now_ns);
+void tenure_note_step_down(struct tenure *t, uint64_t now_ns);
 
 /* steady_ns in these: when the chain has last had a row of blocks. */
 unsigned tenure_count_failures(const struct tenure *t, uint64_t steady_ns, uint64_t now_ns);
 bool tenure_is_doubted(const struct tenure *t, uint64_t now_ns);
+/* Stepping down helps if this node's links are at fault. If it leads again soon after, the others could do no better,
+ * and it only repeats the transfer. */
+bool tenure_may_step_down(const struct tenure *t, uint64_t now_ns);
 /* Lowers how able a node looks by what it has shown. */
 enum ability tenure_judge(const struct tenure *t, enum ability looks, uint64_t steady_ns, uint64_t now_ns);
 

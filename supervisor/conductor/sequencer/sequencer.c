@@ -16,6 +16,7 @@ struct doing sequencer_doing(const struct sequencer *q)
         .next_number = q->permit.left_number,
         .is_refused = feed_is_refused(q),
         .has_tried_start = q->has_ever_started || q->start.failures != 0,
+        .is_start_refused = q->start.refusals >= LIMIT_REFUSALS_IN_A_ROW,
         .start_retry_ns = q->start.not_before_ns,
         .stop_retry_ns = q->stop.not_before_ns,
     };

@@ -11,6 +11,8 @@
 struct handover {
     bool has_target; /* false: only stop the sequencer */
     bool is_urgent;  /* see struct give_way */
+    bool stays;      /* if the transfer fails, even if it is urgent */
+    bool has_stepped_down;
     struct msg_transfer target;
     uint32_t asked_verb; /* the operator request to answer at the end (enum admin_verb); 0: none */
     uint64_t asked_id;
@@ -56,6 +58,7 @@ struct sequencer_port {
 
 struct retry {
     unsigned failures; /* in a row */
+    unsigned refusals; /* likewise: op-node has answered with an error */
     uint64_t not_before_ns;
 };
 

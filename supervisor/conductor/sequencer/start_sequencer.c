@@ -41,6 +41,7 @@ void start_fail(struct sequencer *q, const struct work_result *r)
 {
     work_report(q, OUTCOME_START, r->node, r);
     q->start.failures += !r->is_excused;
+    q->start.refusals = r->node != NULL && r->node->rc == NODE_REFUSED ? q->start.refusals + 1 : 0;
     q->start.not_before_ns = sequencer_after(q, limit_backoff_ms(q->start.failures, LIMIT_RETRY_MS, PACE_ANSWER_MS));
     work_log_failure(q, q->work.is_adoption ? "adopt sequencer" : "start sequencer", r->text);
 }

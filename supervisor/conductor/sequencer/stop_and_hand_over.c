@@ -125,7 +125,7 @@ void handover_request_transfer(struct sequencer *q)
     const struct page_server *heir = cluster_find_member(&q->facts->cluster, h->target.target_id);
     /* An operator wants that very node, and a true answer. Else a slow disk is not worth the wait. */
     h->target.timeout_ms = (uint32_t)limit_transfer_ms(heir != NULL && h->asked_verb != 0 ? heir->record.disk_ms : 0);
-    h->target.steps_down = h->is_urgent && h->asked_verb == 0;
+    h->target.steps_down = h->is_urgent && h->asked_verb == 0 && !h->stays;
     LOG_INFO("transferring leadership", LOG_S("server", q->facts->opts->server_id), LOG_S("to", h->target.target_id));
     work_request(q, ROLE_CONSENSUS, MSG_TRANSFER, &h->target, -1, sequencer_after(q, h->target.timeout_ms));
 }
@@ -148,9 +148,12 @@ void sequencer_on_transfer_result(struct sequencer *q, const struct chan_msg *ms
         work_handle(q, EVENT_FAILED, &r);
         return;
     }
+    q->work.handover.has_stepped_down = res.stepped_down != 0;
     work_report(q, OUTCOME_TRANSFER, NULL, NULL);
-    LOG_INFO("transferred leadership", LOG_S("server", f->opts->server_id),
-             LOG_S("to", q->work.handover.target.target_id), LOG_U("took_us", (f->now_ns - q->work.begun_ns) / 1000));
+    if (res.stepped_down == 0)
+        LOG_INFO("transferred leadership", LOG_S("server", f->opts->server_id),
+                 LOG_S("to", q->work.handover.target.target_id),
+                 LOG_U("took_us", (f->now_ns - q->work.begun_ns) / 1000));
     bool ends = f->orders.is_shutting_down || q->work.handover.asked_verb == ADMIN_STOP;
     work_handle(q, ends ? EVENT_DONE : EVENT_NOT_NEEDED, &r);
 }

@@ -171,6 +171,38 @@ static void it_waits_for_slow_disks_and_for_an_entry_that_is_arriving(void **sta
     end(w);
 }
 
+static void a_leader_that_nobody_answers_resigns(void **state)
+{
+    struct world *w = start_leader();
+    (void)state;
+    run_with_answers(w, 10, COMMITTED);
+    w->sent_count = 0;
+    while (driver_view(w->driver).state == RAFT_ROLE_LEADER)
+        advance(w, 10);
+    assert_int_equal(count_sent(w, WIRE_TIMEOUT_NOW, 2), 1);
+    assert_asked_to_stand(w, 3, 0, 0);
+    end(w);
+}
+
+static void only_the_resignation_of_the_leader_begins_an_election(void **state)
+{
+    static const struct {
+        uint64_t from, term;
+        bool begins;
+    } rows[] = {{2, TERM, true}, {3, TERM, false}, {2, TERM - 1, false}};
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        struct world *w = start(3, 0);
+        assert_int_equal(receive(w, 2, append(TERM, 1, 1, NULL)), 0);
+        assert_int_equal(receive(w, rows[i].from, (struct wire_msg){.kind = WIRE_TIMEOUT_NOW, .term = rows[i].term}),
+                         0);
+        advance(w, ET / 10);
+        assert_int_equal(count_sent(w, WIRE_REQUEST_VOTE, 3) > 0, rows[i].begins);
+        assert_int_equal(driver_view(w->driver).term, TERM); /* it asks for pre-votes first */
+        end(w);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -182,6 +214,8 @@ int main(void)
         cmocka_unit_test(it_does_not_disown_a_change_of_the_members),
         cmocka_unit_test(it_stands_again_only_if_nobody_else_wins),
         cmocka_unit_test(a_sole_voter_stays),
+        cmocka_unit_test(a_leader_that_nobody_answers_resigns),
+        cmocka_unit_test(only_the_resignation_of_the_leader_begins_an_election),
         cmocka_unit_test(a_leader_whose_first_entry_gets_nowhere_steps_down_by_itself),
         cmocka_unit_test(it_waits_for_slow_disks_and_for_an_entry_that_is_arriving),
     };

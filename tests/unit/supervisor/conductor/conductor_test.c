@@ -454,7 +454,7 @@ static void test_a_start_that_fails_is_given_away(void **state)
         s = fake_take(f, MSG_EXPORT);
         fake_export_result(f, s.request_id, 0);
         s = fake_take(f, MSG_NODE_CMD);
-        fake_node_result(f, &s, NODE_REFUSED, NODE_NO);
+        fake_node_result(f, &s, NODE_UNREACHABLE, NODE_NO);
         fake_expect_none(f, MSG_EXPORT);
         fake_expect_none(f, MSG_TRANSFER);
         fake_health(f, true, NODE_NO);

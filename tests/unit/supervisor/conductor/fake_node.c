@@ -356,6 +356,12 @@ void fake_transfer_result(struct fake_node *f, uint64_t request_id, int rc)
     deliver(f, MSG_TRANSFER_RESULT, request_id, &m);
 }
 
+void fake_stepped_down(struct fake_node *f, uint64_t request_id)
+{
+    struct msg_transfer_result m = {.stepped_down = 1};
+    deliver(f, MSG_TRANSFER_RESULT, request_id, &m);
+}
+
 void fake_admin(struct fake_node *f, uint64_t request_id, enum admin_verb verb, const char *id)
 {
     struct msg_admin m = {.verb = verb};

@@ -98,6 +98,7 @@ void fake_conflict(struct fake_node *f, uint64_t from_number, bool is_ahead);
 void fake_export_result(struct fake_node *f, uint64_t request_id, int rc);
 void fake_node_result(struct fake_node *f, const struct fake_sent *cmd, enum node_rc rc, enum node_tristate active);
 void fake_transfer_result(struct fake_node *f, uint64_t request_id, int rc);
+void fake_stepped_down(struct fake_node *f, uint64_t request_id);
 void fake_admin(struct fake_node *f, uint64_t request_id, enum admin_verb verb, const char *id);
 
 /* Makes the node leader in term 1, with a running sequencer that has its permit. Checks every step. */

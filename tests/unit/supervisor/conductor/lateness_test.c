@@ -121,6 +121,71 @@ static void test_after_a_failed_transfer_the_next_voter_is_asked(void **state)
     assert_string_equal(fake_take(f, MSG_TRANSFER).body.transfer.target_id, "c");
 }
 
+static void test_a_leader_that_comes_back_does_not_step_down_again_at_once(void **state)
+{
+    (void)state;
+    stay(LATE_MS, 13, NODE_YES);
+    fake_stepped_down(f, stop_for_transfer().request_id);
+    f->opts.raft_witness = true;
+    fake_leadership(f, 3, true, "a");
+    const struct fake_sent again = fake_take(f, MSG_TRANSFER);
+    assert_false(again.body.transfer.steps_down);
+    other()->ability = ABILITY_NONE;
+    fake_transfer_result(f, again.request_id, OC_EDEADLINE);
+    stay(5000, 13, NODE_NO);
+    other()->ability = ABILITY_FULL;
+    stay(250, 13, NODE_NO);
+    assert_true(fake_take(f, MSG_TRANSFER).body.transfer.steps_down);
+}
+
+/* Lets each start of a new leader that lacks blocks end like this. Returns how long it then leads. */
+static uint64_t lead_without_start(enum node_rc rc)
+{
+    uint64_t ms = 0;
+    other()->ability = ABILITY_MAYBE;
+    fake_leadership(f, 2, false, "b");
+    const struct fake_sent stop = expect_command(NODE_CMD_STOP);
+    fake_node_result(f, &stop, NODE_OK, NODE_NO);
+    f->more.failing = FAILS(EL_LOST);
+    fake_heads(f, 13, 13, NODE_NO);
+    f->consensus.term = 3;
+    fake_publish(f);
+    fake_leadership(f, 3, true, "a");
+    for (; f->page.wait_reason != WAIT_HANDOVER && ms < 20000; ms += 250) {
+        if (fake_count(f, MSG_EXPORT) > 0) {
+            fake_export_result(f, fake_take(f, MSG_EXPORT).request_id, 0);
+            const struct fake_sent start = expect_command(NODE_CMD_TAKEOVER);
+            fake_node_result(f, &start, rc, NODE_NO);
+        }
+        stay(250, 13, NODE_NO);
+    }
+    return ms;
+}
+
+static void test_a_leader_that_is_on_its_way_gets_time(void **state)
+{
+    (void)state;
+    assert_int_equal(lead_without_start(NODE_TIMEOUT), 12000);
+}
+
+static void test_a_leader_whose_start_is_refused_gets_none(void **state)
+{
+    (void)state;
+    assert_int_equal(lead_without_start(NODE_REFUSED), 1250);
+}
+
+static void test_a_voter_whose_disk_hangs_is_not_fully_able(void **state)
+{
+    (void)state;
+    fake_leadership(f, 2, false, "b");
+    f->consensus.servers[0].record.disk_ms = 1000;
+    stay(250, 13, NODE_NO);
+    assert_int_equal(f->record.fitness.ability, ABILITY_FULL);
+    f->consensus.servers[0].record.disk_ms = 1001;
+    stay(250, 13, NODE_NO);
+    assert_int_equal(f->record.fitness.ability, ABILITY_MAYBE);
+}
+
 static void reach_the_limit(void)
 {
     f->opts.max_safe_lag = 10;
@@ -285,6 +350,10 @@ int main(void)
         TL(test_a_voter_on_another_branch_gets_its_turn_in_the_end),
         TL(test_a_witness_hands_over_at_once),
         TL(test_after_a_failed_transfer_the_next_voter_is_asked),
+        TL(test_a_leader_that_comes_back_does_not_step_down_again_at_once),
+        TL(test_a_leader_that_is_on_its_way_gets_time),
+        TL(test_a_leader_whose_start_is_refused_gets_none),
+        TL(test_a_voter_whose_disk_hangs_is_not_fully_able),
         TL(test_the_limit_on_the_safe_lag_holds),
         TL(test_a_leader_that_is_alone_at_the_limit_gives_way),
         TL(test_at_the_limit_neither_a_flaw_nor_an_earlier_batch_moves_leadership),

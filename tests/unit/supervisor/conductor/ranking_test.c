@@ -103,6 +103,8 @@ static void test_an_old_safe_head_counts_if_it_is_lower(void **state)
     assert_int_equal(outranks(newer, &lower), 0);
     lower.fitness.failing = FAILS(SAFE_LAG);
     assert_int_equal(outranks(newer, &lower), GROUND_BIT(GROUND_L1));
+    newer->fitness.failing = FAILS(SAFE_LAG); /* a batch has only reached it first */
+    assert_int_equal(outranks(newer, &lower), 0);
 }
 
 /* The last leader may have died a moment ago. */
