@@ -13,6 +13,7 @@
 
 /* The loop writes the status page again when it is this old and the loop is awake anyway. */
 #define PAGE_OLD_MS 50
+#define FOLLOWER_PAGE_OLD_MS PACE_REPORT_MS /* in between, only its heartbeat */
 
 struct driver_view node_view(const struct node *n)
 {
@@ -171,7 +172,7 @@ uint64_t node_deadline_ms(const struct node *n)
     uint64_t ns = earliest(log_wait_deadline_ns(n->waits), members_deadline_ns(n));
     ns = earliest(ns, transfer_deadline_ns(&n->transfer));
     ns = earliest(ns, export_deadline_ns(n));
-    ns = earliest(ns, n->publisher.page_ns + PAGE_BEAT_MS * UINT64_C(1000000));
+    ns = earliest(ns, n->publisher.beat_ns + PAGE_BEAT_MS * UINT64_C(1000000));
     uint64_t kept_ms = n->kept.is_walking && kept_is_on_disk(n) ? clock_mono_ms() : fetch_deadline_ms(n);
     return earliest(earliest(driver_deadline_ms(n->driver), kept_ms), (ns + 999999) / 1000000);
 }
@@ -202,6 +203,18 @@ static void look_after_blocks(struct node *n, uint64_t now_ms)
     fetch_tick(n, now_ms);
 }
 
+static void keep_page_fresh(struct node *n, uint64_t now_ns)
+{
+    /* A leader's lease on the page must not run out. */
+    const uint64_t old_ms = n->publisher.sent.state == RAFT_ROLE_FOLLOWER
+                                ? FOLLOWER_PAGE_OLD_MS
+                                : earliest(PAGE_OLD_MS, n->config.election_timeout_ms / 6);
+    if (now_ns >= n->publisher.page_ns + old_ms * MS_NS)
+        publish_page(n);
+    else if (old_ms > PAGE_OLD_MS)
+        publish_beat(n, now_ns);
+}
+
 void node_publish_changes(struct node *n)
 {
     uint64_t now_ms = clock_mono_ms();
@@ -212,7 +225,5 @@ void node_publish_changes(struct node *n)
     n->other_cluster = other_cluster;
     if (n->is_dirty)
         publish_changes(n);
-    uint64_t old_ms = earliest(PAGE_OLD_MS, n->config.election_timeout_ms / 6); /* the lease on it must not run out */
-    if (clock_mono_ns() >= n->publisher.page_ns + old_ms * UINT64_C(1000000))
-        publish_page(n);
+    keep_page_fresh(n, clock_mono_ns());
 }

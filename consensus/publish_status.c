@@ -108,7 +108,13 @@ void publish_page(struct node *n)
     memcpy(page.outside, n->formation.outside, sizeof page.outside);
     fill_servers(n, &view, &page);
     page_publish_part(n->worker.page, &page, used_bytes, now_ns);
-    n->publisher.page_ns = now_ns;
+    n->publisher.page_ns = n->publisher.beat_ns = now_ns;
+}
+
+void publish_beat(struct node *n, uint64_t now_ns)
+{
+    page_beat(n->worker.page, now_ns);
+    n->publisher.beat_ns = now_ns;
 }
 
 void publish_leadership(struct node *n)

@@ -9,11 +9,13 @@ struct node;
 
 struct publisher {
     uint64_t page_ns; /* when the page was last written */
+    uint64_t beat_ns; /* … or only its heartbeat */
     bool sent_once;
     struct msg_leadership sent;
 };
 
 void publish_page(struct node *n);
+void publish_beat(struct node *n, uint64_t now_ns);
 /* Sends LEADERSHIP if it was never sent, or if anything but the head has changed. */
 void publish_leadership(struct node *n);
 

@@ -87,7 +87,7 @@ static uint64_t tick(struct loop *l, uint64_t now_ns)
     if (l->healthd == NULL)
         return UINT64_MAX;
     uint64_t next_ns = healthd_tick(l->healthd, now_ns);
-    uint64_t beat_ns = now_ns + PAGE_BEAT_MS * MS_NS;
+    uint64_t beat_ns = now_ns + HEALTH_PAGE_BEAT_MS * MS_NS;
     page_beat(l->worker.page, now_ns);
     return next_ns < beat_ns ? next_ns : beat_ns;
 }

@@ -162,7 +162,7 @@ static uint64_t turn(struct runtime *rt, uint64_t now_ns, uint64_t slept_ns)
     uint64_t deadline_ns = conductor_tick(rt->conductor, now_ns);
     /* Right after the conductor's record, so that consensus wakes up once for both. */
     for (unsigned i = 0; i < CHILD_NODE; i++)
-        worker_channel_ping(&rt->channels[i], now_ns);
+        worker_channel_ping(&rt->channels[i], rt->status.leader != 0, now_ns);
     stop_processes_advance(rt, now_ns);
     report_ready(rt);
     update_page(rt, now_ns);

@@ -9,7 +9,7 @@
 #include <netinet/in.h>
 #include <string.h>
 
-#define CLOSE_SILENT_MS 10000 /* a control connection carries a record every RECORD_PERIOD_MS */
+#define CLOSE_SILENT_MS 10000 /* a control connection carries a record every RECORD_REPEAT_MS */
 
 /* A member makes a few handshakes when it starts. One takes up to 1 ms of this process's time. */
 #define HANDSHAKE_PERIOD_MS 100

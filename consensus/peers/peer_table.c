@@ -43,7 +43,8 @@ void peers_tick(struct peers *p, uint64_t now_ms)
     if (now_ms + RECORD_EARLY_MS < p->next_record_ms)
         return;
     /* An early record does not bring the next one forward: with heartbeats, every one would be early. */
-    p->next_record_ms = (now_ms > p->next_record_ms ? now_ms : p->next_record_ms) + RECORD_PERIOD_MS;
+    p->record_turn_ms = now_ms > p->next_record_ms ? now_ms : p->next_record_ms;
+    p->next_record_ms = p->record_turn_ms + RECORD_REPEAT_MS;
     send_records(p, now_ms);
     peers_close_silent(p, now_ms);
 }
@@ -216,6 +217,9 @@ void peers_set_record(struct peers *p, const struct msg_self_record *record)
 {
     bool is_news = !p->record.valid || p->record.record.fitness.ability != record->fitness.ability ||
                    memcmp(&p->record.record, record, offsetof(struct msg_self_record, wall_ms)) != 0;
+    p->record.record.wall_ms = record->wall_ms;
+    if (memcmp(&p->record.record, record, sizeof *record) != 0)
+        p->next_record_ms = limit_shorter(p->next_record_ms, p->record_turn_ms + RECORD_PERIOD_MS);
     p->record.valid = true;
     p->record.record = *record;
     p->record_ms = clock_mono_ms();

@@ -7,6 +7,7 @@
 
 #define HELLO_TIMEOUT_MS 2000
 #define RECORD_PERIOD_MS PACE_REPORT_MS
+#define RECORD_REPEAT_MS PACE_REPEAT_MS
 #define TLS_READ_BYTES ((size_t)128 << 10)
 
 struct conn;
@@ -117,7 +118,7 @@ struct peers {
     uint64_t refusal_logged_ms;
     bool has_joined; /* this server has been in a configuration */
     struct frame_record record;
-    uint64_t record_ms, next_record_ms;
+    uint64_t record_ms, next_record_ms, record_turn_ms; /* when it was set, is due, and was due last */
     uint64_t other_cluster_ms; /* when another cluster of these servers last sent a hello; 0: never */
     bool is_other_cluster_newer;
     uint64_t wanted_ms;        /* when a server of another cluster last dialed this one as its member; 0: never */

@@ -37,9 +37,9 @@ int status_set_events(struct status *s, int fd)
     return 0;
 }
 
-static bool is_fresh(const struct page_reader *page)
+static bool is_fresh(const struct page_reader *page, uint64_t stale_ms)
 {
-    return page != NULL && page_age_ms(page, clock_mono_ns()) <= PAGE_STALE_MS;
+    return page != NULL && page_age_ms(page, clock_mono_ns()) <= stale_ms;
 }
 
 static bool read_page(const struct page_reader *page, void *ret, size_t bytes)
@@ -55,7 +55,7 @@ static bool read_page(const struct page_reader *page, void *ret, size_t bytes)
 static const struct page_reader *fresh_consensus(const struct status *s)
 {
     const struct page_reader *page = s->pages[ROLE_CONSENSUS];
-    return !s->is_consensus_down && is_fresh(page) ? page : NULL;
+    return !s->is_consensus_down && is_fresh(page, PAGE_STALE_MS) ? page : NULL;
 }
 
 bool status_read_leadership(const struct status *s, struct page_consensus *ret)
@@ -106,7 +106,7 @@ bool status_read_consensus(const struct status *s, struct page_consensus *ret)
 bool status_read_health(const struct status *s, struct page_health *ret)
 {
     const struct page_reader *page = s->pages[ROLE_HEALTHD];
-    bool is_there = read_page(is_fresh(page) ? page : NULL, ret, sizeof *ret);
+    bool is_there = read_page(is_fresh(page, HEALTH_PAGE_STALE_MS) ? page : NULL, ret, sizeof *ret);
     END(ret->last.text);
     return is_there;
 }

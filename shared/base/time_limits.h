@@ -29,6 +29,8 @@ struct pace {
 
 /* Members report to each other this often. */
 #define PACE_REPORT_MS UINT64_C(200)
+/* A report that says nothing new is repeated less often, because each one wakes all members. */
+#define PACE_REPEAT_MS (2 * PACE_REPORT_MS)
 /* A member whose last report is older counts as silent. */
 #define RECORD_MAX_AGE_MS (PACE_ANSWER_MS + 5 * PACE_REPORT_MS / 2)
 /* After this silence, people are told that contact is lost. */
@@ -236,6 +238,7 @@ static inline uint64_t limit_silence_ms(uint64_t election_ms)
 _Static_assert(PACE_REPORT_MS < RECORD_MAX_AGE_MS && RECORD_MAX_AGE_MS < LIMIT_CONTACT_MS &&
                    LIMIT_CONTACT_MS < LIMIT_EVIDENCE_MS,
                "a silent member first loses its rank, then raises a warning, and only then loses its say");
+_Static_assert(PACE_REPORT_MS + PACE_REPEAT_MS < LIMIT_PREFERRED_MS, "a report is renewed while it still counts");
 _Static_assert(RECORD_MAX_AGE_MS < LIMIT_CLOCK_MS, "a late report does not make a clock wrong");
 _Static_assert(LIMIT_TRY_MS > LIMIT_NO_BLOCK_MS, "a leader that is ahead stays until consensus can adopt its head");
 _Static_assert(LIMIT_COMPARE_MS < LIMIT_TRY_MS && LIMIT_TRY_MS < LIMIT_NOTICE_MS,

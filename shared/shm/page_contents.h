@@ -9,11 +9,13 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* A page of consensus or healthd whose heartbeat is older than this is stale, and reads as "not leader" or "unknown".
- * Every turn of the owner's event loop renews the heartbeat. An idle loop wakes up for it after PAGE_BEAT_MS, which is
- * once between two pings (200 ms). */
+/* A page of consensus whose heartbeat is older than this is stale, and reads as "not leader". Every turn of the owner's
+ * event loop renews the heartbeat. An idle loop wakes up for it after PAGE_BEAT_MS. */
 #define PAGE_STALE_MS 300
 #define PAGE_BEAT_MS 120
+/* The page of healthd then reads as "unknown". It has more time, so that the supervisor's pings are beat enough. */
+#define HEALTH_PAGE_STALE_MS 700
+#define HEALTH_PAGE_BEAT_MS 500
 
 enum suffrage { SUFFRAGE_VOTER = 0, SUFFRAGE_NONVOTER = 1, SUFFRAGE_STAGING = 2 };
 

@@ -5,6 +5,7 @@
 #include "shared/base/err.h"
 #include "shared/base/fd.h"
 #include "shared/base/log.h"
+#include "shared/base/time_limits.h"
 #include "shared/worker/worker.h"
 
 #include <errno.h>
@@ -174,8 +175,13 @@ void worker_channel_send_drain(struct worker_channel *w, uint64_t deadline_ns)
 
 /* ---- heartbeat ---- */
 
+_Static_assert(WORKER_CHANNEL_PING_EVERY_MS + WORKER_CHANNEL_PONG_LIMIT_RPCD_MS < PACE_ANSWER_MS,
+               "a hung rpcd is replaced while op-node still waits for its commit");
+
 static uint64_t pong_limit_ns(const struct worker_channel *w)
 {
+    if (w->role == ROLE_RPCD)
+        return WORKER_CHANNEL_PONG_LIMIT_RPCD_MS * MS_NS;
     return (w->role == ROLE_CONSENSUS ? WORKER_CHANNEL_PONG_LIMIT_CONSENSUS_MS : WORKER_CHANNEL_PONG_LIMIT_MS) * MS_NS;
 }
 
@@ -188,15 +194,17 @@ static void check_heartbeat(struct worker_channel *w, uint64_t now_ns, uint64_t 
         child_request_kill(w->child, "it does not answer");
 }
 
-void worker_channel_ping(struct worker_channel *w, uint64_t now_ns)
+void worker_channel_ping(struct worker_channel *w, bool leads, uint64_t now_ns)
 {
+    const uint64_t every_ns =
+        (leads || w->role == ROLE_CONSENSUS ? WORKER_CHANNEL_PING_EVERY_MS : WORKER_CHANNEL_PING_IDLE_MS) * MS_NS;
     if (w->chan == NULL || w->child->state != LIFE_RUNNING || w->ping_sent_ns != 0 || now_ns < w->next_ping_ns)
         return;
     struct msg_ping ping = {.sequence = ++w->ping_sequence};
     if (worker_channel_send(w, MSG_PING, 0, &ping, -1) == 0)
         w->ping_sent_ns = now_ns;
     /* Round down to a whole interval, so that one wake-up serves all workers. */
-    w->next_ping_ns = now_ns - now_ns % (WORKER_CHANNEL_PING_EVERY_MS * MS_NS) + WORKER_CHANNEL_PING_EVERY_MS * MS_NS;
+    w->next_ping_ns = now_ns - now_ns % every_ns + every_ns;
 }
 
 void worker_channel_tick(struct worker_channel *w, uint64_t now_ns, uint64_t slept_ns)

@@ -11,8 +11,11 @@
 #include <stdint.h>
 
 /* A worker that does not answer a PING within the limit is killed. Consensus gets more time: it writes its term and
- * vote synchronously, and on a slow disk a restart would not help. */
+ * vote synchronously, and on a slow disk a restart would not help. rpcd gets less: a commit that it holds up must
+ * reach the next one before op-node gives up. */
 #define WORKER_CHANNEL_PING_EVERY_MS 200
+#define WORKER_CHANNEL_PING_IDLE_MS 400 /* for a worker that no block waits for */
+#define WORKER_CHANNEL_PONG_LIMIT_RPCD_MS 700
 #define WORKER_CHANNEL_PONG_LIMIT_MS 1000
 #define WORKER_CHANNEL_PONG_LIMIT_CONSENSUS_MS 2000
 
@@ -51,7 +54,7 @@ void worker_channel_send_drain(struct worker_channel *w, uint64_t deadline_ns);
 int worker_channel_send(struct worker_channel *w, enum msg_type type, uint64_t request_id, const void *body, int fd);
 
 /* Sends a PING if one is due. Call it in every turn of the loop. */
-void worker_channel_ping(struct worker_channel *w, uint64_t now_ns);
+void worker_channel_ping(struct worker_channel *w, bool leads, uint64_t now_ns);
 /* Checks the answers. Call it once per turn of the loop. `slept_ns` is how much later than planned the
  * supervisor woke up; that time does not count against the worker. */
 void worker_channel_tick(struct worker_channel *w, uint64_t now_ns, uint64_t slept_ns);

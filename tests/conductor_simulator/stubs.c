@@ -55,6 +55,11 @@ void page_publish_part(struct page_writer *p, const void *body, size_t len, uint
     p->beat_ns = now_mono_ns;
 }
 
+void page_beat(struct page_writer *p, uint64_t now_mono_ns)
+{
+    p->beat_ns = now_mono_ns;
+}
+
 int page_read(const struct page_reader *r, void *ret_body, size_t len)
 {
     const struct page_writer *p = (const struct page_writer *)(const void *)r;

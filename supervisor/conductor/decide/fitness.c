@@ -50,8 +50,10 @@ enum ability fitness_looks(const struct situation *s)
         return ABILITY_NONE;
     /* Only a leader's sequencer soon notices that its blocks must go. */
     bool is_doomed = placement == PLACED_DOOMED && !cluster_is_led_here(&f->cluster);
-    if (resets(f) || is_doomed || own_disk_ms(f) > PACE_ANSWER_MS || course_of(f).reason != READY_OK ||
-        op_node_fails(n, HEALTH_EL_LOST) || (!facts_is_near(f) && placement != PLACED_LEFT))
+    /* No transfer could wait for it. A leader's disk shows in its blocks. */
+    bool disk_hangs = own_disk_ms(f) > LIMIT_TRANSFER_MS && !cluster_is_led_here(&f->cluster);
+    if (resets(f) || is_doomed || disk_hangs || course_of(f).reason != READY_OK || op_node_fails(n, HEALTH_EL_LOST) ||
+        (!facts_is_near(f) && placement != PLACED_LEFT))
         return ABILITY_MAYBE;
     return ABILITY_FULL;
 }

@@ -97,19 +97,31 @@ static void test_snapshot_travels_in_pieces(void **state)
     snapshot_unref(s);
 }
 
-/* A record goes out with a heartbeat that comes shortly before it is due. */
-static void test_early_records_keep_the_pace(void **state)
+/* How many records go out in ten seconds. One goes out with a heartbeat that comes shortly before it is due. */
+static unsigned count_records(bool changes)
 {
     const uint64_t start_ms = clock_mono_ms() + 1000;
     unsigned sent = 0;
-    (void)state;
     side_open(&a, "a", 1, 1, 0);
     for (uint64_t now_ms = start_ms; now_ms < start_ms + 9900; now_ms += 50) {
+        peers_set_record(a.peers, &(struct msg_self_record){.wall_ms = now_ms, .disk_ms = changes ? now_ms : 0});
         const uint64_t due_ms = peers_deadline_ms(a.peers);
         peers_tick(a.peers, now_ms);
         sent += peers_deadline_ms(a.peers) != due_ms;
     }
-    assert_int_equal(sent, 10000 / PACE_REPORT_MS);
+    return sent;
+}
+
+static void test_early_records_keep_the_pace(void **state)
+{
+    (void)state;
+    assert_int_equal(count_records(true), 10000 / PACE_REPORT_MS);
+}
+
+static void test_a_record_without_news_goes_out_less_often(void **state)
+{
+    (void)state;
+    assert_int_equal(count_records(false), 10000 / PACE_REPEAT_MS);
 }
 
 static void test_records_are_exchanged(void **state)
@@ -395,6 +407,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_heartbeats_overtake_payloads, rig_setup, rig_teardown),
         cmocka_unit_test_setup_teardown(test_snapshot_travels_in_pieces, rig_setup, rig_teardown),
         cmocka_unit_test_setup_teardown(test_early_records_keep_the_pace, rig_setup, rig_teardown),
+        cmocka_unit_test_setup_teardown(test_a_record_without_news_goes_out_less_often, rig_setup, rig_teardown),
         cmocka_unit_test_setup_teardown(test_records_are_exchanged, rig_setup, rig_teardown),
         cmocka_unit_test_setup_teardown(test_a_member_that_was_added_again_is_let_in, rig_setup, rig_teardown),
         cmocka_unit_test_setup_teardown(test_versions_are_told, rig_setup, rig_teardown),
