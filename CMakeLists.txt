@@ -18,6 +18,10 @@ add_compile_options(-Wall -Wextra -Wconversion -Wshadow -Wstrict-prototypes -Wmi
 if(OC_SANITIZE)
   add_compile_options(-fsanitize=address,undefined -fno-sanitize-recover=all -fno-omit-frame-pointer)
   add_link_options(-fsanitize=address,undefined)
+  find_program(OC_GOLD ld.gold) # links the several hundred test programs much faster
+  if(OC_GOLD)
+    add_link_options(-fuse-ld=gold)
+  endif()
 else()
   add_compile_options(-fstack-protector-strong -fPIE)
   add_link_options(-pie -Wl,-z,relro,-z,now)

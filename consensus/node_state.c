@@ -205,13 +205,12 @@ static void look_after_blocks(struct node *n, uint64_t now_ms)
 
 static void keep_page_fresh(struct node *n, uint64_t now_ns)
 {
-    /* A leader's lease on the page must not run out. */
-    const uint64_t old_ms = n->publisher.sent.state == RAFT_ROLE_FOLLOWER
-                                ? FOLLOWER_PAGE_OLD_MS
-                                : earliest(PAGE_OLD_MS, n->config.election_timeout_ms / 6);
+    /* A leader's lease on the page must not run out. In an election, the others' records decide who goes first. */
+    const bool follows = node_view(n).state == RAFT_ROLE_FOLLOWER && node_view(n).leader_id != 0;
+    const uint64_t old_ms = follows ? FOLLOWER_PAGE_OLD_MS : earliest(PAGE_OLD_MS, n->config.election_timeout_ms / 6);
     if (now_ns >= n->publisher.page_ns + old_ms * MS_NS)
         publish_page(n);
-    else if (old_ms > PAGE_OLD_MS)
+    else if (follows)
         publish_beat(n, now_ns);
 }
 

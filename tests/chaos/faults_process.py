@@ -338,12 +338,12 @@ def worker_crash_loop(ch):
 
 
 def worker_extra_ms(name, number, role):
-    """A commit waits in a hung rpcd until that is replaced. Then op-node waits a second before it tries again. That can
-    make the leader late, so that it gives way."""
+    """A commit waits in a hung rpcd until that is replaced. With fast blocks, that makes the leader late, so that it
+    gives way."""
     if role == "follower" or name == "healthd":
         return 0
     if number == signal.SIGSTOP:
-        return 2000
+        return 2000 if name == "consensus" else 600
     return 400 if name == "consensus" else 0
 
 

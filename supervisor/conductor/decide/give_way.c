@@ -1,13 +1,17 @@
 #include "supervisor/conductor/decide/give_way.h"
 
+/* A batch reaches one node before the other, and a disk has its bad moments. So one look at these says little. */
+#define GROUNDS_PASSING (GROUND_BIT(GROUND_SAFE) | GROUND_BIT(GROUND_DISK))
+/* Nodes also learn of L1 at different times. */
+#define GROUNDS_SLOW (GROUNDS_PASSING | GROUND_BIT(GROUND_L1))
+
 /* When the first of the grounds has lasted for long enough. */
 static uint64_t find_settled_ns(const struct give_way_input *in)
 {
     uint64_t settled_ns = UINT64_MAX;
     for (unsigned g = 0; g < GROUND_COUNT; g++) {
-        /* Nodes learn of L1 at different times, and a disk has its bad moments. */
         uint64_t ms =
-            limit_longer(limit_settle_ms(&in->pace), g == GROUND_L1 || g == GROUND_DISK ? LIMIT_NOTICE_MS : 0);
+            limit_longer(limit_settle_ms(&in->pace), (GROUNDS_SLOW & GROUND_BIT(g)) != 0 ? LIMIT_NOTICE_MS : 0);
         if ((in->grounds & GROUND_BIT(g)) != 0)
             settled_ns = limit_shorter(settled_ns, in->outranked_ns[g] + ms * MS_NS);
     }
@@ -25,7 +29,8 @@ static const char *explain(const struct give_way_input *in)
     static const char *const by_ground[GROUND_COUNT] = {
         [GROUND_CHECKS] = "it fails more health checks than another voter",
         [GROUND_HEAD] = "its head is old, and it does not catch up",
-        [GROUND_L1] = "its L1 head or its safe head is behind that of another voter",
+        [GROUND_L1] = "its L1 head is behind that of another voter",
+        [GROUND_SAFE] = "its safe head is old, and that of another voter is not",
         [GROUND_BUILDER] = "the builder of another voter is healthier",
         [GROUND_DISK] = "its disk is slow, and that of another voter is not",
     };
@@ -36,8 +41,7 @@ static const char *explain(const struct give_way_input *in)
 struct give_way give_way_judge(const struct give_way_input *in)
 {
     bool is_urgent = in->ability <= ABILITY_MAYBE || in->is_lost;
-    /* One slow write says little. */
-    bool passes_on = in->is_about_to_start && in->grounds != GROUND_BIT(GROUND_DISK);
+    bool passes_on = in->is_about_to_start && (in->grounds & ~GROUNDS_PASSING) != 0;
     if (in->grounds == 0)
         return (struct give_way){.why = ""};
     /* Each failed transfer stops the sequencer for a moment. A leader that builds can afford to try less often. */

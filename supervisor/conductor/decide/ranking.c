@@ -79,7 +79,8 @@ struct rank rank_of(const struct msg_self_record *record, const struct rank_scal
     r.flaws[GROUND_ABILITY] = ABILITY_FULL - r.ability;
     r.flaws[GROUND_CHECKS] = (unsigned)__builtin_popcount(f.failing & ~HEALTH_BITS_OF_PROGRESS);
     r.flaws[GROUND_HEAD] = r.is_astray ? 2 : f.is_behind != 0;
-    r.flaws[GROUND_L1] = (unsigned)lacks_l1 + (unsigned)lacks_batches;
+    r.flaws[GROUND_L1] = lacks_l1;
+    r.flaws[GROUND_SAFE] = lacks_batches;
     r.flaws[GROUND_BUILDER] = (f.failing & BUILDER_DOWN) != 0 ? 2 : (f.failing & HEALTH_BITS_BUILDER) != 0;
     r.flaws[GROUND_DISK] = record->disk_ms > scale->disk_max_ms;
     return r;

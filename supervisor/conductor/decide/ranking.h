@@ -15,7 +15,8 @@ enum ground {
     GROUND_ABILITY, /* see enum ability */
     GROUND_CHECKS,  /* how many health checks fail that are not named below */
     GROUND_HEAD,    /* it is current or catching up, or it is behind, or on other blocks */
-    GROUND_L1, /* its L1 head is far behind that of another voter; its safe head is old, and that of another is not */
+    GROUND_L1,      /* its L1 head is far behind that of another voter */
+    GROUND_SAFE,    /* its safe head is old, and that of another voter is higher and not old */
     GROUND_BUILDER, /* healthy, partial, unhealthy */
     GROUND_DISK,    /* too slow for the election timeout */
     GROUND_COUNT

@@ -23,6 +23,7 @@ static void test_the_table(void **state)
         {{.ability = ABILITY_MAYBE, .grounds = ON(ABILITY)}, 0, WAIT_NONE, true},
         {{.ability = ABILITY_SHAKY, .grounds = ON(ABILITY), .is_lost = true}, 0, WAIT_NONE, true},
         {{.ability = ABILITY_FULL, .grounds = ON(L1), .is_about_to_start = true}, 0, WAIT_NONE, false},
+        {{.ability = ABILITY_FULL, .grounds = ON(SAFE), .is_about_to_start = true}, 30000, WAIT_LASTING_FAULT, false},
         {{.ability = ABILITY_FULL, .grounds = ON(DISK), .is_about_to_start = true}, 30000, WAIT_LASTING_FAULT, false},
         /* It commits blocks. */
         {{.ability = ABILITY_SHAKY, .grounds = ON(ABILITY)}, 2000, WAIT_LASTING_FAULT, false},

@@ -39,6 +39,7 @@ static struct msg_self_record flawed(unsigned grounds)
     r.fitness.is_behind = (grounds & GROUND_BIT(GROUND_HEAD)) != 0;
     r.fitness.l1_timestamp -= (grounds & GROUND_BIT(GROUND_L1)) != 0 ? 31 : 30;
     r.fitness.failing |= (grounds & GROUND_BIT(GROUND_BUILDER)) != 0 ? FAILS(BOOST_PARTIAL) : 0;
+    r.fitness.failing |= (grounds & GROUND_BIT(GROUND_SAFE)) != 0 ? FAILS(SAFE_LAG) : 0;
     r.disk_ms = (grounds & GROUND_BIT(GROUND_DISK)) != 0 ? 151 : 150;
     return r;
 }
@@ -48,6 +49,7 @@ static void test_every_pair_of_flaws(void **state)
 {
     (void)state;
     reset();
+    page.servers[0].record.safe_head.number = fit.safe_head.number + 1;
     for (unsigned a = 0; a < GROUND_BIT(GROUND_COUNT); a += 2)
         for (unsigned b = 0; b < GROUND_BIT(GROUND_COUNT); b += 2) {
             const struct msg_self_record x = flawed(a), y = flawed(b);
@@ -102,7 +104,7 @@ static void test_an_old_safe_head_counts_if_it_is_lower(void **state)
     newer->safe_head.number = lower.safe_head.number + 1;
     assert_int_equal(outranks(newer, &lower), 0);
     lower.fitness.failing = FAILS(SAFE_LAG);
-    assert_int_equal(outranks(newer, &lower), GROUND_BIT(GROUND_L1));
+    assert_int_equal(outranks(newer, &lower), GROUND_BIT(GROUND_SAFE));
     newer->fitness.failing = FAILS(SAFE_LAG); /* a batch has only reached it first */
     assert_int_equal(outranks(newer, &lower), 0);
 }
