@@ -205,9 +205,9 @@ static struct wait find_kept(const struct situation *s)
     const struct facts *f = s->facts;
     const struct known_cluster *k = &f->cluster;
     uint64_t late_ns = fitness_due_from_ns(s) + facts_late_ns(f), started_ns = k->since_ns + LIMIT_START_MS * MS_NS;
+    bool is_chosen = k->last.asked != 0 && !s->doing.is_start_refused; /* by an operator */
     const struct wait waits[] = {
-        /* An operator has chosen it. */
-        {WAIT_BLOCK, k->last.asked != 0 ? limit_shorter(started_ns, s->tenure->has_started ? late_ns : started_ns) : 0},
+        {WAIT_BLOCK, is_chosen ? limit_shorter(started_ns, s->tenure->has_started ? late_ns : started_ns) : 0},
         {WAIT_HEALTH_CHECK, facts_is_left_alone(f) ? 0 : first_check_ns(f)},
         {WAIT_EVIDENCE, course_of(f).reason == READY_COMPARING ? late_ns : 0},
         {WAIT_SAFE_HEAD, all_hold_back(f) ? DECIDE_NEVER : 0}, /* each start would build one more block */

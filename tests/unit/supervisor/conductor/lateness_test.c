@@ -139,7 +139,7 @@ static void test_a_leader_that_comes_back_does_not_step_down_again_at_once(void 
 }
 
 /* Lets each start of a new leader that lacks blocks end like this. Returns how long it then leads. */
-static uint64_t lead_without_start(enum node_rc rc)
+static uint64_t lead_without_start(enum node_rc rc, bool is_asked)
 {
     uint64_t ms = 0;
     other()->ability = ABILITY_MAYBE;
@@ -150,7 +150,14 @@ static uint64_t lead_without_start(enum node_rc rc)
     fake_heads(f, 13, 13, NODE_NO);
     f->consensus.term = 3;
     fake_publish(f);
-    fake_leadership(f, 3, true, "a");
+    fake_say(f, MSG_LEADERSHIP,
+             &(struct msg_leadership){.state = RAFT_ROLE_LEADER,
+                                      .leader_ready = 1,
+                                      .term = 3,
+                                      .asked = is_asked,
+                                      .head_valid = 1,
+                                      .head = f->consensus.head,
+                                      .leader_id = "a"});
     for (; f->page.wait_reason != WAIT_HANDOVER && ms < 20000; ms += 250) {
         if (fake_count(f, MSG_EXPORT) > 0) {
             fake_export_result(f, fake_take(f, MSG_EXPORT).request_id, 0);
@@ -165,13 +172,19 @@ static uint64_t lead_without_start(enum node_rc rc)
 static void test_a_leader_that_is_on_its_way_gets_time(void **state)
 {
     (void)state;
-    assert_int_equal(lead_without_start(NODE_TIMEOUT), 12000);
+    assert_int_equal(lead_without_start(NODE_TIMEOUT, false), 12000);
 }
 
 static void test_a_leader_whose_start_is_refused_gets_none(void **state)
 {
     (void)state;
-    assert_int_equal(lead_without_start(NODE_REFUSED), 1250);
+    assert_int_equal(lead_without_start(NODE_REFUSED, false), 1250);
+}
+
+static void test_nor_does_it_if_an_operator_has_chosen_it(void **state)
+{
+    (void)state;
+    assert_int_equal(lead_without_start(NODE_REFUSED, true), 1250);
 }
 
 static void test_a_voter_whose_disk_hangs_is_not_fully_able(void **state)
@@ -353,6 +366,7 @@ int main(void)
         TL(test_a_leader_that_comes_back_does_not_step_down_again_at_once),
         TL(test_a_leader_that_is_on_its_way_gets_time),
         TL(test_a_leader_whose_start_is_refused_gets_none),
+        TL(test_nor_does_it_if_an_operator_has_chosen_it),
         TL(test_a_voter_whose_disk_hangs_is_not_fully_able),
         TL(test_the_limit_on_the_safe_lag_holds),
         TL(test_a_leader_that_is_alone_at_the_limit_gives_way),
