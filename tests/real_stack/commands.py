@@ -131,16 +131,20 @@ class Commands:
             return line
         if self.s.follow:
             line += f" --l2.follow.source={url('node', SOURCE)}"
+        if self.s.elsync:
+            line += " --syncmode=execution-layer"
         if not self.is_managed(n):
             line += f" --sequencer.stopped --conductor.enabled --conductor.rpc={self.conductor_url(n, 'node')}"
         return f"{line} --sequencer.enabled {self.s.node_flags}"
 
     def kona_node(self, n):
         # It ignores --p2p.no-discovery, and dials the public bootnodes of --chain. Our chain has none.
-        return f"""{self.program("kona-node")} --chain={L2_ID} node --mode=Sequencer {self.either_node(n)}
+        line = f"""{self.program("kona-node")} --chain={L2_ID} node --mode=Sequencer {self.either_node(n)}
             --rollup-cfg={self.file("rollup.json")} --rollup-l1-cfg={self.file("l1-config.json")} --p2p.no-bootstore
-            --p2p.listen.udp={port("node_p2p", n)} --p2p.redial=0 --sequencer.stopped
-            --conductor.rpc={self.conductor_url(n, "node")} {self.s.node_flags}"""
+            --p2p.listen.udp={port("node_p2p", n)} --p2p.redial=0"""
+        if not self.is_managed(n):
+            line += f" --sequencer.stopped --conductor.rpc={self.conductor_url(n, 'node')}"
+        return f"{line} {self.s.node_flags}"
 
     # ---- conductors and batcher ----
 
@@ -159,6 +163,8 @@ class Commands:
             flags += " --websocket.server-addr=127.0.0.1"
         if self.s.l1_rpc:
             flags += f" --l1.rpc={url('l1_gate', n) if self.s.l1_rpc == 'own' else self.s.l1_rpc}"
+        if self.s.engine_rpc:
+            flags += f" --engine.rpc={url('engine', n)} --engine.jwt-secret={self.file('jwt')}"
         return f"""{shlex.quote(str(self.bin_dir / "op-conductor"))} {flags}
             --raft.initial-members={",".join("=".join(member(other)) for other in SEQUENCERS)}
             --consensus.tls.cert={self.file(f"tls/seq-{n}.crt")} --consensus.tls.key={self.file(f"tls/seq-{n}.key")}
