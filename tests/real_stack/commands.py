@@ -65,9 +65,9 @@ class Commands:
     def reth(self, program, name, rpc, engine, p2p):
         return f"""{self.program(program)} node --chain=l2-genesis.json --datadir=data/{name} --disable-discovery
             --nat=extip:127.0.0.1 --addr=127.0.0.1 --port={p2p} --netrestrict=127.0.0.0/8 --no-persist-peers
-            --ipcdisable --color=never --log.file.max-files=0 --engine.cross-block-cache-size=64 --http
-            --http.addr=127.0.0.1 --http.port={rpc} --http.api={APIS} --authrpc.addr=127.0.0.1
-            --authrpc.port={engine} --authrpc.jwtsecret=jwt"""
+            --ipcdisable --color=never --log.file.max-files=0 --engine.cross-block-cache-size=64
+            --txpool.max-account-slots=64 --http --http.addr=127.0.0.1 --http.port={rpc} --http.api={APIS}
+            --authrpc.addr=127.0.0.1 --authrpc.port={engine} --authrpc.jwtsecret=jwt"""
 
     def l1(self, _):
         return self.geth("l1", "l1-genesis.json", port("l1"), port("l1_engine"), "") + \
@@ -106,7 +106,7 @@ class Commands:
     # ---- consensus clients ----
 
     def node(self, n):
-        return self.kona_node(n) if self.s.node == "kona-node" and n in SEQUENCERS else self.op_node(n)
+        return self.kona_node(n) if self.s.is_kona() and n in SEQUENCERS else self.op_node(n)
 
     def either_node(self, n):
         """The flags that op-node and kona-node share."""

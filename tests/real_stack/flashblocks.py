@@ -39,6 +39,9 @@ class Flashblocks:
                     self.seen.append((time.time(), m["metadata"]["block_number"], m["index"], m["diff"]["block_hash"]))
             time.sleep(0.5)
 
+    def came_after(self, moment):
+        return bool(self.seen) and self.seen[-1][0] > moment
+
     def figures(self, begin, end):
         """A run is the flashblocks from one index 0 to the next. It is void if none of them became a block."""
         end -= 2 * self.block_time

@@ -27,7 +27,7 @@ def fork_times(settings, start):
 
 
 def chain(start, extra, contract, storage, **config):
-    alloc = {keys.address(key): {"balance": hex(10**30)} for key in (keys.BATCHER, keys.USER)}
+    alloc = {keys.address(key): {"balance": hex(10**30)} for key in (keys.BATCHER, keys.USER, keys.LARGE_USER)}
     alloc[contract] = {"balance": "0x0", "code": "0x00", "storage": storage}
     config.update({f"{fork}Block": 0 for fork in OLD_FORKS}, terminalTotalDifficulty=0, shanghaiTime=0, cancunTime=0)
     return {"config": config, "timestamp": hex(start), "extraData": extra, "gasLimit": hex(GAS_LIMIT),

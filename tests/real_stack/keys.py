@@ -5,7 +5,7 @@ PRIME = 2**256 - 2**32 - 977
 ORDER = 0xFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFEBAAEDCE6AF48A03BBFD25E8CD0364141
 BASE = (0x79BE667EF9DCBBAC55A06295CE870B07029BFCDB2DCE28D959F2815B16F81798,
         0x483ADA7726A3C4655DA4FBFC0E1108A8FD17B448A68554199C47D08FFB10D4B8)
-SIGNER, BATCHER, USER, FIRST_PEER = 1001, 1002, 1003, 4711  # private keys
+SIGNER, BATCHER, USER, LARGE_USER, FIRST_PEER = 1001, 1002, 1003, 1004, 4711  # private keys
 RATE_BYTES = 136
 
 
@@ -69,9 +69,9 @@ def rlp(item):
     return (bytes([tag + len(body)]) if len(body) < 56 else bytes([tag + 55 + len(size)]) + size) + body
 
 
-def transaction(key, chain_id, nonce, data):
-    fields = [chain_id, nonce, 10**9, 10**12, 21000 + 40 * len(data), b"\x11" * 20, 1, data, []]
+def transaction(key, chain_id, nonce, data, digest=keccak):
+    fields = [chain_id, nonce, 10**9, 10**11, 21000 + 40 * len(data), b"\x11" * 20, 1, data, []]
     k = secrets.randbits(32) + 2
     r, y = public(k)
-    s = (int.from_bytes(keccak(b"\2" + rlp(fields)), "big") + r * key) * pow(k, -1, ORDER) % ORDER
+    s = (int.from_bytes(digest(b"\2" + rlp(fields)), "big") + r * key) * pow(k, -1, ORDER) % ORDER
     return "0x02" + rlp(fields + [y & 1 ^ (s > ORDER // 2), r, min(s, ORDER - s)]).hex()

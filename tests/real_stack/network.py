@@ -81,7 +81,7 @@ def sync_status(n):
     return ask("node", n, "optimism_syncStatus")
 
 
-def until(look, seconds=90, pause=0.3):
+def until(look, seconds=90, pause=0.2):
     """Polls until look() is true or the time is over. Returns its last answer."""
     end = time.monotonic() + seconds
     while not (result := look()) and time.monotonic() < end:
@@ -89,7 +89,7 @@ def until(look, seconds=90, pause=0.3):
     return result
 
 
-def need(what, look, seconds=90, pause=0.3):
+def need(what, look, seconds=90, pause=0.2):
     """Like until, but raises TimeoutError."""
     if result := until(look, seconds, pause):
         return result

@@ -31,6 +31,7 @@ class Outcome:
         self.figures = {}
         self.broken = []
         self.is_whole = False
+        self.may_stand = False  # the play allows that the chain has stopped
         self.restart()
 
     def restart(self):
@@ -38,8 +39,7 @@ class Outcome:
         stack = self.stack
         self.begin = time.time()
         self.first_leaders = stack.leaders()
-        self.logs = {n: NodeLog(stack.processes.log_path("node", n), stack.settings.node == "kona-node")
-                     for n in SEQUENCERS}
+        self.logs = {n: NodeLog(stack.processes.log_path("node", n), stack.settings.is_kona()) for n in SEQUENCERS}
         self.left_before = stack.watch.left_behind()
 
     def require(self, holds, text):
@@ -49,7 +49,7 @@ class Outcome:
 
     def wait(self, figure, look, since, text):
         """The stack must get there by itself. The figure says how long that took."""
-        self.is_whole = bool(until(look, self.patience_s, 0.5))
+        self.is_whole = bool(until(look, self.patience_s, 0.25))
         self.figures[figure] = time.time() - since if self.is_whole else "NO"
         return self.require(self.is_whole, f"{text} after {self.patience_s} s")
 
@@ -59,8 +59,12 @@ class Outcome:
     def wait_safe(self, beyond):
         return self.wait("safe", lambda: self.stack.is_safe_beyond(beyond), beyond, "the safe heads are behind")
 
-    def replaced(self):
+    def left_behind(self):
         return self.stack.watch.left_behind() - self.left_before
+
+    def replaced(self):
+        left = self.left_behind()
+        return left - self.stack.watch.never_acknowledged(left)
 
     def count(self, what, nodes=SEQUENCERS):
         return sum(self.logs[n].count(what) for n in nodes)
@@ -68,7 +72,10 @@ class Outcome:
     def line(self):
         stack, end = self.stack, time.time()
         figures = {"gap": longest(stack.watch.gaps(self.begin, end)), "stall": stack.watch.stall_s(self.begin, end),
-                   "replaced": heights(self.replaced()), **self.figures, "starts": self.count("started"),
+                   "replaced": heights(self.replaced()),
+                   **({"unacknowledged": len(self.left_behind() - self.replaced())} if stack.settings.is_kona()
+                      else {}),
+                   **self.figures, "starts": self.count("started"),
                    "our_resets": self.count("asked_to_reset"),
                    "leader": ">".join(",".join(map(str, nodes)) for nodes in (self.first_leaders, stack.leaders())),
                    **(stack.flashblocks.figures(self.begin, end) if stack.flashblocks else {}),

@@ -37,10 +37,13 @@ class Settings:
     con_flags: str = setting("", "more flags of the conductors")
     batcher_flags: str = setting("", "more flags of op-batcher")
 
+    def is_kona(self):
+        return self.node == "kona-node"
+
     def programs(self):
         """The real programs that such a stack needs."""
         wanted = {"op-geth": True, "op-node": True, "op-batcher": True, "op-reth": self.client == "reth",
-                  "kona-node": self.node == "kona-node", "op-conductor-go": self.conductor == "go",
+                  "kona-node": self.is_kona(), "op-conductor-go": self.conductor == "go",
                   "rollup-boost": self.boost, "op-rbuilder": self.flashblocks,
                   "flashblocks-websocket-proxy": self.flashblocks}
         return [name for name, is_wanted in wanted.items() if is_wanted]

@@ -1,5 +1,6 @@
 """One stack: an L1, three sequencers with their conductors, op-batcher and a trickle of transactions."""
 import base64
+import json
 import math
 import os
 import subprocess
@@ -25,7 +26,7 @@ class Stack:
         self.commands = Commands(settings, directory, programs, bin_dir)
         self.processes = Processes(self.commands)
         self.nodes = self.commands.nodes()
-        self.beacon = self.watch = self.flashblocks = None
+        self.beacon = self.watch = self.flashblocks = self.first_block_s = None
 
     # ---- coming up ----
 
@@ -63,20 +64,26 @@ class Stack:
         self.start_machines(self.nodes, lambda n: "" if is_ours else "--paused" if n else "--raft.bootstrap")
         need("a leader, and all nodes", lambda: self.leaders() and all(
             ask("node", n, "optimism_version") and self.ask(n, "conductor_leader") is not None for n in SEQUENCERS))
-        self.watch = Watch()
-        if self.settings.node == "kona-node":
+        self.watch = Watch(self.committed if self.settings.is_kona() and is_ours else None)
+        if self.settings.is_kona():
             in_background(self.keep_introducing)
         if is_ours:
             self.resume_ours()
         else:
             self.resume_go()
+        resumed = time.monotonic()
         need("the first blocks", lambda: max(map(head, SEQUENCERS)) > 2, 60)
+        self.first_block_s = time.monotonic() - resumed
         in_background(traffic.send, 0.5, 20, math.inf)
-        if self.settings.batcher:
-            self.processes.start("batcher")
+        self.resume_batches()
         if self.settings.flashblocks:
             self.processes.start("proxy")
             self.flashblocks = Flashblocks(self.settings.block_time)
+
+    def resume_batches(self):
+        """op-batcher ends if nobody sequences."""
+        if self.settings.batcher:
+            self.processes.start("batcher")
 
     def resume_ours(self):
         def resume():
@@ -121,9 +128,11 @@ class Stack:
     def start_machines(self, nodes, extra=lambda n: ""):
         """Starts what is missing on them."""
         sequencers = [n for n in nodes if n in SEQUENCERS]
-        self.start_clients(nodes)
-        for n in sequencers if self.settings.boost else ():
+        boosted = sequencers if self.settings.boost else ()
+        for n in boosted:
             self.processes.start("builder", n)
+        self.start_clients(nodes)
+        for n in boosted:
             need("a builder", lambda: ask("builder", n, "admin_addPeer", call("el", n, "admin_nodeInfo")["enode"]))
             self.processes.start("boost", n)
             need("rollup-boost", lambda: block("boost", n))
@@ -152,6 +161,20 @@ class Stack:
     def conductorctl(self, n, *words):
         return self.run(self.commands.bin_dir / "conductorctl", "--rpc", self.dir / f"admin-{n}.sock", "--yes", *words,
                         check=False)
+
+    def problems(self, n):
+        """What doctor finds there."""
+        try:
+            report = json.loads(self.conductorctl(n, "--json", "doctor"))
+        except ValueError:
+            return []
+        return [finding for finding in report if finding["severity"] in ("warning", "error")]
+
+    def committed(self, n):
+        return (self.ask(n, "conductor_status") or {}).get("unsafe_head")
+
+    def active(self):
+        return [n for n in SEQUENCERS if ask("node", n, "admin_sequencerActive")]
 
     def leaders(self):
         return [n for n in SEQUENCERS if self.ask(n, "conductor_leader")]
@@ -200,3 +223,5 @@ class Stack:
                 heads += f" age={time.time() - top['timestamp']:.0f}"
             print(f"   seq-{n} el={head(n)} {heads} active={ask('node', n, 'admin_sequencerActive')} "
                   f"leader={self.ask(n, 'conductor_leader')} healthy={self.ask(n, 'conductor_sequencerHealthy')}")
+            for finding in self.problems(n) if n in SEQUENCERS and self.settings.conductor == "ours" else ():
+                print(f"      doctor, {finding['check']}: {finding['text']}. Fix: {finding['fix']}")

@@ -28,20 +28,29 @@ def longest(stretches):
 
 
 class Watch:
-    def __init__(self):
+    def __init__(self, committed=None):
+        """For a client that inserts a block before it commits it: committed(n) is a conductor's head, or None."""
         self.lock = threading.Lock()
         self.by_hash = {}
         self.missing = {}  # hash of a parent that was not read yet: when its child was seen
         self.l1_heads = {n: [] for n in SEQUENCERS}  # (since when, hash)
+        self.heads = {n: set() for n in SEQUENCERS}  # the hashes that each client has had as its head
+        self.commits = set() if committed else None
         for n in SEQUENCERS:
             in_background(self.watch_client, n)
-            in_background(self.watch_l1_head, n)
+            if committed:  # and no statuses: each would cost kona-node three calls to L1, and hold up the conductor's
+                in_background(self.watch_commits, n, committed)
+            else:
+                in_background(self.watch_l1_head, n)
 
     def watch_client(self, n):
         while True:
-            answer, seen = block("el", n, full=True), time.time()
-            self.note_branch(n, answer, seen)
+            top, seen = block("el", n), time.time()
+            if top and top["hash"] not in self.by_hash:
+                self.note_branch(n, ask("el", n, "eth_getBlockByHash", top["hash"], True), seen)
             with self.lock:
+                if top:
+                    self.heads[n].add(top["hash"])
                 holes = list(self.missing.items())
             for hash_, seen in holes:
                 self.note_branch(n, ask("el", n, "eth_getBlockByHash", hash_, True), seen)
@@ -66,6 +75,30 @@ class Watch:
             if status and status["head_l1"]["number"] and (not heads or heads[-1][1] != status["head_l1"]["hash"]):
                 heads.append((time.time(), status["head_l1"]["hash"]))
             time.sleep(PAUSE_S)
+
+    def watch_commits(self, n, committed):
+        while True:
+            if top := committed(n):
+                with self.lock:
+                    self.commits.add(top["hash"])
+            time.sleep(PAUSE_S)
+
+    def with_ancestors(self, hashes):
+        found = set()
+        for hash_ in hashes:
+            while hash_ in self.by_hash and hash_ not in found:
+                found.add(hash_)
+                hash_ = self.by_hash[hash_].parent
+        return found
+
+    def never_acknowledged(self, blocks):
+        """Those that no conductor had, and only one client. A block that reached another client counts as promised."""
+        if self.commits is None:
+            return set()
+        with self.lock:
+            committed = self.with_ancestors(self.commits)
+            held = [self.with_ancestors(hashes) for hashes in self.heads.values()]
+        return {b for b in blocks if b.hash not in committed and sum(b.hash in hashes for hashes in held) <= 1}
 
     def blocks(self):
         """In the order in which they came."""
