@@ -5,6 +5,7 @@
 
 #include "shared/config/jwt_secret.h"
 #include "shared/config/member_list.h"
+#include "shared/proto/client_kinds.h"
 #include "shared/proto/message_bodies.h"
 
 #include <stdint.h>
@@ -71,6 +72,8 @@ struct config_healthd {
     char el_p2p_rpc[CONFIG_URL_SIZE];
     char boost_next_url[CONFIG_URL_SIZE];
     char l1_rpc[CONFIG_URL_SIZE]; /* http or https; may hold a key, so never log it */
+    char engine_rpc[CONFIG_URL_SIZE];
+    uint8_t engine_secret[JWT_SECRET_BYTES];
     uint64_t interval_ms;
     uint64_t unsafe_interval_ms;
     uint64_t safe_interval_ms;
@@ -86,7 +89,7 @@ struct config_healthd {
     uint32_t boost_next_enabled;
     uint32_t node_managed;
     uint32_t is_witness; /* there is no op-node: only L1 is asked */
-    uint32_t reserved;
+    uint32_t node_kind;  /* enum client_kind */
 };
 
 #define ORIGINS_MAX 16

@@ -347,6 +347,21 @@ static int check_secret(const struct check *c)
     return 0;
 }
 
+static int check_engine(const struct check *c)
+{
+    struct options *o = c->opts;
+    char error[512];
+    if ((*o->engine_rpc == '\0') != (*o->engine_secret_path == '\0'))
+        return FAIL_CONFIG(c, "invalid engine config: give both --engine.rpc and --engine.jwt-secret, or neither");
+    if (*o->engine_rpc == '\0')
+        return 0;
+    if (strncmp(o->engine_rpc, "http://", 7) != 0 && strncmp(o->engine_rpc, "https://", 8) != 0)
+        return FAIL_CONFIG(c, "invalid engine config: --engine.rpc must start with http:// or https://");
+    if (jwt_secret_read(o->engine_secret_path, o->engine_secret, error, sizeof error) < 0)
+        return FAIL_CONFIG(c, "invalid engine config: --engine.jwt-secret: %s", error);
+    return check_url(c, "engine.rpc", "invalid engine config", o->engine_rpc, true);
+}
+
 static int check_body_limit_mb(const struct check *c)
 {
     const char *text = given_text(c->given, "rpc.http-body-limit-mb");
@@ -426,9 +441,11 @@ int options_check(struct options *opts, const struct given *given, char *err, si
         check_url(&c, "node.rpc", "missing node RPC", opts->node_rpc, node) != 0 ||
         check_url(&c, "execution.rpc", "missing geth RPC", opts->execution_rpc, node) != 0 ||
         check_url(&c, "supervisor.rpc", "invalid supervisor RPC", opts->supervisor_rpc, false) != 0 ||
-        check_boost(&c) != 0 || check_health(&c) != 0 || check_raft(&c) != 0 || check_rpc(&c) != 0 ||
-        check_relay(&c) != 0 || check_command(&c) != 0 || options_read_l1(opts, given, err, err_size) != 0)
+        check_engine(&c) != 0 || check_boost(&c) != 0 || check_health(&c) != 0 || check_raft(&c) != 0 ||
+        check_rpc(&c) != 0 || check_relay(&c) != 0 || check_command(&c) != 0 ||
+        options_read_l1(opts, given, err, err_size) != 0)
         return OC_ESYNTAX;
     options_read_safe_lag(opts, given);
+    options_read_sync_mode(opts, given);
     return 0;
 }

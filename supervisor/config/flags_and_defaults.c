@@ -76,6 +76,12 @@ const struct flag flag_table[] = {
      "URL of op-node's RPC, which must include the admin API.", FIELD(node_rpc)},
     {"execution.rpc", FLAG_STRING, GROUP_NODE, NEED_UNLESS_WITNESS, "URL", "",
      "URL of the execution client's RPC.", FIELD(execution_rpc)},
+    {"node.kind", FLAG_CLIENT, GROUP_NODE, NEED_NO, "KIND", "auto",
+     "Which client answers at node.rpc: " CLIENT_KINDS_TEXT ".", FIELD(node_kind)},
+    {"engine.rpc", FLAG_STRING, GROUP_NODE, NEED_NO, "URL", "",
+     "URL of the execution client's Engine API, for blocks that op-node cannot be given.", FIELD(engine_rpc)},
+    {"engine.jwt-secret", FLAG_STRING, GROUP_NODE, NEED_NO, "FILE", "",
+     "File with the secret of that Engine API.", FIELD(engine_secret_path)},
     {"supervisor.rpc", FLAG_STRING, GROUP_NODE, NEED_NO, "URL", "",
      "URL of op-supervisor's RPC, if there is one to check.", FIELD(supervisor_rpc)},
     {"l1.rpc", FLAG_STRING, GROUP_NODE, NEED_NO, "URL", "",
@@ -350,6 +356,10 @@ int flag_store(const struct flag *flag, const char *text, struct options *opts, 
     case FLAG_EL_API:
         *ret_want = "invalid el p2p check api, want net or admin";
         return store_enum(*text != '\0' ? text : "net", apis, 2, field);
+    case FLAG_CLIENT:
+        *ret_want = "unknown client, want " CLIENT_KINDS_TEXT;
+        *(enum client_kind *)field = client_kind_parse(text);
+        return client_kind_parse(text) < CLIENT_KIND_COUNT ? 0 : OC_ESYNTAX;
     case FLAG_PPROF_TYPE:
         *ret_want = "unknown profile type, want cpu, heap, goroutine, threadcreate, block, mutex or allocs";
         return store_enum(text, profiles, sizeof profiles / sizeof profiles[0], field);

@@ -16,6 +16,7 @@ enum flag_type {
     FLAG_LEVEL,
     FLAG_FORMAT,
     FLAG_EL_API,
+    FLAG_CLIENT,
     FLAG_PPROF_TYPE,
 };
 

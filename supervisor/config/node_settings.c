@@ -13,7 +13,7 @@ const char *options_find_node_setting(const struct options *opts, const struct g
     if (opts->node_argv == NULL)
         return NULL;
     const size_t len = strlen(flag_name);
-    const char *text = env_find(given->envp, env_name);
+    const char *text = env_name != NULL ? env_find(given->envp, env_name) : NULL;
     for (char *const *arg = opts->node_argv + 1; *arg != NULL; arg++) {
         if (**arg != '-')
             continue;
@@ -44,4 +44,10 @@ void options_read_safe_lag(struct options *opts, const struct given *given)
                      "--%s is %" PRIu64 " for the conductor but %" PRIu64 " for op-node. Drop the conductor's flag: it "
                      "then takes op-node's value",
                      flag, opts->max_safe_lag, of_node);
+}
+
+void options_read_sync_mode(struct options *opts, const struct given *given)
+{
+    const char *mode = options_find_node_setting(opts, given, CLIENT_SYNC_FLAG, CLIENT_SYNC_VARIABLE);
+    opts->node_needs_block = mode != NULL && strcmp(mode, CLIENT_SYNC_NEEDS_BLOCK) == 0;
 }

@@ -49,6 +49,10 @@ struct options {
     /* ---- the node and its health ---- */
     char node_rpc[CONFIG_URL_SIZE];
     char execution_rpc[CONFIG_URL_SIZE];
+    enum client_kind node_kind;
+    char engine_rpc[CONFIG_URL_SIZE]; /* "": none */
+    char engine_secret_path[CONFIG_PATH_SIZE];
+    uint8_t engine_secret[JWT_SECRET_BYTES]; /* read from that file */
     char supervisor_rpc[CONFIG_URL_SIZE];
     char l1_rpc[CONFIG_URL_SIZE]; /* "": none. May hold a key, so never log it */
     uint64_t max_safe_lag;        /* in blocks, as op-node has it; 0: no limit */
@@ -71,6 +75,7 @@ struct options {
     /* ---- the managed op-node ---- */
     char *const *node_argv; /* what follows `--`, or command_words; NULL: op-node runs on its own */
     char **command_words;   /* of --node.command; owned */
+    bool node_needs_block;  /* see CLIENT_SYNC_NEEDS_BLOCK */
     uint64_t node_stop_timeout_ms;
     uint64_t node_restart_delay_max_ms;
     char node_user[OPTIONS_USER_SIZE]; /* "": the supervisor's user */

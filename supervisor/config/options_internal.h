@@ -37,6 +37,9 @@ int options_read_l1(struct options *opts, const struct given *given, char *err, 
 /* Takes the limit on the safe lag from the managed op-node, unless --sequencer.max-safe-lag is given. */
 void options_read_safe_lag(struct options *opts, const struct given *given);
 
+/* Finds out whether the managed op-node has no head until it gets a block. */
+void options_read_sync_mode(struct options *opts, const struct given *given);
+
 /* A setting of the managed op-node, as op-node reads it: one dash or two, the last flag wins, and a flag beats the
  * variable. NULL: it is not set or empty, or op-node is not managed. */
 const char *options_find_node_setting(const struct options *opts, const struct given *given, const char *flag_name,

@@ -71,6 +71,9 @@ void worker_settings_for_healthd(const struct options *opts, uint32_t incarnatio
     pack_string(ret->el_p2p_rpc, sizeof ret->el_p2p_rpc, opts->el_p2p_rpc);
     pack_string(ret->boost_next_url, sizeof ret->boost_next_url, opts->boost_next_url);
     pack_string(ret->l1_rpc, sizeof ret->l1_rpc, opts->l1_rpc);
+    pack_string(ret->engine_rpc, sizeof ret->engine_rpc, opts->engine_rpc);
+    memcpy(ret->engine_secret, opts->engine_secret, sizeof ret->engine_secret);
+    ret->node_kind = opts->node_kind;
     ret->interval_ms = opts->raft_witness ? WITNESS_INTERVAL_MS : opts->health_interval_ms;
     ret->unsafe_interval_ms = opts->unsafe_interval_ms;
     ret->safe_interval_ms = opts->safe_interval_ms;

@@ -2,14 +2,16 @@
 #include "supervisor/process/child_environment.h"
 
 #include "shared/base/err.h"
+#include "shared/proto/client_kinds.h"
 #include "supervisor/config/env.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define ADDED_MAX 4
-/* Room for the text of the added entries, except for the URL. */
+#define ADDED_PER_CLIENT 4
+#define ADDED_MAX ((size_t)ADDED_PER_CLIENT * CLIENT_KIND_COUNT)
+/* Room for the text of one client's entries, except for the URL. */
 #define ADDED_BYTES 256
 
 /* A key that ends with '*' is a prefix. */
@@ -58,35 +60,35 @@ char **child_environment_build_worker(char *const envp[])
     return pick_entries(envp, wanted, true, 0, &text);
 }
 
+/* An entry that the operator has set stays, unless `is_forced`. Returns where the next text goes. */
+static char *add_entry(char **env, char *text, const char *key, const char *value, bool is_forced)
+{
+    if (key == NULL || value == NULL || (!is_forced && env_find(env, key) != NULL))
+        return text;
+    char **kept = env;
+    for (; *env != NULL; env++)
+        if (!key_is_in(*env, (const char *const[]){key, NULL}))
+            *kept++ = *env;
+    kept[0] = text;
+    kept[1] = NULL;
+    return text + sprintf(text, "%s=%s", key, value) + 1;
+}
+
+/* Which client it is shows only when it runs. By then, one that lacks its variables would be sequencing alone. */
 char **child_environment_build_node(char *const envp[], const char *rpc_url, bool json_log)
 {
     static const char *const unwanted[] = {
-        "NOTIFY_SOCKET",
-        "WATCHDOG_USEC",
-        "WATCHDOG_PID",
-        "LISTEN_FDS",
-        "LISTEN_PID",
-        "LISTEN_FDNAMES",
-        "OP_CONDUCTOR_*",
-        "OP_NODE_SEQUENCER_STOPPED",
-        NULL,
-    };
-    const struct {
-        const char *key, *value; /* NULL: not added */
-    } added[ADDED_MAX] = {
-        {"OP_NODE_SEQUENCER_STOPPED", "true"},
-        {"OP_NODE_CONDUCTOR_ENABLED", "true"},
-        {"OP_NODE_CONDUCTOR_RPC", rpc_url},
-        {"OP_NODE_LOG_FORMAT", json_log ? "json" : NULL},
+        "NOTIFY_SOCKET", "WATCHDOG_USEC",  "WATCHDOG_PID",   "LISTEN_FDS",
+        "LISTEN_PID",    "LISTEN_FDNAMES", "OP_CONDUCTOR_*", NULL,
     };
     char *text;
-    char **env = pick_entries(envp, unwanted, false, strlen(rpc_url) + ADDED_BYTES, &text);
-
-    for (size_t i = 0; env != NULL && i < ADDED_MAX; i++) {
-        if (added[i].value == NULL || env_find(env, added[i].key) != NULL)
-            continue;
-        env[count_entries(env)] = text;
-        text += sprintf(text, "%s=%s", added[i].key, added[i].value) + 1;
+    char **env = pick_entries(envp, unwanted, false, CLIENT_KIND_COUNT * (strlen(rpc_url) + ADDED_BYTES), &text);
+    for (unsigned kind = 0; env != NULL && kind < CLIENT_KIND_COUNT; kind++) {
+        const struct client *client = client_of(kind);
+        text = add_entry(env, text, client->stopped_variable, "true", true);
+        text = add_entry(env, text, client->enabled_variable, "true", false);
+        text = add_entry(env, text, client->conductor_variable, rpc_url, false);
+        text = add_entry(env, text, client->log_format_variable, json_log ? "json" : NULL, false);
     }
     return env;
 }

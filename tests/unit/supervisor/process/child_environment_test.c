@@ -47,6 +47,21 @@ static void op_node_logs_json_when_we_do(void **state)
     }
 }
 
+static void every_client_starts_stopped_and_finds_its_conductor(void **state)
+{
+    char *const given[] = {"KONA_NODE_SEQUENCER_STOPPED=false", "A=b", "KONA_NODE_SEQUENCER_STOPPED=false", NULL};
+    char **env = child_environment_build_node(given, "http://127.0.0.1:8545", false);
+
+    (void)state;
+    assert_non_null(env);
+    assert_string_equal(env[0], "A=b");
+    assert_string_equal(env_find(env, "KONA_NODE_SEQUENCER_STOPPED"), "true");
+    assert_string_equal(env_find(env, "BASE_NODE_SEQUENCER_STOPPED"), "true");
+    assert_string_equal(env_find(env, "KONA_NODE_CONDUCTOR_RPC"), "http://127.0.0.1:8545");
+    assert_string_equal(env_find(env, "BASE_NODE_CONDUCTOR_RPC"), "http://127.0.0.1:8545");
+    free(env);
+}
+
 static void what_is_set_stays(void **state)
 {
     char *const given[] = {"OP_NODE_CONDUCTOR_RPC=http://other:1", "OP_NODE_CONDUCTOR_ENABLED=true",
@@ -60,7 +75,7 @@ static void what_is_set_stays(void **state)
     while (env[n])
         n++;
     assert_string_equal(env_find(env, "OP_NODE_LOG_FORMAT"), "logfmt");
-    assert_int_equal(n, 4);
+    assert_int_equal(n, 8);
     free(env);
 }
 
@@ -100,8 +115,11 @@ static void a_saved_state_is_refused(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(op_node_comes_up_stopped), cmocka_unit_test(op_node_logs_json_when_we_do),
-        cmocka_unit_test(what_is_set_stays),        cmocka_unit_test(workers_get_no_proxies_and_no_secrets),
+        cmocka_unit_test(op_node_comes_up_stopped),
+        cmocka_unit_test(op_node_logs_json_when_we_do),
+        cmocka_unit_test(every_client_starts_stopped_and_finds_its_conductor),
+        cmocka_unit_test(what_is_set_stays),
+        cmocka_unit_test(workers_get_no_proxies_and_no_secrets),
         cmocka_unit_test(a_saved_state_is_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,114 @@
+#include "shared/proto/client_kinds.h"
+
+#include <string.h>
+
+#define OVERRIDE_BY_CALL "conductorctl override, then admin_overrideLeader and admin_startSequencer"
+
+static const struct client clients[CLIENT_KIND_COUNT] = {
+    [CLIENT_UNKNOWN] = {.name = "unknown",
+                        .aliases = "",
+                        .request_max_bytes = (size_t)5 << 20,
+                        .caveat = "",
+                        .override = OVERRIDE_BY_CALL},
+    /* Its modes show in what it does, so their names only mean op-node. */
+    [CLIENT_OP_NODE] = {.name = "op-node",
+                        .aliases = " opnode follow elsync ",
+                        .user_agent = "optimism",
+                        .habits = HABIT_COMMITS_FIRST | HABIT_DROPS_REFUSED | HABIT_CHECKS_START,
+                        .request_max_bytes = (size_t)5 << 20,
+                        .caveat = "",
+                        .override = OVERRIDE_BY_CALL,
+                        .stopped_variable = "OP_NODE_SEQUENCER_STOPPED",
+                        .enabled_variable = "OP_NODE_CONDUCTOR_ENABLED",
+                        .conductor_variable = "OP_NODE_CONDUCTOR_RPC",
+                        .log_format_variable = "OP_NODE_LOG_FORMAT",
+                        .l1_variable = "OP_NODE_L1_ETH_RPC"},
+    [CLIENT_KONA] = {.name = "kona-node",
+                     .aliases = " kona ",
+                     .user_agent = "kona",
+                     .habits = HABIT_GOSSIPS_REFUSED | HABIT_TAKES_ANY | HABIT_HIDES_HEAD | HABIT_RESET_HARMS |
+                               HABIT_SLOW_STATUS,
+                     .request_max_bytes = (size_t)10 << 20,
+                     .caveat = "it gossips a block even if its commit has failed",
+                     .override = "start it by hand without --conductor.rpc",
+                     .stopped_variable = "KONA_NODE_SEQUENCER_STOPPED",
+                     .conductor_variable = "KONA_NODE_CONDUCTOR_RPC",
+                     .l1_variable = "KONA_NODE_L1_ETH_RPC"},
+    [CLIENT_BASE] = {.name = "base-consensus",
+                     .aliases = " base ",
+                     .user_agent = "base",
+                     .habits = HABIT_COMMITS_FIRST | HABIT_CHECKS_START | HABIT_REPEATS_REFUSED | HABIT_SLOW_STATUS,
+                     .request_max_bytes = (size_t)10 << 20,
+                     .caveat = "after a refused commit, it builds nothing until it is restarted",
+                     .override = "start it by hand without --conductor.rpc",
+                     .stopped_variable = "BASE_NODE_SEQUENCER_STOPPED",
+                     .conductor_variable = "BASE_NODE_CONDUCTOR_RPC",
+                     .l1_variable = "BASE_NODE_L1_ETH_RPC"},
+};
+
+const struct client *client_of(uint32_t kind)
+{
+    return &clients[kind > CLIENT_AUTO && kind < CLIENT_KIND_COUNT ? kind : CLIENT_UNKNOWN];
+}
+
+static bool is_alias(const char *aliases, const char *text)
+{
+    const char *at = strchr(text, ' ') == NULL ? strstr(aliases, text) : NULL;
+    return at != NULL && at > aliases && at[-1] == ' ' && at[strlen(text)] == ' ';
+}
+
+enum client_kind client_kind_parse(const char *text)
+{
+    unsigned kind = CLIENT_UNKNOWN;
+    if (*text == '\0' || strcmp(text, "auto") == 0)
+        return CLIENT_AUTO;
+    while (kind < CLIENT_KIND_COUNT && strcmp(text, clients[kind].name) != 0 && !is_alias(clients[kind].aliases, text))
+        kind++;
+    return (enum client_kind)kind;
+}
+
+enum client_kind client_kind_detect(const char *user_agent, const char *version)
+{
+    for (unsigned kind = CLIENT_OP_NODE; user_agent != NULL && kind < CLIENT_KIND_COUNT; kind++) {
+        size_t len = strlen(clients[kind].user_agent);
+        if (strncmp(user_agent, clients[kind].user_agent, len) == 0 &&
+            (user_agent[len] == '\0' || strchr("/- ", user_agent[len]) != NULL))
+            return (enum client_kind)kind;
+    }
+    /* op-node names no agent for itself. The versions of the others begin with a digit. */
+    bool has_agent = user_agent != NULL && *user_agent != '\0';
+    return !has_agent && version != NULL && *version == 'v' ? CLIENT_OP_NODE : CLIENT_UNKNOWN;
+}
+
+enum client_error client_read_error(int code, const char *text)
+{
+    static const struct {
+        const char *words;
+        enum client_error meaning;
+    } known[] = {
+        {"already running", CLIENT_SAYS_RUNNING},
+        {"already started", CLIENT_SAYS_RUNNING},
+        {"not running", CLIENT_SAYS_STOPPED},
+        {"already stopped", CLIENT_SAYS_STOPPED},
+        {"block hash does not match", CLIENT_SAYS_OTHER_HEAD},
+        {"no prestate", CLIENT_SAYS_OTHER_HEAD},
+        {"not the leader", CLIENT_SAYS_NOT_LEADER},
+        {"leader check failed", CLIENT_SAYS_NOT_LEADER},
+        {"duplicate", CLIENT_SAYS_KNOWN_BLOCK},
+        {"bad block hash", CLIENT_SAYS_BAD_HASH},
+        {"method not found", CLIENT_SAYS_NO_METHOD},
+    };
+    for (size_t i = 0; i < sizeof known / sizeof known[0]; i++)
+        if (strcasestr(text, known[i].words) != NULL)
+            return known[i].meaning;
+    switch (code) {
+    case -32601:
+        return CLIENT_SAYS_NO_METHOD;
+    case -32002: /* base-consensus, on a follower */
+        return CLIENT_SAYS_NOT_LEADER;
+    case -32603: /* the Rust clients, for everything */
+        return CLIENT_SAYS_NO_REASON;
+    default:
+        return CLIENT_SAYS_NOTHING;
+    }
+}

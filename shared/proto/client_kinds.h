@@ -1,0 +1,79 @@
+/* All that differs between the consensus clients: how they are recognised, their variables, limits and habits, and what
+ * their errors mean. No other file names a client or matches its words. The rest of the program says "op-node" for any
+ * of them, and asks for a habit. Pure. tests/contract checks these facts against the real programs. */
+#ifndef OC_SHARED_PROTO_CLIENT_KINDS_H
+#define OC_SHARED_PROTO_CLIENT_KINDS_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+enum client_kind { CLIENT_AUTO, CLIENT_UNKNOWN, CLIENT_OP_NODE, CLIENT_KONA, CLIENT_BASE, CLIENT_KIND_COUNT };
+
+/* Each is known of a client, or it is not set. So a client of which nothing is known gets neither the trust that the
+ * first three allow, nor the remedies for the others. */
+enum client_habit {
+    HABIT_COMMITS_FIRST = 1 << 0,   /* nobody sees a block before its commit has succeeded */
+    HABIT_DROPS_REFUSED = 1 << 1,   /* a stop frees it from a block whose commit is refused */
+    HABIT_CHECKS_START = 1 << 2,    /* it starts only on the given head, and only if its conductor leads */
+    HABIT_GOSSIPS_REFUSED = 1 << 3, /* it keeps such a block, and gossips it as soon as it has the answer */
+    HABIT_REPEATS_REFUSED = 1 << 4, /* it commits such a block again and again, until it is restarted */
+    HABIT_TAKES_ANY = 1 << 5,       /* any block that it gets becomes its head, also an old one */
+    HABIT_HIDES_HEAD = 1 << 6,      /* after its start it is on its execution client's head, but reports none */
+    HABIT_RESET_HARMS = 1 << 7,
+    HABIT_SLOW_STATUS = 1 << 8, /* each status asks L1 */
+};
+
+struct client {
+    const char *name;
+    const char *aliases;    /* for --node.kind, each between blanks */
+    const char *user_agent; /* in opp2p_self */
+    uint32_t habits;        /* enum client_habit */
+    size_t request_max_bytes;
+    const char *caveat;   /* the guarantee that cannot hold with it, for people; "": all hold */
+    const char *override; /* how it sequences while the cluster has no majority */
+    /* Its variables. NULL: it has none. */
+    const char *stopped_variable, *enabled_variable, *conductor_variable, *log_format_variable, *l1_variable;
+};
+
+/* CLIENT_AUTO, and numbers that are out of range, are CLIENT_UNKNOWN. */
+const struct client *client_of(uint32_t kind);
+
+static inline bool client_has(uint32_t kind, enum client_habit habit)
+{
+    return (client_of(kind)->habits & habit) != 0;
+}
+
+/* Reads the value of --node.kind. Returns CLIENT_KIND_COUNT if it is none of CLIENT_KINDS_TEXT. */
+enum client_kind client_kind_parse(const char *text);
+#define CLIENT_KINDS_TEXT "auto, op-node, kona-node, base-consensus or unknown"
+
+/* From userAgent in opp2p_self, and from optimism_version. Both may be NULL. */
+enum client_kind client_kind_detect(const char *user_agent, const char *version);
+
+/* The flags in which clients get their L1 endpoint. */
+#define CLIENT_L1_FLAG "l1"
+#define CLIENT_L1_FLAG_LONG "l1-eth-rpc"
+
+/* In this mode, op-node has no head until it gets a block above block 0. The argument turns the mode off. */
+#define CLIENT_SYNC_FLAG "syncmode"
+#define CLIENT_SYNC_VARIABLE "OP_NODE_SYNCMODE"
+#define CLIENT_SYNC_NEEDS_BLOCK "execution-layer"
+#define CLIENT_SYNC_OWN_HEAD_ARGUMENT "--syncmode=consensus-layer"
+
+/* What the error of an admin call says. */
+enum client_error {
+    CLIENT_SAYS_NOTHING, /* that we understand: only its state can tell */
+    CLIENT_SAYS_RUNNING,
+    CLIENT_SAYS_STOPPED,
+    CLIENT_SAYS_OTHER_HEAD, /* its sequencer learns of a new head later than its status does */
+    CLIENT_SAYS_NOT_LEADER,
+    CLIENT_SAYS_KNOWN_BLOCK,
+    CLIENT_SAYS_BAD_HASH,
+    CLIENT_SAYS_NO_METHOD,
+    CLIENT_SAYS_NO_REASON, /* it may be any of these */
+};
+
+enum client_error client_read_error(int code, const char *text);
+
+#endif
