@@ -26,6 +26,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 # process takes one share of the range, so that two of them never pick the same ports.
 PORT_RANGE = range(15000, 32000)
 PORT_SHARES = 34
+LIKES = ("op-node", "follow", "elsync", "kona", "base")  # op-node-sim --like
 L1_RETURN_MARK = 2**64 - 1  # in the file of op-node-sim's L1 (tests/op_node_simulator/l1.c)
 
 
@@ -209,6 +210,12 @@ class Node:
         if self.flashblocks_port:
             extra = [f"--rollupboost.ws-url=ws://{self.host}:{self.flashblocks_port}", *extra]
             sim_extra = [f"--flashblocks.port={self.flashblocks_port}", *sim_extra]
+        if c.like != LIKES[0]:  # the simulators of earlier releases lack the flag
+            sim_extra = [f"--like={c.like}", *sim_extra]
+        if c.engine_rpc:
+            secret = c.dir / "engine.hex"
+            extra = [f"--engine.rpc=http://{self.host}:{self.el_port}/engine", f"--engine.jwt-secret={secret}", *extra]
+            sim_extra = [f"--l2.jwt-secret={secret}", *sim_extra]
         return [
             *self.enter, str(bin_dir / "op-conductor"),
             f"--consensus.addr={self.host}", f"--consensus.port={self.consensus_port}",
@@ -352,11 +359,13 @@ class Node:
 class Cluster:
     secret = None  # of the RPC: see use_tokens
     l1_rpc = False  # conductors that start from now on get --l1.rpc
+    engine_rpc = False  # see use_engine_api
+    like = LIKES[0]  # the client that simulators which start from now on are like
     true_l1 = None  # the node whose L1 is the canonical one; None: what most nodes were told
     forced_ms = ()  # see note_forced
 
     def __init__(self, directory, nodes=3, bin_dir=None, block_time_ms=1000, payload_bytes=100_000, sim_extra=(), flags=(),
-                 tokens=False, flashblocks=False, l1_rpc=False):
+                 tokens=False, flashblocks=False, l1_rpc=False, like=LIKES[0]):
         self.dir = pathlib.Path(directory)
         self.bin_dir = pathlib.Path(bin_dir or ROOT / "build/release/bin")
         self.block_time_ms = block_time_ms
@@ -364,6 +373,7 @@ class Cluster:
         self.sim_extra = list(sim_extra)
         self.flags = list(flags)  # of every conductor
         self.l1_rpc = l1_rpc
+        self.like = like
         if tokens:
             self.use_tokens()
         self.genesis_time = int(time.time())
@@ -379,6 +389,13 @@ class Cluster:
         self.secret = os.urandom(32)
         path.write_text(f"0x{self.secret.hex()}\n", encoding="ascii")
         self.flags.append(f"--rpc.jwt-secret={path}")
+
+    def use_engine_api(self):
+        """Conductors that start from now on get --engine.rpc."""
+        path = self.dir / "engine.hex"
+        path.touch(mode=0o600)
+        path.write_text(f"0x{os.urandom(32).hex()}\n", encoding="ascii")
+        self.engine_rpc = True
 
     def __enter__(self):
         return self
@@ -521,6 +538,7 @@ class Cluster:
         out = subprocess.run(["nice", "-n", "15", ROOT / "tests/op_node_simulator/journal-check", "--json",
                               "--block-time-ms", str(self.block_time_ms), *map(str, args),
                               *(f"--forced-at={t}" for t in self.forced_ms),
+                              *(["--allow-early-gossip"] if self.like == "kona" else []),
                               *([f"--true-l1={self.true_l1.name}"] if self.true_l1 else []),
                               *(str(n.journal) for n in self.nodes if n.journal.exists())],
                              capture_output=True, text=True, timeout=120, check=False)

@@ -141,6 +141,12 @@ const struct block_ref *chain_by_hash(const struct chain *c, const uint8_t hash[
     return NULL;
 }
 
+bool chain_has(const struct chain *c, uint64_t number, const uint8_t hash[32])
+{
+    const struct block_ref *b = chain_by_number(c, number);
+    return b != NULL && memcmp(b->hash, hash, 32) == 0;
+}
+
 uint8_t *chain_read_record(struct chain *c, uint64_t number, size_t *ret_len)
 {
     const struct entry *e = find(c, number);
@@ -212,8 +218,7 @@ static void drain_queue(struct chain *c)
 
 int chain_add(struct chain *c, const struct block_ref *ref, const uint8_t *record, size_t len, const char *via)
 {
-    const struct block_ref *same = chain_by_number(c, ref->number);
-    if (same != NULL && memcmp(same->hash, ref->hash, 32) == 0)
+    if (chain_has(c, ref->number, ref->hash))
         return CHAIN_KNOWN;
     if (ref->number > chain_head(c)->number + 1)
         return enqueue(c, ref, record, len, via);

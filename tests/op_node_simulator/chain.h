@@ -34,6 +34,7 @@ const struct block_ref *chain_oldest(const struct chain *c);
 /* NULL when not kept. */
 const struct block_ref *chain_by_number(const struct chain *c, uint64_t number);
 const struct block_ref *chain_by_hash(const struct chain *c, const uint8_t hash[32]);
+bool chain_has(const struct chain *c, uint64_t number, const uint8_t hash[32]);
 /* A malloc'd payload record, or NULL. */
 uint8_t *chain_read_record(struct chain *c, uint64_t number, size_t *ret_len);
 

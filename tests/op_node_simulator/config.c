@@ -7,7 +7,18 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum kind { KIND_STR, KIND_U16, KIND_U32, KIND_U64, KIND_BOOL, KIND_PEER, KIND_SWITCH, KIND_FORK, KIND_ACCEPTED };
+enum kind {
+    KIND_STR,
+    KIND_U16,
+    KIND_U32,
+    KIND_U64,
+    KIND_BOOL,
+    KIND_PEER,
+    KIND_SWITCH,
+    KIND_FORK,
+    KIND_LIKE,
+    KIND_ACCEPTED
+};
 
 struct flag {
     const char *name, *env;
@@ -18,7 +29,12 @@ struct flag {
 
 #define AT(member) offsetof(struct config, member)
 
+#define OP_NODE_PREFIX "OP_NODE_"
+#define OWN_PREFIX "OP_NODE_SIM_"
+
 static const struct flag FLAGS[] = {
+    {"like", "OP_NODE_SIM_LIKE", KIND_LIKE, 0,
+     "whose habits it has: " HABITS_NAMES ". The last two read KONA_NODE_* or BASE_NODE_* instead of OP_NODE_*"},
     {"name", "OP_NODE_SIM_NAME", KIND_STR, AT(name), "the node's name in the journal and the log"},
     {"data-dir", "OP_NODE_SIM_DATA_DIR", KIND_STR, AT(data_dir), "where blocks are kept (required)"},
     {"journal", "OP_NODE_SIM_JOURNAL", KIND_STR, AT(journal_path),
@@ -26,6 +42,8 @@ static const struct flag FLAGS[] = {
     {"rpc.addr", "OP_NODE_RPC_ADDR", KIND_STR, AT(rpc_addr), "IPv4 address of both servers (127.0.0.1)"},
     {"rpc.port", "OP_NODE_RPC_PORT", KIND_U16, AT(rpc_port), "op-node's JSON-RPC; 0 picks a free port"},
     {"el.port", NULL, KIND_U16, AT(el_port), "the execution client's JSON-RPC; 0 picks a free port"},
+    {"l2.jwt-secret", NULL, KIND_STR, AT(jwt_secret_path),
+     "file with the secret of the Engine API, which is at /engine on the execution client's port"},
     {"flashblocks.port", NULL, KIND_U16, AT(flashblocks_port),
      "while a block is built, publish a flashblock every 250 ms on this WebSocket port"},
     {"port-file", NULL, KIND_STR, AT(port_file),
@@ -129,6 +147,9 @@ static int set_value(struct config *cfg, const struct flag *f, const char *value
         return set_list(cfg->peers, &cfg->n_peers, CONFIG_PEERS_MAX, value);
     case KIND_SWITCH:
         return set_list(cfg->switches, &cfg->n_switches, CONFIG_SWITCHES_MAX, value);
+    case KIND_LIKE:
+        cfg->like = habits_find(value);
+        return cfg->like != NULL ? 0 : -1;
     case KIND_FORK:
         if (strcmp(value, "ecotone") != 0 && strcmp(value, "isthmus") != 0)
             return -1;
@@ -191,25 +212,37 @@ static int parse_argument(struct config *cfg, int argc, char **argv, int *i)
     return 0;
 }
 
-int config_parse(struct config *cfg, int argc, char **argv)
+static int read_variable(struct config *cfg, const struct flag *f, const struct habits *like)
+{
+    char name[64];
+    if (strncmp(f->env, OWN_PREFIX, strlen(OWN_PREFIX)) == 0)
+        snprintf(name, sizeof name, "%s", f->env);
+    else
+        snprintf(name, sizeof name, "%s%s", like->variable_prefix, f->env + strlen(OP_NODE_PREFIX));
+    const char *value = getenv(name);
+    if (value == NULL || set_value(cfg, f, value) == 0)
+        return 0;
+    fprintf(stderr, "op-node-sim: bad value '%s' in %s: %s\n", value, name, f->help);
+    return -1;
+}
+
+/* like: whose variables count. NULL: only the one that names the kind. */
+static int parse(struct config *cfg, int argc, char **argv, const struct habits *like)
 {
     *cfg = (struct config){
+        .like = habits_find("op-node"),
         .name = "op-node-sim",
         .rpc_addr = "127.0.0.1",
-        .conductor_rpc = "http://127.0.0.1:8547",
         .conductor_timeout_ms = 1000,
         .block_time_ms = 1000,
         .payload_bytes = 10000,
         .l1_block_time_ms = 3000,
         .fork = FORK_ISTHMUS,
     };
-    for (size_t k = 0; k < N_FLAGS; k++) {
-        const char *value = FLAGS[k].env != NULL ? getenv(FLAGS[k].env) : NULL;
-        if (value != NULL && set_value(cfg, &FLAGS[k], value) != 0) {
-            fprintf(stderr, "op-node-sim: bad value '%s' in %s: %s\n", value, FLAGS[k].env, FLAGS[k].help);
+    for (size_t k = 0; k < N_FLAGS; k++)
+        if (FLAGS[k].env != NULL && (like != NULL || FLAGS[k].kind == KIND_LIKE) &&
+            read_variable(cfg, &FLAGS[k], like != NULL ? like : cfg->like) != 0)
             return -1;
-        }
-    }
     for (int i = 1; i < argc; i++) {
         if (strcmp(argv[i], "--help") == 0 || strcmp(argv[i], "-h") == 0) {
             print_help();
@@ -218,5 +251,19 @@ int config_parse(struct config *cfg, int argc, char **argv)
         if (parse_argument(cfg, argc, argv, &i) != 0)
             return -1;
     }
+    return 0;
+}
+
+int config_parse(struct config *cfg, int argc, char **argv)
+{
+    int rc = parse(cfg, argc, argv, NULL);
+    if (rc == 0)
+        rc = parse(cfg, argc, argv, cfg->like);
+    if (rc != 0)
+        return rc;
+    if (cfg->like->url_enables_conductor)
+        cfg->conductor_enabled = cfg->conductor_rpc != NULL;
+    if (cfg->conductor_rpc == NULL)
+        cfg->conductor_rpc = "http://127.0.0.1:8547";
     return check(cfg);
 }

@@ -2,6 +2,8 @@
 #ifndef OC_SIM_CONFIG_H
 #define OC_SIM_CONFIG_H
 
+#include "tests/op_node_simulator/habits.h"
+
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -12,12 +14,14 @@
 enum sim_fork { FORK_ECOTONE, FORK_ISTHMUS };
 
 struct config {
+    const struct habits *like;
     const char *name;
     const char *data_dir;
     const char *journal_path; /* NULL: journal.jsonl in data_dir */
     const char *port_file;    /* NULL: none */
     const char *conductor_rpc;
-    const char *l1_url; /* only there for a conductor to read */
+    const char *jwt_secret_path; /* NULL: the Engine API lets nobody in */
+    const char *l1_url;          /* only there for a conductor to read */
     const char *peers[CONFIG_PEERS_MAX];
     uint32_t n_peers;
     const char *switches[CONFIG_SWITCHES_MAX]; /* NAME=VALUE[@MS] */

@@ -4,6 +4,7 @@
 #include "shared/base/clock.h"
 #include "shared/base/log.h"
 #include "tests/op_node_simulator/gossip.h"
+#include "tests/op_node_simulator/head.h"
 #include "tests/op_node_simulator/sequencer.h"
 
 #include <inttypes.h>
@@ -48,12 +49,12 @@ bool derivation_is_stuck(const struct derivation *d)
 
 bool derivation_knows_heads(const struct derivation *d)
 {
-    return d->state != RESET_RUNNING;
+    return d->state != RESET_RUNNING || d->s->cfg.like->resets_at_once;
 }
 
 const struct block_ref *derivation_unsafe_head(const struct derivation *d)
 {
-    return derivation_is_stuck(d) ? &d->lost_head : chain_head(d->s->chain);
+    return derivation_is_stuck(d) ? &d->lost_head : head_get(d->s->head);
 }
 
 static uint64_t clamp_to_chain(const struct chain *c, uint64_t number)
@@ -92,8 +93,12 @@ static void derive_safe_blocks(struct derivation *d)
     const struct block_ref *next;
     d->safe = clamp_to_chain(s->chain, d->safe);
     while ((next = chain_by_number(s->chain, d->safe + 1)) != NULL && has_batch(s, next, now) &&
-           !l1_contradicts(&s->l1, &next->l1, now))
+           !l1_contradicts(&s->l1, &next->l1, now)) {
         d->safe++;
+        head_on_work(s->head);
+        if (d->safe > head_get(s->head)->number) /* it derives the blocks that it had left, or not heard of */
+            head_align(s->head);
+    }
 }
 
 /* Returns whether the window of the block after the safe head has ended, and an empty block is safe in its place. */
@@ -158,12 +163,13 @@ void derivation_start(struct derivation *d)
 {
     struct sim *s = d->s;
     uint64_t start = find_start(s), head = chain_head(s->chain)->number;
+    head_align(s->head);
     d->state = RESET_NONE;
     d->lost_head.slot_ms = 0;
     d->l1 = s->l1;
     d->l1_number = l1_head(&s->l1, clock_wall_ms());
     d->safe = d->safe < start ? d->safe : start;
-    if (start < head && sim_rewind(s, start, "l1_rewind") != 0)
+    if (start < head && !s->cfg.like->keeps_lost_origins && sim_rewind(s, start, "l1_rewind") != 0)
         LOG_ERROR("Cannot rewind", LOG_U("number", start));
 }
 
@@ -177,6 +183,7 @@ static void begin_reset(struct derivation *d)
 
 static void end_reset(struct derivation *d)
 {
+    head_on_reset(d->s->head);
     derivation_start(d);
     journal_write(&d->s->journal, "reset", chain_head(d->s->chain), NULL);
     gossip_delay_sync(d->s->gossip);
@@ -207,7 +214,8 @@ static void on_timer(uv_timer_t *timer)
     struct derivation *d = timer->data;
     const struct sim *s = d->s;
     uint64_t now = clock_mono_ms(), number = l1_head(&s->l1, clock_wall_ms());
-    if (s->mis.value[SW_hang] || s->mis.value[SW_freeze_head] || s->mis.value[SW_el_hang] || s->mis.value[SW_no_l1])
+    if (s->mis.value[SW_hang] || s->mis.value[SW_freeze_head] || s->mis.value[SW_el_hang] || s->mis.value[SW_no_l1] ||
+        head_is_syncing(s->head) || head_is_choked(s->head))
         return;
     if (d->state == RESET_RUNNING) {
         /* The switch is read anew, so that a test can hold a reset for as long as it looks at it. */
@@ -246,7 +254,11 @@ struct derivation *derivation_new(struct sim *s)
 void derivation_ask_reset(struct derivation *d)
 {
     journal_write(&d->s->journal, "reset_asked", chain_head(d->s->chain), NULL);
-    if (d->state == RESET_NONE && !d->s->mis.value[SW_follow])
+    if (d->s->mis.value[SW_follow] || head_is_syncing(d->s->head))
+        return;
+    if (d->s->cfg.like->resets_at_once)
+        end_reset(d);
+    else if (d->state == RESET_NONE)
         d->state = RESET_ASKED;
 }
 

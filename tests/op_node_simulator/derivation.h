@@ -31,7 +31,7 @@ const struct block_ref *derivation_safe_head(const struct derivation *d);
 const struct block_ref *derivation_finalized_head(const struct derivation *d);
 const struct l1 *derivation_l1(const struct derivation *d, uint64_t *ret_number);
 
-/* admin_resetDerivationPipeline: the reset comes with the next event. */
+/* admin_resetDerivationPipeline: op-node's reset comes with its next event. */
 void derivation_ask_reset(struct derivation *d);
 /* The sequencer has found that L1 lost the origin of its head. */
 void derivation_reset(struct derivation *d);

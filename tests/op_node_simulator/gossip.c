@@ -5,6 +5,7 @@
 #include "shared/base/err.h"
 #include "shared/base/log.h"
 #include "tests/op_node_simulator/derivation.h"
+#include "tests/op_node_simulator/head.h"
 #include "tests/op_node_simulator/sequencer.h"
 
 #include <inttypes.h>
@@ -25,6 +26,7 @@ struct gossip {
     size_t n_peers;
     size_t next_peer;
     bool is_syncing;
+    bool looks_back;       /* the head that the execution client lacks may be on another branch */
     uint64_t next_sync_ms; /* monotonic */
     uint64_t seed;
 };
@@ -190,31 +192,60 @@ void gossip_serve_range(struct gossip *g, struct http_request *req)
     http_respond_take(req, 200, "application/octet-stream", out, at);
 }
 
+/* Reads the block at *at of an answer, and moves on. The record stays in the answer. */
+static bool next_block(uint8_t *data, size_t len, size_t *at, struct block *ret)
+{
+    uint32_t record_len;
+    uint8_t actual[32];
+    if (len - *at < 4)
+        return false;
+    memcpy(&record_len, data + *at, 4);
+    *ret = (struct block){.record = data + *at + 4, .len = record_len};
+    if (record_len > len - *at - 4 || block_check(ret->record, ret->len, &ret->ref, actual) != 0)
+        return false;
+    *at += 4 + record_len;
+    return true;
+}
+
+/* The execution client syncs to the head that it lacks, and no further. Returns how many blocks it took. */
+static unsigned sync_to_head(struct sim *s, uint8_t *data, size_t len)
+{
+    const struct block_ref goal = *head_get(s->head);
+    struct block b;
+    bool has_goal = false;
+    unsigned adopted = 0;
+    for (size_t at = 0; !has_goal && next_block(data, len, &at, &b);)
+        has_goal = memcmp(b.ref.hash, goal.hash, 32) == 0;
+    for (size_t at = 0; next_block(data, len, &at, &b) && b.ref.number <= goal.number;) {
+        bool is_next = b.ref.number < goal.number && memcmp(b.ref.parent, chain_head(s->chain)->hash, 32) == 0;
+        if ((has_goal || is_next) && !sim_finds_invalid(s, &b.ref))
+            adopted += head_move_client(s->head, &b.ref, b.record, b.len, "sync") == CHAIN_ADOPTED;
+    }
+    s->gossip->looks_back = adopted == 0 && !s->gossip->looks_back;
+    sequencer_wake(s->sequencer);
+    return adopted;
+}
+
 /* Takes the blocks of an answer. Returns how many became the head. */
-static unsigned take_blocks(struct sim *s, const uint8_t *data, size_t len)
+static unsigned take_blocks(struct sim *s, uint8_t *data, size_t len)
 {
     unsigned adopted = 0;
-    for (size_t at = 0; len - at >= 4;) {
-        uint32_t record_len;
-        memcpy(&record_len, data + at, 4);
-        at += 4;
-        if (record_len > len - at)
-            break;
-        struct block_ref ref;
-        uint8_t actual[32];
-        if (block_check(data + at, record_len, &ref, actual) != 0)
-            break;
-        derivation_derive(s->derivation, &ref);
+    struct block b;
+    if (head_is_lacked(s->head))
+        return sync_to_head(s, data, len);
+    for (size_t at = 0; next_block(data, len, &at, &b);) {
+        derivation_derive(s->derivation, &b.ref);
         int rc;
-        if (adopted == 0 && ref.number > chain_head(s->chain)->number + 1)
-            rc = chain_restart_from(s->chain, &ref, data + at, record_len); /* the peer keeps nothing older */
+        if (adopted == 0 && b.ref.number > chain_head(s->chain)->number + 1)
+            rc = chain_restart_from(s->chain, &b.ref, b.record, b.len); /* the peer keeps nothing older */
+        else if (b.ref.number <= chain_head(s->chain)->number)
+            rc = chain_has(s->chain, b.ref.number, b.ref.hash) ? CHAIN_KNOWN : CHAIN_CONFLICT;
         else
-            rc = sim_add_block(s, &ref, data + at, record_len, "sync");
+            rc = sim_add_block(s, &b.ref, b.record, b.len, "sync");
         if (rc == CHAIN_ADOPTED)
             adopted++;
         else if (rc != CHAIN_KNOWN)
             break;
-        at += record_len;
     }
     return adopted;
 }
@@ -222,9 +253,12 @@ static unsigned take_blocks(struct sim *s, const uint8_t *data, size_t len)
 /* What L1 has in place of a dead branch, or else what follows the head. 0: nothing. */
 static uint64_t first_wanted(const struct sim *s)
 {
-    uint64_t derived = derivation_wanted_block(s->derivation);
-    bool syncs = sim_is_moving(s) && !sequencer_is_active(s->sequencer) && !s->mis.value[SW_no_sync];
-    return derived != 0 ? derived : syncs ? chain_head(s->chain)->number + 1 : 0;
+    uint64_t derived = derivation_wanted_block(s->derivation), next = chain_head(s->chain)->number + 1;
+    if (derived != 0 || !sim_is_moving(s) || s->mis.value[SW_no_sync])
+        return derived;
+    if (head_is_lacked(s->head))
+        return s->gossip->looks_back ? derivation_safe_head(s->derivation)->number + 1 : next;
+    return s->cfg.like->takes == TAKES_NEXT && !sequencer_is_active(s->sequencer) ? next : 0;
 }
 
 static void on_blocks(void *ctx, struct http_client_result *result)
@@ -233,7 +267,7 @@ static void on_blocks(void *ctx, struct http_client_result *result)
     g->is_syncing = false;
     if (result->rc != 0 || result->status != 200 || first_wanted(g->s) == 0)
         return;
-    if (take_blocks(g->s, (const uint8_t *)result->body, result->body_len) > 0)
+    if (take_blocks(g->s, (uint8_t *)result->body, result->body_len) > 0)
         ask_for_blocks(g);
 }
 

@@ -8,6 +8,7 @@
 #include "tests/op_node_simulator/derivation.h"
 #include "tests/op_node_simulator/flashblocks.h"
 #include "tests/op_node_simulator/gossip.h"
+#include "tests/op_node_simulator/head.h"
 #include "tests/op_node_simulator/sequencer.h"
 
 #include <errno.h>
@@ -36,7 +37,7 @@ static bool is_stopping;
 bool sim_is_moving(const struct sim *s)
 {
     return !s->mis.value[SW_hang] && !s->mis.value[SW_freeze_head] && !s->mis.value[SW_el_hang] &&
-           !derivation_is_resetting(s->derivation) && !derivation_is_stuck(s->derivation);
+           !derivation_is_resetting(s->derivation) && !derivation_is_stuck(s->derivation) && !head_is_choked(s->head);
 }
 
 uint64_t sim_l1_known_ms(const struct sim *s)
@@ -44,14 +45,21 @@ uint64_t sim_l1_known_ms(const struct sim *s)
     return s->mis.value[SW_no_l1] != 0 ? s->l1_lost_ms : clock_wall_ms();
 }
 
+bool sim_finds_invalid(struct sim *s, const struct block_ref *ref)
+{
+    if (!ref->is_invalid || !s->mis.value[SW_refuse_invalid] || s->mis.value[SW_build_invalid])
+        return false;
+    LOG_WARN("Dropped an invalid block", LOG_HASH("hash", ref->hash), LOG_U("number", ref->number));
+    journal_write(&s->journal, "refused", ref, NULL);
+    return true;
+}
+
 int sim_add_block(struct sim *s, const struct block_ref *ref, const uint8_t *record, size_t len, const char *via)
 {
-    if (ref->is_invalid && s->mis.value[SW_refuse_invalid] && !s->mis.value[SW_build_invalid]) {
-        LOG_WARN("Dropped an invalid block", LOG_HASH("hash", ref->hash), LOG_U("number", ref->number));
-        journal_write(&s->journal, "refused", ref, NULL);
-        return CHAIN_CONFLICT;
-    }
-    return chain_add(s->chain, ref, record, len, via);
+    if (!sim_finds_invalid(s, ref))
+        return head_take(s->head, ref, record, len, via);
+    head_take_invalid(s->head);
+    return CHAIN_CONFLICT;
 }
 
 struct waiting {
@@ -99,6 +107,7 @@ int sim_rewind(struct sim *s, uint64_t number, const char *event)
         n += (size_t)snprintf(extra + n, sizeof extra - n, "%s\"%s\"", i > number + 1 ? "," : "", hash);
     }
     snprintf(extra + n, sizeof extra - n, "]");
+    head_align(s->head);
     int rc = number < head ? chain_rewind(s->chain, number) : 0;
     if (rc == 0)
         journal_write(&s->journal, event, chain_head(s->chain), extra);
@@ -163,15 +172,26 @@ static bool is_held_back(const struct sim *s, struct http_request *req)
     return s->mis.value[SW_hang] || strcmp(http_request_path(req), "/") == 0;
 }
 
+static void serve_l1(struct sim *s, void *data)
+{
+    rpc_serve(s, data, rpc_l1_methods);
+}
+
 static void serve_node(struct sim *s, struct http_request *req)
 {
     const char *path = http_request_path(req);
+    size_t len;
+    http_request_body(req, &len);
     if (strcmp(path, "/gossip") == 0)
         gossip_serve_block(s->gossip, req);
     else if (strcmp(path, "/blocks") == 0)
         gossip_serve_range(s->gossip, req);
+    else if (strcmp(path, "/l1") == 0 && s->mis.value[SW_l1_delay_ms] > 0)
+        sim_after(s, (uint64_t)s->mis.value[SW_l1_delay_ms], serve_l1, req);
     else if (strcmp(path, "/l1") == 0)
-        rpc_serve(s, req, rpc_l1_methods);
+        serve_l1(s, req);
+    else if (len > s->cfg.like->request_max_bytes)
+        http_respond_text(req, 413, "content length too large\n");
     else
         rpc_serve(s, req, rpc_node_methods);
 }
@@ -214,6 +234,8 @@ static void on_el_request(void *ctx, struct http_request *req)
         hold(req);
     else if (strcmp(http_request_path(req), "/healthz") == 0)
         http_respond(req, (int)s->mis.value[SW_boost_status], "text/plain", "", 0);
+    else if (strcmp(http_request_path(req), "/engine") == 0)
+        rpc_engine_serve(s, req);
     else
         rpc_serve(s, req, rpc_el_methods);
 }
@@ -316,6 +338,16 @@ static int open_files(struct sim *s)
     return rc;
 }
 
+static int read_jwt_secret(struct sim *s)
+{
+    char error[PATH_MAX + 256];
+    const char *path = s->cfg.jwt_secret_path;
+    int rc = path != NULL ? jwt_secret_read(path, s->jwt_secret, error, sizeof error) : 0;
+    if (rc != 0)
+        fprintf(stderr, "op-node-sim: --l2.jwt-secret: %s\n", error);
+    return rc;
+}
+
 static void begin(struct sim *s)
 {
     char extra[256];
@@ -339,7 +371,10 @@ static int run(struct sim *s)
 {
     uv_signal_t signals[3];
     static const int NUMBERS[3] = {SIGTERM, SIGINT, SIGQUIT};
+    s->head = head_new(s);
     int rc = open_files(s);
+    if (rc == 0)
+        rc = read_jwt_secret(s);
     if (rc == 0)
         rc = listen_on(s, "op-node", s->cfg.rpc_port, on_node_request, &s->node_server, &s->rpc_port);
     if (rc == 0)
@@ -382,6 +417,7 @@ int main(int argc, char **argv)
     signal(SIGPIPE, SIG_IGN);
     s.loop = uv_default_loop();
     misbehave_init(&s.mis);
+    s.mis.value[SW_follow] = s.cfg.like->follows;
     if (getrandom(&s.seed, sizeof s.seed, 0) != sizeof s.seed)
         s.seed = clock_mono_ns();
     rc = run(&s);

@@ -27,6 +27,9 @@
     X(flood, "that many log lines per second on stdout")                                                               \
     X(grandchildren, "leave this many children that ignore SIGTERM and keep stdout open for 60 s")                     \
     X(slow_commit_ms, "each commit leaves that much later")                                                            \
+    X(lose_commits, "that many commits fail without reaching the conductor")                                           \
+    X(exit_after_bytes, "exit between commit and gossip of a block that has more bytes than this")                     \
+    X(l1_delay_ms, "L1 takes that long for a request: at /l1, and for a client that asks it for each status")          \
     X(refuse_start, "admin_startSequencer fails")                                                                      \
     X(hang_stop, "admin_stopSequencer stops the sequencer but never answers")                                          \
     X(peers_connected, "what opp2p_peerStats and net_peerCount say (5)")                                               \

@@ -30,6 +30,7 @@ void rpc_result_hash(struct rpc_call *call, const uint8_t hash[32]);
 void rpc_error(struct rpc_call *call, int code, const char *format, ...) __attribute__((format(printf, 3, 4)));
 
 #define RPC_ERR_PARAMS (-32602)
+#define RPC_ERR_INTERNAL (-32603)
 #define RPC_ERR_SERVER (-32000)
 
 /* The i-th parameter; answers with "missing value" and returns false when there is none. */

@@ -89,7 +89,7 @@ static void answer_block(struct sim *s, struct rpc_call *call, const struct bloc
     free(record);
 }
 
-static void do_block_by_number(struct sim *s, struct rpc_call *call, struct json_span params)
+void rpc_el_block_by_number(struct sim *s, struct rpc_call *call, struct json_span params)
 {
     struct json_span item, full;
     if (!rpc_param(call, params, 0, &item) || !rpc_param(call, params, 1, &full))
@@ -108,7 +108,7 @@ static void do_block_by_number(struct sim *s, struct rpc_call *call, struct json
         rpc_error(call, RPC_ERR_PARAMS, "invalid argument 0: neither a tag nor a 0x number");
 }
 
-static void do_block_by_hash(struct sim *s, struct rpc_call *call, struct json_span params)
+void rpc_el_block_by_hash(struct sim *s, struct rpc_call *call, struct json_span params)
 {
     uint8_t hash[32];
     if (rpc_param_hash(call, params, 0, hash))
@@ -124,7 +124,7 @@ static void do_syncing(struct sim *s, struct rpc_call *call, struct json_span pa
         rpc_result_bool(call, false);
 }
 
-static void do_chain_id(struct sim *s, struct rpc_call *call, struct json_span params)
+void rpc_el_chain_id(struct sim *s, struct rpc_call *call, struct json_span params)
 {
     (void)s;
     (void)params;
@@ -164,10 +164,10 @@ static void do_set_max_da_size(struct sim *s, struct rpc_call *call, struct json
 
 const struct rpc_method rpc_el_methods[] = {
     {"eth_blockNumber", do_block_number},
-    {"eth_getBlockByNumber", do_block_by_number},
-    {"eth_getBlockByHash", do_block_by_hash},
+    {"eth_getBlockByNumber", rpc_el_block_by_number},
+    {"eth_getBlockByHash", rpc_el_block_by_hash},
     {"eth_syncing", do_syncing},
-    {"eth_chainId", do_chain_id},
+    {"eth_chainId", rpc_el_chain_id},
     {"net_peerCount", do_peer_count},
     {"admin_peers", do_admin_peers},
     {"web3_clientVersion", do_client_version},

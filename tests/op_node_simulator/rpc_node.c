@@ -3,8 +3,10 @@
 #include "shared/base/err.h"
 #include "shared/base/log.h"
 #include "shared/payload/json.h"
+#include "tests/op_node_simulator/admin.h"
 #include "tests/op_node_simulator/derivation.h"
 #include "tests/op_node_simulator/gossip.h"
+#include "tests/op_node_simulator/head.h"
 #include "tests/op_node_simulator/sequencer.h"
 #include "tests/op_node_simulator/sim.h"
 
@@ -71,7 +73,9 @@ static char *sync_status(const struct sim *s)
     char *out = malloc(SIZE);
     if (out == NULL)
         return NULL;
-    const struct block_ref *head = derivation_unsafe_head(s->derivation), *safe = derivation_safe_head(s->derivation);
+    const struct block_ref *head =
+        derivation_is_stuck(s->derivation) ? derivation_unsafe_head(s->derivation) : head_shown(s->head);
+    const struct block_ref *safe = head != NULL ? derivation_safe_head(s->derivation) : NULL;
     bool is_known = derivation_knows_heads(s->derivation);
     uint64_t current, newest = l1_head(&s->l1, sim_l1_known_ms(s));
     const struct l1 *followed = derivation_l1(s->derivation, &current);
@@ -79,7 +83,7 @@ static char *sync_status(const struct sim *s)
         const char *name;
         const struct l1 *l1;
         uint64_t number;
-    } l1s[] = {{"current_l1", is_known ? followed : NULL, current},
+    } l1s[] = {{"current_l1", is_known && !head_is_syncing(s->head) ? followed : NULL, current},
                {"current_l1_finalized", &s->l1, newest - L1_FINALIZED_LAG_BLOCKS},
                {"head_l1", &s->l1, newest},
                {"safe_l1", &s->l1, newest - L1_SAFE_LAG_BLOCKS},
@@ -89,7 +93,7 @@ static char *sync_status(const struct sim *s)
         const struct block_ref *block;
     } l2s[] = {{"unsafe_l2", is_known ? head : NULL},
                {"safe_l2", is_known ? safe : NULL},
-               {"finalized_l2", derivation_finalized_head(s->derivation)},
+               {"finalized_l2", head != NULL ? derivation_finalized_head(s->derivation) : NULL},
                {"pending_safe_l2", safe},
                {"cross_unsafe_l2", head},
                {"local_safe_l2", safe}};
@@ -106,10 +110,41 @@ static char *sync_status(const struct sim *s)
     return out;
 }
 
+struct late_answer {
+    struct rpc_call *call;
+    char *text;
+};
+
+static void answer_late(struct sim *s, void *data)
+{
+    (void)s;
+    struct late_answer *a = data;
+    rpc_result_take(a->call, a->text);
+    free(a);
+}
+
+/* Takes over an answer that contains a status. Its L2 heads grow old while the client asks L1. */
+static void answer_after_l1(struct sim *s, struct rpc_call *call, char *text)
+{
+    int64_t delay_ms = s->cfg.like->status_l1_trips * s->mis.value[SW_l1_delay_ms];
+    if (delay_ms <= 0) {
+        rpc_result_take(call, text);
+        return;
+    }
+    struct late_answer *a = malloc(sizeof *a);
+    if (a == NULL)
+        abort();
+    *a = (struct late_answer){call, text};
+    uint64_t now = clock_mono_ms();
+    bool has_to_queue = s->cfg.like->status_takes_turns && s->status_turn_ms > now;
+    s->status_turn_ms = (has_to_queue ? s->status_turn_ms : now) + (uint64_t)delay_ms;
+    sim_after(s, s->status_turn_ms - now, answer_late, a);
+}
+
 static void do_sync_status(struct sim *s, struct rpc_call *call, struct json_span params)
 {
     (void)params;
-    rpc_result_take(call, sync_status(s));
+    answer_after_l1(s, call, sync_status(s));
 }
 
 static void do_rollup_config(struct sim *s, struct rpc_call *call, struct json_span params)
@@ -149,45 +184,23 @@ static void do_output_at_block(struct sim *s, struct rpc_call *call, struct json
                  "{\"version\":\"0x%064x\",\"outputRoot\":\"%s\",%s,\"withdrawalStorageRoot\":\"%s\","
                  "\"stateRoot\":\"%s\",\"syncStatus\":%s}",
                  0, hash, ref, hash, hash, status);
-        rpc_result(call, out);
+        answer_after_l1(s, call, out);
     } else {
-        rpc_error(call, RPC_ERR_SERVER, "block not found");
+        admin_refuse(s, call, "block not found");
+        free(out);
     }
     free(status);
-    free(out);
 }
 
 static void do_version(struct sim *s, struct rpc_call *call, struct json_span params)
 {
-    (void)s;
     (void)params;
-    rpc_result(call, "\"op-node-sim\"");
+    char out[64];
+    snprintf(out, sizeof out, "\"%s\"", s->cfg.like->version);
+    rpc_result(call, out);
 }
 
 /* ---- admin_* ---- */
-
-static void do_sequencer_active(struct sim *s, struct rpc_call *call, struct json_span params)
-{
-    (void)params;
-    rpc_result_bool(call, sequencer_is_active(s->sequencer));
-}
-
-static void do_start_sequencer(struct sim *s, struct rpc_call *call, struct json_span params)
-{
-    uint8_t hash[32];
-    if (!rpc_param_hash(call, params, 0, hash))
-        return;
-    if (s->mis.value[SW_refuse_start])
-        rpc_error(call, RPC_ERR_SERVER, "sequencer start refused by the simulator");
-    else
-        sequencer_start_call(s->sequencer, call, hash);
-}
-
-static void do_stop_sequencer(struct sim *s, struct rpc_call *call, struct json_span params)
-{
-    (void)params;
-    sequencer_stop_call(s->sequencer, call);
-}
 
 struct posted {
     size_t len;
@@ -217,6 +230,9 @@ static void do_post_unsafe_payload(struct sim *s, struct rpc_call *call, struct 
     int rc = len < 0 ? (int)len : block_check(p->record, (size_t)len, &p->ref, actual);
     if (len < 0) {
         rpc_error(call, RPC_ERR_PARAMS, "invalid argument 0: %s", text);
+    } else if (rc == OC_ECONFLICT && s->cfg.like->accepts_wrong_hash) {
+        head_take_invalid(s->head);
+        rpc_result(call, "null");
     } else if (rc == OC_ECONFLICT) {
         hash_to_text(p->ref.hash, claimed);
         hash_to_text(actual, computed);
@@ -224,7 +240,7 @@ static void do_post_unsafe_payload(struct sim *s, struct rpc_call *call, struct 
     } else if (rc != 0) {
         rpc_error(call, RPC_ERR_SERVER, "bad payload: %s", err_text(rc));
     } else if (s->mis.value[SW_refuse_posted]) {
-        rpc_error(call, RPC_ERR_SERVER, "payload refused by the simulator");
+        admin_refuse(s, call, "payload refused by the simulator");
     } else {
         journal_write_text(&s->journal, "posted", &p->ref, "fate",
                            s->mis.value[SW_ignore_posted] ? "ignored" : "taken");
@@ -238,26 +254,6 @@ static void do_post_unsafe_payload(struct sim *s, struct rpc_call *call, struct 
         p = take ? NULL : p;
     }
     free(p);
-}
-
-static void do_reset_derivation_pipeline(struct sim *s, struct rpc_call *call, struct json_span params)
-{
-    (void)params;
-    derivation_ask_reset(s->derivation);
-    rpc_result(call, "null");
-}
-
-static void do_override_leader(struct sim *s, struct rpc_call *call, struct json_span params)
-{
-    (void)params;
-    s->leader_overridden = true;
-    rpc_result(call, "null");
-}
-
-static void do_conductor_enabled(struct sim *s, struct rpc_call *call, struct json_span params)
-{
-    (void)params;
-    rpc_result_bool(call, s->cfg.conductor_enabled);
 }
 
 /* ---- opp2p_* ---- */
@@ -279,9 +275,9 @@ static void do_self(struct sim *s, struct rpc_call *call, struct json_span param
     (void)params;
     char out[512];
     snprintf(out, sizeof out,
-             "{\"peerID\":\"16Uiu2HAm-%s\",\"nodeID\":\"%s\",\"userAgent\":\"op-node-sim\",\"protocolVersion\":\"\","
+             "{\"peerID\":\"16Uiu2HAm-%s\",\"nodeID\":\"%s\",\"userAgent\":\"%s\",\"protocolVersion\":\"\","
              "\"addresses\":[],\"connectedness\":0,\"direction\":0,\"chainID\":%d,\"gossipBlocks\":true}",
-             s->cfg.name, s->cfg.name, L2_CHAIN_ID);
+             s->cfg.name, s->cfg.name, s->cfg.like->user_agent, L2_CHAIN_ID);
     rpc_result(call, out);
 }
 
@@ -329,6 +325,7 @@ static void do_sim_status(struct sim *s, struct rpc_call *call, struct json_span
     hash_to_text(head->hash, hash);
     cJSON *o = cJSON_CreateObject();
     cJSON_AddStringToObject(o, "name", s->cfg.name);
+    cJSON_AddStringToObject(o, "like", s->cfg.like->name);
     cJSON_AddNumberToObject(o, "pid", getpid());
     cJSON_AddBoolToObject(o, "sequencing", sequencer_is_active(s->sequencer));
     cJSON_AddNumberToObject(o, "head", (double)head->number);
@@ -350,13 +347,13 @@ const struct rpc_method rpc_node_methods[] = {
     {"optimism_rollupConfig", do_rollup_config},
     {"optimism_outputAtBlock", do_output_at_block},
     {"optimism_version", do_version},
-    {"admin_sequencerActive", do_sequencer_active},
-    {"admin_startSequencer", do_start_sequencer},
-    {"admin_stopSequencer", do_stop_sequencer},
+    {"admin_sequencerActive", admin_sequencer_active},
+    {"admin_startSequencer", admin_start_sequencer},
+    {"admin_stopSequencer", admin_stop_sequencer},
     {"admin_postUnsafePayload", do_post_unsafe_payload},
-    {"admin_resetDerivationPipeline", do_reset_derivation_pipeline},
-    {"admin_overrideLeader", do_override_leader},
-    {"admin_conductorEnabled", do_conductor_enabled},
+    {"admin_resetDerivationPipeline", admin_reset_derivation_pipeline},
+    {"admin_overrideLeader", admin_override_leader},
+    {"admin_conductorEnabled", admin_conductor_enabled},
     {"opp2p_peerStats", do_peer_stats},
     {"opp2p_self", do_self},
     {"sim_set", do_sim_set},

@@ -1,5 +1,5 @@
 /* The block production cycle: wait for the slot, seal, commit (two tries within the conductor's
- * timeout, 50 ms apart; after a failure 1 s of backoff), gossip, adopt.
+ * timeout, 50 ms apart; after a failure 1 s of backoff), gossip, adopt. That is op-node's; habits.h has the others.
  */
 #include "tests/op_node_simulator/sequencer.h"
 
@@ -7,21 +7,26 @@
 #include "shared/base/log.h"
 #include "shared/payload/json.h"
 #include "shared/payload/record.h"
+#include "tests/op_node_simulator/admin.h"
 #include "tests/op_node_simulator/derivation.h"
 #include "tests/op_node_simulator/flashblocks.h"
 #include "tests/op_node_simulator/gossip.h"
+#include "tests/op_node_simulator/head.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #define COMMIT_TRIES 2
 #define COMMIT_TRY_GAP_MS 50
 #define BACKOFF_MS 1000
 #define HELD_LOOK_MS 20
 #define STOP_CALLS_MAX 16
-#define LEADER_TIMEOUT_MS 1000
+/* The real client does not pause at all. That would only take the processor from other tests. */
+#define REPEAT_GAP_MS 10
+#define NO_LIMIT_MS 3600000
 /* op-node looks at a sequencer that was started when anything else happens, at the latest after so many block times. */
 #define DOZE_BLOCKS 2
 
@@ -45,6 +50,8 @@ struct sequencer {
     size_t request_len;
     uint64_t commit_deadline_ms; /* monotonic */
     unsigned tries;
+    uint64_t attempt;          /* counts requests; only the answer to the newest matters */
+    uint64_t failure_noted_ms; /* monotonic */
     uint64_t failed_count;
     uint64_t sealed_number; /* of the last block that was acknowledged */
     bool is_refused;        /* the last commit has failed */
@@ -105,7 +112,7 @@ static uint64_t next_slot_ms(const struct sim *s, const struct block_ref *parent
 
 static const struct block_ref *choose_parent(const struct sim *s)
 {
-    const struct block_ref *head = chain_head(s->chain);
+    const struct block_ref *head = head_get(s->head);
     /* Two back, because a rival of the head itself is accepted if nobody was told of the head. */
     const struct block_ref *old = head->number >= 2 ? chain_by_number(s->chain, head->number - 2) : NULL;
     return s->mis.value[SW_commit_old_block] != 0 && old != NULL ? old : head;
@@ -120,9 +127,10 @@ static bool has_built(const struct sequencer *q)
 static bool is_held(const struct sequencer *q)
 {
     const struct sim *s = q->s;
+    bool has_limit = s->cfg.max_safe_lag != 0 && !s->cfg.like->ignores_max_safe_lag;
     uint64_t lag = chain_head(s->chain)->number - derivation_safe_head(s->derivation)->number;
-    return (!q->is_fresh && s->cfg.max_safe_lag != 0 && lag >= s->cfg.max_safe_lag) ||
-           (!q->has_origin && s->mis.value[SW_no_l1] != 0);
+    return (!q->is_fresh && has_limit && lag >= s->cfg.max_safe_lag) || head_is_lacked(s->head) ||
+           head_is_syncing(s->head) || (!q->has_origin && s->mis.value[SW_no_l1] != 0);
 }
 
 static bool build(struct sequencer *q)
@@ -133,7 +141,7 @@ static bool build(struct sequencer *q)
         return true;
     drop_built(q);
     /* op-node looks at L1 only here, when it begins a block. No reset could leave the oldest one. */
-    if (parent.number > chain_oldest(s->chain)->number &&
+    if (parent.number > chain_oldest(s->chain)->number && !s->cfg.like->keeps_lost_origins &&
         l1_orphans(&s->l1, &parent, s->cfg.l1_confs, sim_l1_known_ms(s))) {
         LOG_WARN("The next L1 block does not build on the origin of the head", LOG_U("number", parent.number));
         derivation_reset(s->derivation);
@@ -168,6 +176,7 @@ static bool build(struct sequencer *q)
     q->request_len = (size_t)n + envelope_len + 2;
     free(envelope);
     q->has_origin = true;
+    head_on_work(s->head);
     flashblocks_begin_block(s->flashblocks, &q->built.ref);
     return true;
 }
@@ -209,6 +218,13 @@ void sequencer_drop_block(struct sequencer *q)
     schedule(q);
 }
 
+static void answer_stop_calls(struct sequencer *q)
+{
+    for (size_t i = 0; i < q->n_stop_calls; i++)
+        rpc_result_hash(q->stop_calls[i], derivation_unsafe_head(q->s->derivation)->hash);
+    q->n_stop_calls = 0;
+}
+
 static void finish_stop(struct sequencer *q)
 {
     struct sim *s = q->s;
@@ -220,60 +236,85 @@ static void finish_stop(struct sequencer *q)
     flashblocks_stray(s->flashblocks);
     journal_write(&s->journal, "sequencer_stopped", chain_head(s->chain), NULL);
     LOG_INFO("Sequencer has been stopped", LOG_U("number", chain_head(s->chain)->number));
-    for (size_t i = 0; i < q->n_stop_calls; i++)
-        rpc_result_hash(q->stop_calls[i], derivation_unsafe_head(s->derivation)->hash);
-    q->n_stop_calls = 0;
+    answer_stop_calls(q);
+}
+
+static void insert(struct sequencer *q)
+{
+    int rc = head_move(q->s->head, &q->built.ref, q->built.record, q->built.len, "own");
+    if (rc < 0)
+        LOG_ERROR("Cannot adopt the own block", LOG_E(rc));
+    if (q->s->cfg.like->takes == TAKES_NEXT) /* it stays with its execution client */
+        head_align(q->s->head);
+}
+
+static void gossip_and_go_on(struct sequencer *q)
+{
+    struct sim *s = q->s;
+    enum after_failed_commit habit = s->cfg.like->after_failed_commit;
+    gossip_send(s->gossip, &q->built.ref, q->built.record, q->built.len);
+    /* If something else took its place meanwhile, the acknowledged block is the one that counts for op-node. */
+    if (habit == FAILED_SEALS_AGAIN || (habit == FAILED_REPEATS && has_built(q)))
+        insert(q);
+    drop_built(q);
+    q->state = SEQ_IDLE;
+    if (q->stopping)
+        finish_stop(q);
+    else if (habit == FAILED_REPEATS) /* it was stopped and started during this commit */
+        answer_stop_calls(q);
+    admin_serve_waiting(s);
+    schedule(q);
 }
 
 static void on_acknowledged(struct sequencer *q, const char *by)
 {
     struct sim *s = q->s;
-    struct block b = q->built;
-    q->built.record = NULL; /* adopting calls back */
-    drop_built(q);
-    q->state = SEQ_IDLE;
-    q->sealed_number = b.ref.number;
+    q->state = SEQ_COMMIT; /* adopting calls back */
+    q->sealed_number = q->built.ref.number;
     q->is_refused = false;
     q->is_fresh = false;
-    journal_write_text(&s->journal, "acknowledged", &b.ref, "by", by);
-    gossip_send(s->gossip, &b.ref, b.record, b.len);
-    const struct block_ref *head = chain_head(s->chain);
-    const struct block_ref *same = chain_by_number(s->chain, b.ref.number);
-    /* Something else took its place meanwhile: the acknowledged block is the one that counts. */
-    if ((same ? memcmp(same->hash, b.ref.hash, 32) != 0 : false) ||
-        (b.ref.number == head->number + 1 && memcmp(head->hash, b.ref.parent, 32) != 0)) {
-        const struct block_ref *parent = chain_by_hash(s->chain, b.ref.parent);
-        if (parent != NULL)
-            sim_rewind(s, parent->number, "rewind");
-    }
-    int rc = chain_add(s->chain, &b.ref, b.record, b.len, "own");
-    if (rc < 0)
-        LOG_ERROR("Cannot adopt the own block", LOG_E(rc));
-    free(b.record);
-    if (q->stopping)
-        finish_stop(q);
-    else
-        schedule(q);
+    journal_write_text(&s->journal, "acknowledged", &q->built.ref, "by", by);
+    if (s->mis.value[SW_exit_after_bytes] > 0 && q->built.len > (uint64_t)s->mis.value[SW_exit_after_bytes])
+        _exit(1);
+    gossip_and_go_on(q);
 }
 
 static void on_commit_failed(struct sequencer *q, const char *text)
 {
+    enum after_failed_commit habit = q->s->cfg.like->after_failed_commit;
+    uint64_t now = clock_mono_ms();
+    if (habit != FAILED_REPEATS || !q->is_refused || now >= q->failure_noted_ms + BACKOFF_MS) {
+        q->failure_noted_ms = now;
+        journal_write_text(&q->s->journal, "commit_failed", &q->built.ref, "text", text);
+        LOG_WARN("Failed to commit a block to the conductor", LOG_U("number", q->built.ref.number), LOG_S("err", text));
+    }
     q->failed_count++;
     q->is_refused = true;
-    journal_write_text(&q->s->journal, "commit_failed", &q->built.ref, "text", text);
-    LOG_WARN("Failed to commit a block to the conductor", LOG_U("number", q->built.ref.number), LOG_S("err", text));
-    if (q->stopping) {
+    if (habit == FAILED_GOES_ON) {
+        gossip_and_go_on(q);
+    } else if (habit == FAILED_REPEATS) {
+        set_timer(q, SEQ_RETRY, REPEAT_GAP_MS);
+    } else if (q->stopping) {
         finish_stop(q);
-        return;
+    } else {
+        if (q->s->mis.value[SW_rebuild])
+            drop_built(q);
+        set_timer(q, SEQ_BACKOFF, q->s->mis.value[SW_commit_old_block] != 0 ? COMMIT_TRY_GAP_MS : BACKOFF_MS);
     }
-    if (q->s->mis.value[SW_rebuild])
-        drop_built(q);
-    set_timer(q, SEQ_BACKOFF, q->s->mis.value[SW_commit_old_block] != 0 ? COMMIT_TRY_GAP_MS : BACKOFF_MS);
 }
+
+struct attempt {
+    struct sequencer *q;
+    uint64_t number;
+};
 
 static void on_commit_answer(void *ctx, struct http_client_result *result)
 {
-    struct sequencer *q = ctx;
+    struct attempt attempt = *(struct attempt *)ctx;
+    struct sequencer *q = attempt.q;
+    free(ctx);
+    if (attempt.number != q->attempt)
+        return;
     char text[256];
     struct json_span answer = {result->body, result->body_len}, error, value, message;
     if (result->rc != 0) {
@@ -294,7 +335,8 @@ static void on_commit_answer(void *ctx, struct http_client_result *result)
         on_acknowledged(q, "conductor");
         return;
     }
-    if (q->tries < COMMIT_TRIES && clock_mono_ms() + COMMIT_TRY_GAP_MS < q->commit_deadline_ms) {
+    if (q->s->cfg.like->after_failed_commit == FAILED_SEALS_AGAIN && q->tries < COMMIT_TRIES &&
+        clock_mono_ms() + COMMIT_TRY_GAP_MS < q->commit_deadline_ms) {
         set_timer(q, SEQ_RETRY, COMMIT_TRY_GAP_MS);
         return;
     }
@@ -309,15 +351,36 @@ static void try_commit(struct sequencer *q)
         return;
     }
     uint64_t now = clock_mono_ms();
+    if (s->cfg.like->after_failed_commit != FAILED_SEALS_AGAIN) /* each request has its own time */
+        q->commit_deadline_ms = now + (s->cfg.like->waits_without_limit ? NO_LIMIT_MS : s->cfg.conductor_timeout_ms);
     if (now >= q->commit_deadline_ms) {
         on_commit_failed(q, "context deadline exceeded");
         return;
     }
     q->tries++;
     q->state = SEQ_COMMIT;
+    if (s->mis.value[SW_lose_commits] > 0) {
+        s->mis.value[SW_lose_commits]--;
+        on_commit_failed(q, "lost on the way");
+        return;
+    }
+    struct attempt *attempt = malloc(sizeof *attempt);
+    if (attempt == NULL)
+        abort();
+    *attempt = (struct attempt){q, ++q->attempt};
     if (http_client_post(s->conductor_client, s->cfg.conductor_rpc, "application/json", q->request, q->request_len,
-                         (uint32_t)(q->commit_deadline_ms - now), on_commit_answer, q) != 0)
+                         (uint32_t)(q->commit_deadline_ms - now), on_commit_answer, attempt) != 0) {
+        free(attempt);
         on_commit_failed(q, "cannot send the request");
+    }
+}
+
+void sequencer_interrupt_commit(struct sequencer *q)
+{
+    if (q->state != SEQ_COMMIT)
+        return;
+    q->attempt++;
+    set_timer(q, SEQ_RETRY, 0);
 }
 
 static void seal(struct sequencer *q)
@@ -328,6 +391,10 @@ static void seal(struct sequencer *q)
     }
     flashblocks_end_block(q->s->flashblocks);
     journal_write_sealed(&q->s->journal, &q->built.ref);
+    if (q->s->cfg.like->after_failed_commit == FAILED_GOES_ON) {
+        q->state = SEQ_COMMIT; /* adopting calls back */
+        insert(q);
+    }
     q->tries = 0;
     q->commit_deadline_ms = clock_mono_ms() + q->s->cfg.conductor_timeout_ms;
     if (q->s->mis.value[SW_slow_commit_ms] > 0)
@@ -370,6 +437,7 @@ void sequencer_wake(struct sequencer *q)
 static void begin(struct sequencer *q)
 {
     q->active = true;
+    q->stopping = false;
     q->is_fresh = true;
     q->has_origin = false;
     flashblocks_end_block(q->s->flashblocks);
@@ -383,114 +451,46 @@ void sequencer_start(struct sequencer *q)
     schedule(q);
 }
 
-static const char QUESTION[] = "{\"jsonrpc\":\"2.0\",\"id\":1,\"method\":\"conductor_leader\",\"params\":[]}";
-
-struct start_request {
-    struct sequencer *q;
-    struct rpc_call *call;
-    uint8_t hash[32];
-};
-
-static void start_as_leader(struct start_request *r)
+void sequencer_start_asked(struct sequencer *q)
 {
-    struct sequencer *q = r->q;
-    const struct block_ref *head = derivation_unsafe_head(q->s->derivation);
-    char mine[HASH_TEXT_BYTES], theirs[HASH_TEXT_BYTES];
-    hash_to_text(head->hash, mine);
-    hash_to_text(r->hash, theirs);
-    if (q->active) {
-        rpc_error(r->call, RPC_ERR_SERVER, "sequencer already running");
-    } else if (memcmp(head->hash, r->hash, 32) != 0) {
-        rpc_error(r->call, RPC_ERR_SERVER, "block hash does not match: head %s:%" PRIu64 ", received %s", mine,
-                  head->number, theirs);
-    } else {
-        begin(q);
-        set_timer(q, SEQ_DOZE, (uint64_t)DOZE_BLOCKS * q->s->cfg.block_time_ms);
-        rpc_result(r->call, "null");
-    }
-    free(r);
-}
-
-static void on_leader_answer(void *ctx, struct http_client_result *result)
-{
-    struct start_request *r = ctx;
-    struct json_span answer = {result->body, result->body_len}, value = {NULL, 0};
-    if (result->rc == 0 && result->status == 200 && json_member(answer, "result", &value) != 0)
-        value.at = NULL;
-    if (json_span_is(value, "true")) {
-        start_as_leader(r);
-        return;
-    }
-    if (json_span_is(value, "false"))
-        rpc_error(r->call, RPC_ERR_SERVER, "sequencer is not the leader, aborting.");
+    begin(q);
+    if (q->s->cfg.like->starts_at_once)
+        schedule(q);
     else
-        rpc_error(r->call, RPC_ERR_SERVER, "sequencer leader check failed: %s",
-                  result->rc != 0 ? result->text : "the conductor gave no answer to conductor_leader");
-    free(r);
+        set_timer(q, SEQ_DOZE, (uint64_t)DOZE_BLOCKS * q->s->cfg.block_time_ms);
 }
 
-void sequencer_start_call(struct sequencer *q, struct rpc_call *call, const uint8_t hash[32])
+bool sequencer_is_refused_below_sealed(const struct sequencer *q)
+{
+    return q->active && q->is_refused && chain_head(q->s->chain)->number < q->sealed_number;
+}
+
+void sequencer_answer_when_stopped(struct sequencer *q, struct rpc_call *call)
+{
+    if (q->n_stop_calls < STOP_CALLS_MAX)
+        q->stop_calls[q->n_stop_calls++] = call;
+    else
+        admin_refuse(q->s, call, "too many stop requests wait");
+}
+
+void sequencer_stop(struct sequencer *q, struct rpc_call *call)
 {
     struct sim *s = q->s;
-    struct start_request *r = malloc(sizeof *r);
-    if (r == NULL)
-        abort();
-    r->q = q;
-    r->call = call;
-    memcpy(r->hash, hash, 32);
-    if (!s->cfg.conductor_enabled || s->leader_overridden) {
-        start_as_leader(r);
+    if (!q->active && !sequencer_is_committing(q)) {
+        if (s->cfg.like->repeats_are_fine)
+            rpc_result_hash(call, derivation_unsafe_head(s->derivation)->hash);
+        else
+            admin_refuse(s, call, "sequencer not running");
         return;
     }
-    if (http_client_post(s->conductor_client, s->cfg.conductor_rpc, "application/json", QUESTION, sizeof QUESTION - 1,
-                         LEADER_TIMEOUT_MS, on_leader_answer, r) != 0) {
-        rpc_error(call, RPC_ERR_SERVER, "sequencer leader check failed: cannot send the request");
-        free(r);
-    }
-}
-
-static void stop_now(struct sequencer *q, struct rpc_call *call)
-{
-    if (!q->active) {
-        rpc_error(call, RPC_ERR_SERVER, "sequencer not running");
-        return;
-    }
-    if (q->n_stop_calls == STOP_CALLS_MAX) {
-        rpc_error(call, RPC_ERR_SERVER, "too many stop requests wait");
-        return;
-    }
-    if (!q->s->mis.value[SW_hang_stop])
-        q->stop_calls[q->n_stop_calls++] = call;
+    bool says_stopped_early = s->cfg.like->after_failed_commit == FAILED_REPEATS;
+    while (says_stopped_early && q->n_stop_calls > 0) /* it has room for one caller */
+        admin_refuse(s, q->stop_calls[--q->n_stop_calls], "a later stop took its place");
+    if (!s->mis.value[SW_hang_stop])
+        sequencer_answer_when_stopped(q, call);
     q->stopping = true;
     if (!sequencer_is_committing(q))
         finish_stop(q);
-}
-
-static void on_leader_answer_for_stop(void *ctx, struct http_client_result *result)
-{
-    struct start_request *r = ctx;
-    struct json_span answer = {result->body, result->body_len}, value = {NULL, 0};
-    bool leads = result->rc == 0 && result->status == 200 && json_member(answer, "result", &value) == 0 &&
-                 json_span_is(value, "true");
-    if (leads && r->q->active && r->q->n_stop_calls < STOP_CALLS_MAX)
-        r->q->stop_calls[r->q->n_stop_calls++] = r->call; /* answered when a later stop succeeds */
-    else
-        stop_now(r->q, r->call);
-    free(r);
-}
-
-/* While its conductor leads, op-node does not stop until its head is the last block that it has committed. Below that
- * block, and with its commits refused, that is never. */
-void sequencer_stop_call(struct sequencer *q, struct rpc_call *call)
-{
-    struct sim *s = q->s;
-    bool waits = q->active && q->is_refused && chain_head(s->chain)->number < q->sealed_number;
-    struct start_request *r = waits && s->cfg.conductor_enabled ? malloc(sizeof *r) : NULL;
-    if (r != NULL)
-        *r = (struct start_request){.q = q, .call = call};
-    if (r == NULL || http_client_post(s->conductor_client, s->cfg.conductor_rpc, "application/json", QUESTION,
-                                      sizeof QUESTION - 1, LEADER_TIMEOUT_MS, on_leader_answer_for_stop, r) != 0) {
-        free(r);
-        stop_now(q, call);
-    }
+    else if (says_stopped_early)
+        q->active = false;
 }

@@ -1,5 +1,5 @@
 /* The sequencer: builds a block on the head, seals it in its slot, commits it to the conductor, and
- * only then gossips and adopts it, as op-node does.
+ * only then gossips and adopts it, as op-node does. habits.h says what other clients do.
  */
 #ifndef OC_SIM_SEQUENCER_H
 #define OC_SIM_SEQUENCER_H
@@ -11,9 +11,14 @@ struct sequencer *sequencer_new(struct sim *s);
 bool sequencer_is_active(const struct sequencer *q);
 /* Without any check, as at boot. */
 void sequencer_start(struct sequencer *q);
-/* admin_startSequencer and admin_stopSequencer; they answer the call. */
-void sequencer_start_call(struct sequencer *q, struct rpc_call *call, const uint8_t hash[32]);
-void sequencer_stop_call(struct sequencer *q, struct rpc_call *call);
+/* After admin_startSequencer has passed its checks. */
+void sequencer_start_asked(struct sequencer *q);
+/* admin_stopSequencer; answers the call. */
+void sequencer_stop(struct sequencer *q, struct rpc_call *call);
+/* Answers the call when a later stop succeeds. */
+void sequencer_answer_when_stopped(struct sequencer *q, struct rpc_call *call);
+/* It runs, its last commit has failed, and its head is below the last block that was acknowledged to it. */
+bool sequencer_is_refused_below_sealed(const struct sequencer *q);
 
 /* Something happened in op-node's event loop: the head moved, a question went through it, or what held the sequencer
  * back is over. */
@@ -21,6 +26,8 @@ void sequencer_wake(struct sequencer *q);
 
 /* A block waits for the conductor's answer: op-node does nothing else meanwhile. */
 bool sequencer_is_committing(const struct sequencer *q);
+/* Gives up the request that is under way, and sends it again. */
+void sequencer_interrupt_commit(struct sequencer *q);
 /* Forgets the block that it builds, unless that is being committed. */
 void sequencer_drop_block(struct sequencer *q);
 

@@ -2,6 +2,7 @@
 #ifndef OC_SIM_SIM_H
 #define OC_SIM_SIM_H
 
+#include "shared/config/jwt_secret.h"
 #include "shared/http/client.h"
 #include "shared/http/server.h"
 #include "tests/op_node_simulator/chain.h"
@@ -15,6 +16,7 @@
 
 struct sequencer;
 struct gossip;
+struct head;
 struct derivation;
 struct flashblocks;
 
@@ -28,6 +30,7 @@ struct sim {
     struct l1 stuck_l1; /* what /l1 shows while l1_rpc_stuck is on */
     uint64_t stuck_l1_head;
     uint64_t l1_lost_ms; /* wall clock: when no_l1 was switched on */
+    struct head *head;
     struct derivation *derivation;
     struct sequencer *sequencer;
     struct gossip *gossip;
@@ -38,6 +41,8 @@ struct sim {
     uint16_t rpc_port, el_port;
     struct misbehave mis;
     uint64_t seed;
+    uint64_t status_turn_ms; /* monotonic: when the last caller in line gets its status */
+    uint8_t jwt_secret[JWT_SECRET_BYTES];
     bool leader_overridden;
 };
 
@@ -46,6 +51,9 @@ bool sim_is_moving(const struct sim *s);
 
 /* The wall-clock time up to which op-node knows L1. */
 uint64_t sim_l1_known_ms(const struct sim *s);
+
+/* Whether the execution client refuses this block. Notes that in the journal. */
+bool sim_finds_invalid(struct sim *s, const struct block_ref *ref);
 
 /* Offers a block from elsewhere after block_check. Returns an enum chain_result or a negative code. */
 int sim_add_block(struct sim *s, const struct block_ref *ref, const uint8_t *record, size_t len, const char *via);
@@ -68,5 +76,11 @@ void sim_stop(struct sim *s);
 extern const struct rpc_method rpc_node_methods[];
 extern const struct rpc_method rpc_el_methods[];
 extern const struct rpc_method rpc_l1_methods[];
+void rpc_el_block_by_number(struct sim *s, struct rpc_call *call, struct json_span params);
+void rpc_el_block_by_hash(struct sim *s, struct rpc_call *call, struct json_span params);
+void rpc_el_chain_id(struct sim *s, struct rpc_call *call, struct json_span params);
+
+/* rpc_engine.c: the path /engine of the execution client. */
+void rpc_engine_serve(struct sim *s, struct http_request *req);
 
 #endif

@@ -66,14 +66,18 @@ class Scene:
 
     flags: more conductor flags, for all nodes; node_flags and node_sim: {index: [flag, …]} for one node;
     kinds: {index: class of the node}; clock_shift_s: {index: seconds} by which its conductor's wall clock is off;
-    l1_rpc: the conductors get --l1.rpc; sim: more flags for all op-node simulators.
+    l1_rpc: the conductors get --l1.rpc; sim: more flags for all op-node simulators; like: the client that they are
+    like; engine_rpc: the conductors get --engine.rpc.
     """
 
     def __init__(self, bin_dir, name, directory, nodes=3, block_time_ms=200, payload_bytes=2_000, form=True, flags=(),
-                 node_flags=None, node_sim=None, kinds=None, clock_shift_s=None, l1_rpc=False, sim=()):
+                 node_flags=None, node_sim=None, kinds=None, clock_shift_s=None, l1_rpc=False, sim=(),
+                 like=cl.LIKES[0], engine_rpc=False):
         self.name = name
         self.c = cl.Cluster(directory, nodes=nodes, bin_dir=bin_dir, block_time_ms=block_time_ms,
-                            payload_bytes=payload_bytes, l1_rpc=l1_rpc, sim_extra=sim)
+                            payload_bytes=payload_bytes, l1_rpc=l1_rpc, sim_extra=sim, like=like)
+        if engine_rpc:
+            self.c.use_engine_api()
         for index, kind in (kinds or {}).items():
             old = self.c.nodes[index]
             self.c.nodes[index] = kind(self.c, index, (old.rpc_port, old.consensus_port, old.node_port, old.el_port))
@@ -317,14 +321,14 @@ class Scene:
         assert longest_ms <= gap_ms, f"{what}: a gap of {longest_ms} ms, at most {gap_ms} ms are allowed"
 
 
-def play(entry, bin_dir, keep=False):
+def play(entry, bin_dir, keep=False, like=cl.LIKES[0]):
     """Runs one scenario and returns its measured costs. Raises when the outcome is wrong. With keep, data and logs
-    stay."""
+    stay. `like` counts for a scenario that names no client itself."""
     directory = tempfile.mkdtemp(prefix="op-conductor-scenario-")
     os.chmod(directory, 0o755)  # a service's own user has to reach its files
     start = time.monotonic()
     print(f"== {entry.name}: {' '.join((entry.play.__doc__ or '').split())}", flush=True)
-    scene = Scene(bin_dir, entry.name, directory, **entry.options)
+    scene = Scene(bin_dir, entry.name, directory, **{"like": like, **entry.options})
     passed = False
     try:
         if scene.form:
