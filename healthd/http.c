@@ -1,6 +1,10 @@
 #include "healthd/http.h"
 
 #include "shared/base/err.h"
+#include "shared/base/url.h"
+#include "shared/curl/authorities.h"
+#include "shared/curl/name_lookups.h"
+#include "shared/socket_rpc/pool.h"
 
 #include <curl/curl.h>
 #include <errno.h>
@@ -15,10 +19,13 @@
 #define CONNECTIONS_MAX 16
 /* Further connections work, but the loss of an idle one is not noticed. */
 #define SOCKETS_MAX 32
+/* With the caller's descriptor and the pool's. */
+#define POLLED_MAX (SOCKETS_MAX + 2)
 
 struct http_call {
     struct http *http;
     struct http_call *next;
+    struct socket_call *pooled; /* a call over WebSocket or IPC has this, and of the rest only `done` and `ctx` */
     CURL *easy;
     char *body;
     char *reply;
@@ -38,7 +45,9 @@ struct watched {
 struct http {
     CURLM *multi;
     struct curl_slist *headers;
+    struct socket_pool *pool; /* NULL until a URL needs it */
     struct http_call *first;
+    unsigned easy_count; /* the calls that use HTTP */
     struct watched sockets[SOCKETS_MAX];
     unsigned socket_count;
     http_lost_fn lost;
@@ -69,7 +78,10 @@ void http_cancel(struct http_call *c)
     while (*link != c)
         link = &(*link)->next;
     *link = c->next;
+    if (c->pooled != NULL)
+        socket_pool_cancel(h->pool, c->pooled);
     if (c->easy != NULL) {
+        h->easy_count--;
         curl_multi_remove_handle(h->multi, c->easy);
         curl_easy_cleanup(c->easy);
     }
@@ -86,6 +98,7 @@ void http_free(struct http *h)
         http_cancel(h->first);
     if (h->multi != NULL)
         curl_multi_cleanup(h->multi);
+    socket_pool_free(h->pool);
     curl_slist_free_all(h->headers);
     free(h);
 }
@@ -155,7 +168,7 @@ void http_watch(struct http *h, http_lost_fn lost, void *ctx)
 static unsigned watch_idle(const struct http *h, struct curl_waitfd *fds)
 {
     unsigned count = 0;
-    if (h->lost == NULL || h->first != NULL)
+    if (h->lost == NULL || h->easy_count > 0)
         return 0;
     for (unsigned i = 0; i < h->socket_count; i++)
         if (!h->sockets[i].is_over)
@@ -182,11 +195,17 @@ static bool has_lost_one(struct http *h, const struct curl_waitfd *fds, unsigned
 static void set_options(struct http_call *c, const char *url, size_t body_len, uint64_t timeout_ms)
 {
     CURL *easy = c->easy;
+    char http_url[URL_HTTP_SIZE];
+    if (url_has_websocket_scheme(url)) {
+        url_websocket_to_http(url, http_url);
+        url = http_url;
+    }
     curl_easy_setopt(easy, CURLOPT_URL, url);
     curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "http,https");
     curl_easy_setopt(easy, CURLOPT_NOPROXY, "*"); /* ignore the proxies of the environment */
     curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
-    curl_easy_setopt(easy, CURLOPT_QUICK_EXIT, 1L); /* else a timeout waits for the look-up of a name, and blocks */
+    name_lookups_limit(easy, url);
+    authorities_apply(easy);
     curl_easy_setopt(easy, CURLOPT_TCP_NODELAY, 1L);
     curl_easy_setopt(easy, CURLOPT_TIMEOUT_MS, (long)(timeout_ms > 0 ? timeout_ms : 1));
     curl_easy_setopt(easy, CURLOPT_CONNECTTIMEOUT_MS, (long)(timeout_ms > 0 ? timeout_ms : 1));
@@ -207,6 +226,41 @@ static void set_options(struct http_call *c, const char *url, size_t body_len, u
     }
 }
 
+static bool start_easy(struct http_call *c, const char *url, char *body, size_t body_len, uint64_t timeout_ms)
+{
+    c->body = body;
+    c->easy = curl_easy_init();
+    if (c->easy == NULL)
+        return false;
+    c->http->easy_count++;
+    set_options(c, url, body_len, timeout_ms);
+    return curl_multi_add_handle(c->http->multi, c->easy) == CURLM_OK;
+}
+
+static void on_pooled_reply(void *ctx, struct socket_reply *reply)
+{
+    struct http_call *c = ctx;
+    c->pooled = NULL;
+    c->done(c->ctx, &(struct http_reply){.rc = reply->rc,
+                                         .http_status = reply->status,
+                                         .body = reply->body != NULL ? reply->body : "",
+                                         .body_len = reply->body_len,
+                                         .text = reply->text});
+    http_cancel(c);
+}
+
+static bool start_pooled(struct http_call *c, const char *url, char *body, size_t body_len, uint64_t timeout_ms)
+{
+    struct http *h = c->http;
+    if (h->pool == NULL)
+        h->pool = socket_pool_new(HTTP_REPLY_MAX_BYTES);
+    if (h->pool != NULL)
+        c->pooled = socket_pool_call(h->pool, url, body, body_len, timeout_ms, on_pooled_reply, c);
+    else
+        free(body);
+    return c->pooled != NULL;
+}
+
 struct http_call *http_start(struct http *h, const char *url, char *body, size_t body_len, uint64_t timeout_ms,
                              http_done_fn done, void *ctx)
 {
@@ -216,15 +270,13 @@ struct http_call *http_start(struct http *h, const char *url, char *body, size_t
         return NULL;
     }
     c->http = h;
-    c->body = body;
     c->done = done;
     c->ctx = ctx;
     c->next = h->first;
     h->first = c;
-    c->easy = curl_easy_init();
-    if (c->easy != NULL)
-        set_options(c, url, body_len, timeout_ms);
-    if (c->easy == NULL || curl_multi_add_handle(h->multi, c->easy) != CURLM_OK) {
+    const bool is_started = body != NULL && socket_pool_takes(url) ? start_pooled(c, url, body, body_len, timeout_ms)
+                                                                   : start_easy(c, url, body, body_len, timeout_ms);
+    if (!is_started) {
         http_cancel(c);
         return NULL;
     }
@@ -287,7 +339,7 @@ static void dispatch(struct http *h)
 /* Without a call, curl has nothing to do, and most turns of the loop have none. */
 static void wait_without_curl(struct curl_waitfd *fds, unsigned count, int timeout_ms)
 {
-    struct pollfd plain[1 + SOCKETS_MAX];
+    struct pollfd plain[POLLED_MAX];
     for (unsigned i = 0; i < count; i++)
         plain[i] = (struct pollfd){.fd = fds[i].fd,
                                    .events = (short)(((fds[i].events & CURL_WAIT_POLLIN) != 0 ? POLLIN : 0) |
@@ -302,28 +354,43 @@ static void wait_without_curl(struct curl_waitfd *fds, unsigned count, int timeo
 static void advance_calls(struct http *h)
 {
     int running = 0;
-    if (h->first == NULL)
+    if (h->easy_count == 0)
         return;
     curl_multi_perform(h->multi, &running);
     dispatch(h);
 }
 
+/* Returns the number of descriptors that it has added. */
+static unsigned watch_pool(const struct http *h, struct curl_waitfd *fd, int *timeout_ms)
+{
+    if (h->pool == NULL)
+        return 0;
+    const int wait_ms = socket_pool_wait_ms(h->pool);
+    if (wait_ms >= 0 && wait_ms < *timeout_ms)
+        *timeout_ms = wait_ms;
+    *fd = (struct curl_waitfd){.fd = socket_pool_fd(h->pool), .events = CURL_WAIT_POLLIN};
+    return 1;
+}
+
 void http_step(struct http *h, int fd, short events, int timeout_ms)
 {
-    struct curl_waitfd fds[1 + SOCKETS_MAX] = {{.fd = fd}};
+    struct curl_waitfd fds[POLLED_MAX] = {{.fd = fd}};
     unsigned own = fd >= 0;
     if ((events & POLLIN) != 0)
         fds[0].events |= CURL_WAIT_POLLIN;
     if ((events & POLLOUT) != 0)
         fds[0].events |= CURL_WAIT_POLLOUT;
     advance_calls(h);
+    own += watch_pool(h, fds + own, &timeout_ms);
     unsigned kept = watch_idle(h, fds + own);
-    if (h->first != NULL)
+    if (h->easy_count > 0)
         curl_multi_poll(h->multi, fds, own + kept, timeout_ms, NULL);
     else
         wait_without_curl(fds, own + kept, timeout_ms);
     bool is_lost = has_lost_one(h, fds + own, kept);
     advance_calls(h);
-    if (is_lost)
+    if (h->pool != NULL)
+        is_lost |= socket_pool_step(h->pool);
+    if (is_lost && h->lost != NULL)
         h->lost(h->lost_ctx);
 }

@@ -1,5 +1,6 @@
-/* HTTP calls to op-node and the execution client. Several can run at once, and each has a deadline. healthd cannot use
- * shared/http/client.h, which needs a libuv loop and does not notice when an idle connection ends. */
+/* Calls to op-node and the execution client, over HTTP, WebSocket or IPC as the URL says. Several can run at once, and
+ * each has a deadline. healthd cannot use shared/http/client.h, which needs a libuv loop and does not notice when an
+ * idle connection ends. */
 #ifndef OC_HEALTHD_HTTP_H
 #define OC_HEALTHD_HTTP_H
 
@@ -29,7 +30,7 @@ struct http *http_new(void);    /* returns NULL if out of memory */
 void http_free(struct http *h); /* cancels all calls; accepts NULL */
 
 /* Sends a POST request with a JSON body, or a GET request if body is NULL. Takes over the body, which must come from
- * malloc, even on failure. Returns NULL if out of memory. */
+ * malloc, even on failure. Returns NULL if out of memory. A GET request always uses HTTP, also for a ws:// URL. */
 struct http_call *http_start(struct http *h, const char *url, char *body, size_t body_len, uint64_t timeout_ms,
                              http_done_fn done, void *ctx);
 

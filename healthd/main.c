@@ -4,6 +4,7 @@
 #include "shared/base/clock.h"
 #include "shared/base/err.h"
 #include "shared/base/log.h"
+#include "shared/curl/authorities.h"
 #include "shared/sandbox/sandbox.h"
 #include "shared/worker/worker.h"
 
@@ -123,14 +124,21 @@ static int run(struct loop *l)
     }
 }
 
+static void enter_sandbox(const struct config_healthd *c)
+{
+    const struct sandbox_needs needs = {
+        .urls = {c->node_rpc, c->execution_rpc, c->supervisor_rpc, c->el_p2p_rpc, c->boost_next_url, c->l1_rpc}};
+    authorities_load_for(needs.urls, SANDBOX_URLS_MAX);
+    sandbox_enter(&needs);
+}
+
 int main(void)
 {
     static struct loop l;
     int code = worker_open(&l.worker, ROLE_HEALTHD, &l.config, sizeof l.config, sizeof(struct page_health));
     if (code != 0)
         return code;
-    sandbox_enter(&(struct sandbox_needs){.urls = {l.config.node_rpc, l.config.execution_rpc, l.config.supervisor_rpc,
-                                                   l.config.el_p2p_rpc, l.config.boost_next_url, l.config.l1_rpc}});
+    enter_sandbox(&l.config);
     if (curl_global_init(CURL_GLOBAL_DEFAULT) == CURLE_OK)
         l.http = http_new();
     if (l.http != NULL) {

@@ -12,7 +12,7 @@ add_library(oc_rpcd STATIC ${OC_RPCD_SOURCES} ${CMAKE_CURRENT_BINARY_DIR}/status
 target_link_libraries(oc_rpcd PUBLIC oc_shared oc_http oc_loop PkgConfig::CRYPTO)
 
 add_executable(op-conductor-rpcd main.c)
-target_link_libraries(op-conductor-rpcd PRIVATE oc_rpcd oc_sandbox)
+target_link_libraries(op-conductor-rpcd PRIVATE oc_rpcd oc_curl oc_sandbox)
 install(TARGETS op-conductor-rpcd DESTINATION ${CMAKE_INSTALL_LIBEXECDIR}/op-conductor)
 
 # The flashblocks relay finds out who leads with the same code as rpcd.

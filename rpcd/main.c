@@ -7,6 +7,7 @@
 #include "rpcd/rpcd.h"
 #include "shared/base/clock.h"
 #include "shared/base/log.h"
+#include "shared/curl/authorities.h"
 #include "shared/loop/loop_init.h"
 #include "shared/sandbox/sandbox.h"
 #include "shared/shm/page_contents.h"
@@ -20,6 +21,7 @@ static void enter_sandbox(const struct config_rpcd *config)
         needs.urls[0] = config->node_rpc;
         needs.urls[1] = config->execution_rpc;
     }
+    authorities_load_for(needs.urls, SANDBOX_URLS_MAX);
     sandbox_enter(&needs);
 }
 

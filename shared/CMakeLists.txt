@@ -17,12 +17,27 @@ target_link_libraries(oc_sandbox PUBLIC oc_shared PRIVATE PkgConfig::SECCOMP)
 add_library(oc_loop STATIC loop/chan_poll.c loop/loop_init.c)
 target_link_libraries(oc_loop PUBLIC oc_shared PkgConfig::UV)
 
+# What all users of libcurl need.
+file(GLOB OC_CURL_SOURCES CONFIGURE_DEPENDS curl/*.c)
+add_library(oc_curl STATIC ${OC_CURL_SOURCES})
+target_link_libraries(oc_curl PUBLIC oc_shared PkgConfig::CURL PRIVATE PkgConfig::CRYPTO)
+
+# The bytes of WebSocket (wslay), without a loop.
+add_library(oc_websocket_wire STATIC websocket/frames.c websocket/handshake.c)
+target_link_libraries(oc_websocket_wire PUBLIC oc_curl PRIVATE ${WSLAY_LIBRARY} PkgConfig::CRYPTO)
+
+# JSON-RPC calls over WebSocket and IPC: healthd and rpcd.
+file(GLOB OC_SOCKET_RPC_SOURCES CONFIGURE_DEPENDS socket_rpc/*.c)
+add_library(oc_socket_rpc STATIC ${OC_SOCKET_RPC_SOURCES})
+target_link_libraries(oc_socket_rpc PUBLIC oc_websocket_wire)
+
 # The HTTP server (llhttp) and client (curl) on a libuv loop: rpcd and the op-node simulator.
 file(GLOB OC_HTTP_SOURCES CONFIGURE_DEPENDS http/*.c)
 add_library(oc_http STATIC ${OC_HTTP_SOURCES})
-target_link_libraries(oc_http PUBLIC oc_shared PkgConfig::UV PRIVATE llhttp PkgConfig::CURL)
+target_link_libraries(oc_http PUBLIC oc_shared PkgConfig::UV PRIVATE llhttp oc_socket_rpc)
 
-# The WebSocket server and client (wslay): the relay, conductorctl and the op-node simulator.
+# The WebSocket server and client on a libuv loop: the relay, conductorctl and the op-node simulator.
 file(GLOB OC_WEBSOCKET_SOURCES CONFIGURE_DEPENDS websocket/*.c)
+list(FILTER OC_WEBSOCKET_SOURCES EXCLUDE REGEX "/(frames|handshake)\\.c$")
 add_library(oc_websocket STATIC ${OC_WEBSOCKET_SOURCES})
-target_link_libraries(oc_websocket PUBLIC oc_http PkgConfig::CURL PRIVATE ${WSLAY_LIBRARY} PkgConfig::CRYPTO)
+target_link_libraries(oc_websocket PUBLIC oc_http oc_websocket_wire)

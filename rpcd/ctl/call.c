@@ -3,6 +3,9 @@
 #include "rpcd/ctl/json_field.h"
 #include "rpcd/rpc/jsonrpc.h"
 #include "rpcd/rpc/method_table.h"
+#include "shared/base/url.h"
+#include "shared/curl/authorities.h"
+#include "shared/curl/name_lookups.h"
 
 #include <curl/curl.h>
 #include <errno.h>
@@ -91,7 +94,13 @@ static int post(FILE *err, const char *url, const char *method, const char *body
     (void)curl_easy_setopt(e, CURLOPT_WRITEDATA, ret);
     (void)curl_easy_setopt(e, CURLOPT_TIMEOUT_MS, timeout_ms);
     (void)curl_easy_setopt(e, CURLOPT_CONNECTTIMEOUT_MS, CONNECT_TIMEOUT_MS);
+    const char *trust_problem = url_find_server(url).is_tls ? authorities_load() : NULL;
+    authorities_apply(e);
+    if (!is_socket)
+        name_lookups_limit(e, url);
     const CURLcode rc = curl_easy_perform(e);
+    if (rc != CURLE_OK && trust_problem != NULL)
+        complain(err, "%s\n", trust_problem);
     (void)curl_easy_getinfo(e, CURLINFO_RESPONSE_CODE, &status);
     int why = rc == CURLE_COULDNT_CONNECT && is_socket ? find_socket_problem(url) : 0;
     if (why != 0)

@@ -3,6 +3,7 @@
 #include "shared/base/clock.h"
 #include "shared/base/err.h"
 #include "shared/base/log.h"
+#include "shared/curl/authorities.h"
 #include "shared/loop/chan_poll.h"
 #include "shared/loop/loop_init.h"
 #include "shared/sandbox/sandbox.h"
@@ -110,7 +111,9 @@ int main(void)
     const uint32_t clients_max = make_room_for_clients();
     const CURLcode curl_code = curl_global_init(CURL_GLOBAL_DEFAULT); /* now, because OpenSSL reads its configuration */
     const int reserve_fd = loop_open_reserve();
-    sandbox_enter(&(struct sandbox_needs){.serves = true, .urls = {p.config.source_url, p.config.proxy}});
+    const struct sandbox_needs needs = {.serves = true, .urls = {p.config.source_url, p.config.proxy}};
+    authorities_load_for(needs.urls, SANDBOX_URLS_MAX);
+    sandbox_enter(&needs);
 
     p.supervisor = (struct chan_poll){
         .peer = "supervisor", .on_message = on_supervisor_message, .on_end = on_supervisor_end, .ctx = &p};

@@ -1,5 +1,6 @@
 #include "shared/base/url.h"
 
+#include <arpa/inet.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -40,6 +41,27 @@ struct url_server url_find_server(const char *url)
     return server;
 }
 
+bool url_server_is_address(const struct url_server *server)
+{
+    struct in6_addr unused;
+    return inet_pton(strchr(server->host, ':') != NULL ? AF_INET6 : AF_INET, server->host, &unused) == 1;
+}
+
+bool url_is_ipc(const char *url)
+{
+    return url[0] == '/';
+}
+
+bool url_has_websocket_scheme(const char *url)
+{
+    return starts_with(url, "ws://") || starts_with(url, "wss://");
+}
+
+void url_websocket_to_http(const char *url, char ret[URL_HTTP_SIZE])
+{
+    snprintf(ret, URL_HTTP_SIZE, "http%s", url + strlen("ws"));
+}
+
 bool url_is_websocket(const char *url)
 {
     const struct url_server server = url_find_server(url);
@@ -48,7 +70,7 @@ bool url_is_websocket(const char *url)
         if ((unsigned char)*c <= ' ')
             return false;
     /* Any other '@' means that a password was not encoded. */
-    return (starts_with(url, "ws://") || starts_with(url, "wss://")) && server.host[0] != '\0' && server.port != 0 &&
+    return url_has_websocket_scheme(url) && server.host[0] != '\0' && server.port != 0 &&
            (at_sign == NULL || at_sign + 1 == find_host(url));
 }
 

@@ -15,6 +15,18 @@ struct url_server {
 /* The server that a URL names. Without a scheme, it is http. */
 struct url_server url_find_server(const char *url);
 
+/* Whether the host is an IP address, and so needs no look-up. */
+bool url_server_is_address(const struct url_server *server);
+
+/* Whether it is the absolute path of a Unix socket, which geth calls IPC. */
+bool url_is_ipc(const char *url);
+
+bool url_has_websocket_scheme(const char *url);
+
+/* Turns ws:// into http://, and wss:// into https://. The URL must have one of these schemes. */
+#define URL_HTTP_SIZE 2048
+void url_websocket_to_http(const char *url, char ret[URL_HTTP_SIZE]);
+
 /* Whether it starts with ws:// or wss://, names a server, and has no blanks. */
 bool url_is_websocket(const char *url);
 

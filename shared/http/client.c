@@ -1,6 +1,9 @@
 #include "shared/http/client.h"
 
 #include "shared/base/err.h"
+#include "shared/curl/authorities.h"
+#include "shared/curl/name_lookups.h"
+#include "shared/socket_rpc/pool.h"
 
 #include <curl/curl.h>
 #include <errno.h>
@@ -21,6 +24,9 @@ struct http_client {
     CURLM *multi;
     uv_timer_t timer;
     uint32_t pending_count;
+    struct socket_pool *pool; /* NULL until a URL needs it */
+    uv_poll_t pool_poll;
+    uv_timer_t pool_timer;
 };
 
 struct request {
@@ -215,11 +221,90 @@ static int set_options(struct request *r, const char *url, const char *content_t
     (void)curl_easy_setopt(e, CURLOPT_WRITEDATA, r);
     (void)curl_easy_setopt(e, CURLOPT_TIMEOUT_MS, (long)timeout_ms);
     (void)curl_easy_setopt(e, CURLOPT_CONNECTTIMEOUT_MS, CONNECT_TIMEOUT_MS);
+    name_lookups_limit(e, url);
+    authorities_apply(e);
     (void)curl_easy_setopt(e, CURLOPT_POST, 1L);
     (void)curl_easy_setopt(e, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)len);
     if (curl_easy_setopt(e, CURLOPT_URL, url) != CURLE_OK ||
         curl_easy_setopt(e, CURLOPT_COPYPOSTFIELDS, len > 0 ? body : "") != CURLE_OK)
         return -ENOMEM;
+    return 0;
+}
+
+static int start_easy(struct request *r, const char *url, const char *content_type, const void *body, size_t len,
+                      uint32_t timeout_ms)
+{
+    r->easy = curl_easy_init();
+    if (r->easy == NULL || set_options(r, url, content_type, body, len, timeout_ms) < 0 ||
+        curl_multi_add_handle(r->client->multi, r->easy) != CURLM_OK)
+        return -ENOMEM;
+    return 0;
+}
+
+/* ---- WebSocket and IPC ---- */
+
+static void step_pool(uv_timer_t *timer)
+{
+    struct http_client *c = timer->data;
+    (void)socket_pool_step(c->pool);
+    const int wait_ms = socket_pool_wait_ms(c->pool);
+    if (wait_ms < 0)
+        uv_timer_stop(timer);
+    else /* libuv would run a timer of 0 again before it polls */
+        uv_timer_start(timer, step_pool, wait_ms > 0 ? (uint64_t)wait_ms : 1, 0);
+}
+
+static void on_pool_event(uv_poll_t *poll, int status, int events)
+{
+    (void)status;
+    (void)events;
+    step_pool(poll->data);
+}
+
+static int open_pool(struct http_client *c)
+{
+    struct socket_pool *pool = socket_pool_new(c->max_response_bytes);
+    if (pool == NULL || uv_poll_init(c->loop, &c->pool_poll, socket_pool_fd(pool)) < 0) {
+        socket_pool_free(pool);
+        return -ENOMEM;
+    }
+    c->pool = pool;
+    uv_timer_init(c->loop, &c->pool_timer);
+    c->pool_timer.data = c;
+    c->pool_poll.data = &c->pool_timer;
+    uv_poll_start(&c->pool_poll, UV_READABLE, on_pool_event);
+    return 0;
+}
+
+static void on_pooled_reply(void *ctx, struct socket_reply *reply)
+{
+    struct request *r = ctx;
+    struct http_client_result result = {
+        .rc = reply->rc == -ETIMEDOUT                    ? OC_EDEADLINE
+              : reply->rc == 0 || reply->rc == OC_ERANGE ? reply->rc
+                                                         : OC_ECLOSED,
+        .status = reply->status,
+        .text = reply->text,
+        .body = reply->body,
+        .body_len = reply->body_len,
+    };
+    r->client->pending_count--;
+    r->fn(r->ctx, &result);
+    reply->body = result.body;
+    request_free(r);
+}
+
+static int start_pooled(struct request *r, const char *url, const void *body, size_t len, uint32_t timeout_ms)
+{
+    struct http_client *c = r->client;
+    char *copy = c->pool != NULL || open_pool(c) == 0 ? malloc(len + 1) : NULL;
+    if (copy == NULL)
+        return -ENOMEM;
+    if (len > 0)
+        memcpy(copy, body, len);
+    if (socket_pool_call(c->pool, url, copy, len, timeout_ms, on_pooled_reply, r) == NULL)
+        return -ENOMEM;
+    uv_timer_start(&c->pool_timer, step_pool, 0, 0);
     return 0;
 }
 
@@ -234,11 +319,11 @@ int http_client_post(struct http_client *c, const char *url, const char *content
     r->client = c;
     r->fn = fn;
     r->ctx = ctx;
-    r->easy = curl_easy_init();
-    if (r->easy == NULL || set_options(r, url, content_type, body, len, timeout_ms) < 0 ||
-        curl_multi_add_handle(c->multi, r->easy) != CURLM_OK) {
+    int rc = socket_pool_takes(url) ? start_pooled(r, url, body, len, timeout_ms)
+                                    : start_easy(r, url, content_type, body, len, timeout_ms);
+    if (rc < 0) {
         request_free(r);
-        return -ENOMEM;
+        return rc;
     }
     c->pending_count++;
     return 0;

@@ -1,5 +1,5 @@
-/* An HTTP client on a libuv loop. It cannot be freed before its loop ends. healthd has its own client (healthd/http.h)
- * because it has no libuv loop. */
+/* An HTTP client on a libuv loop, which also takes JSON-RPC calls to WebSocket and IPC endpoints. It cannot be freed
+ * before its loop ends. healthd has its own client (healthd/http.h) because it has no libuv loop. */
 #ifndef OC_SHARED_HTTP_CLIENT_H
 #define OC_SHARED_HTTP_CLIENT_H
 

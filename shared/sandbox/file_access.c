@@ -1,4 +1,4 @@
-/* Limits the files that this process may open, and the ports that it may connect to, with Landlock. */
+/* Limits the files that this process may open, and the ports and Unix sockets that it may connect to, with Landlock. */
 #include "shared/base/fd.h"
 #include "shared/sandbox/sandbox_internal.h"
 
@@ -17,7 +17,9 @@
 #define ABI_TRUNCATE 3
 #define ABI_PORTS 4
 #define ABI_SCOPES 6
+#define ABI_UNIX_SOCKETS 9
 #define ACCESS_TRUNCATE (UINT64_C(1) << 14)
+#define ACCESS_UNIX_SOCKET (UINT64_C(1) << 16)
 #define ACCESS_CONNECT (UINT64_C(1) << 1)
 #define SCOPE_ABSTRACT_SOCKETS (UINT64_C(1) << 0)
 #define SCOPE_SIGNALS (UINT64_C(1) << 1)
@@ -53,7 +55,7 @@ static int allow_directory(int ruleset, const char *path, uint64_t access)
 static int allow_directories_of(int ruleset, const char *file)
 {
     char path[PATH_MAX], target[PATH_MAX];
-    if (file == NULL || snprintf(path, sizeof path, "%s", file) >= (int)sizeof path)
+    if (snprintf(path, sizeof path, "%s", file) >= (int)sizeof path)
         return 0;
     int rc = allow_directory(ruleset, dirname(path), READ);
     if (rc == 0 && realpath(file, target) != NULL)
@@ -65,14 +67,41 @@ static int allow_directories_of(int ruleset, const char *file)
  * /etc/resolv.conf may link to a file below /run that does not exist yet. */
 static int allow_system_files(int ruleset)
 {
-    const char *const directories[] = {"/etc", "/usr", "/lib", "/lib64", "/run", getenv("SSL_CERT_DIR")};
-    const char *const files[] = {"/etc/resolv.conf", "/etc/hosts", getenv("SSL_CERT_FILE")};
+    const char *const directories[] = {"/etc", "/usr", "/lib", "/lib64", "/run"};
+    const char *const files[] = {"/etc/resolv.conf", "/etc/hosts"};
     int rc = 0;
     for (size_t i = 0; rc == 0 && i < sizeof directories / sizeof directories[0]; i++)
-        if (directories[i] != NULL)
-            rc = allow_directory(ruleset, directories[i], READ);
+        rc = allow_directory(ruleset, directories[i], READ);
     for (size_t i = 0; rc == 0 && i < sizeof files / sizeof files[0]; i++)
         rc = allow_directories_of(ruleset, files[i]);
+    return rc;
+}
+
+/* A rule holds for one directory, not for its name. A server makes its socket anew at each start, and systemd also the
+ * directory of it. So the rule is for the directory above that, unless this is the root, or for the nearest that
+ * exists. */
+static int allow_sockets_near(int ruleset, const char *socket_path)
+{
+    char path[PATH_MAX];
+    snprintf(path, sizeof path, "%s", socket_path);
+    char *directory = dirname(path);
+    if (strrchr(directory, '/') != directory)
+        directory = dirname(directory);
+    while (strlen(directory) > 1 && access(directory, F_OK) < 0)
+        directory = dirname(directory);
+    return allow_directory(ruleset, directory, ACCESS_UNIX_SOCKET);
+}
+
+/* Also where the socket, or its directory, links to. */
+static int allow_unix_socket(int ruleset, const char *socket_path)
+{
+    char path[PATH_MAX], target[PATH_MAX];
+    snprintf(path, sizeof path, "%s", socket_path);
+    int rc = allow_sockets_near(ruleset, socket_path);
+    if (rc == 0)
+        rc = allow_directory(ruleset, dirname(path), ACCESS_UNIX_SOCKET);
+    if (rc == 0 && realpath(socket_path, target) != NULL)
+        rc = allow_sockets_near(ruleset, target);
     return rc;
 }
 
@@ -91,6 +120,8 @@ static struct ruleset find_handled(long abi, const struct sandbox_limits *limits
     };
     if (abi >= ABI_TRUNCATE)
         handled.files |= ACCESS_TRUNCATE;
+    if (abi >= ABI_UNIX_SOCKETS && limits->socket_count > 0) /* otherwise, seccomp allows none */
+        handled.files |= ACCESS_UNIX_SOCKET;
     if (abi >= ABI_PORTS && limits->port_count > 0)
         handled.network = ACCESS_CONNECT;
     if (abi >= ABI_SCOPES)
@@ -117,6 +148,8 @@ int sandbox_limit_files_and_ports(const struct sandbox_limits *limits)
         rc = allow_directory(fd, limits->directory, KEEP_FILES | (handled.files & ACCESS_TRUNCATE));
     for (size_t i = 0; rc == 0 && handled.network != 0 && i < limits->port_count; i++)
         rc = allow_port(fd, limits->ports[i]);
+    for (size_t i = 0; rc == 0 && (handled.files & ACCESS_UNIX_SOCKET) != 0 && i < limits->socket_count; i++)
+        rc = allow_unix_socket(fd, limits->sockets[i]);
     if (rc == 0 && syscall(SYS_landlock_restrict_self, fd, 0) < 0)
         rc = -errno;
     fd_close(&fd);

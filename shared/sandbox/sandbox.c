@@ -6,10 +6,8 @@
 #include "shared/sandbox/sandbox_internal.h"
 #include "shared/worker/worker.h"
 
-#include <arpa/inet.h>
 #include <errno.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/prctl.h>
 
 #define DNS_PORT 53
@@ -17,9 +15,8 @@
 bool sandbox_url_needs_files(const char *url, uint16_t *ret_port)
 {
     const struct url_server server = url_find_server(url);
-    struct in6_addr unused;
     *ret_port = server.port;
-    return server.is_tls || inet_pton(strchr(server.host, ':') != NULL ? AF_INET6 : AF_INET, server.host, &unused) != 1;
+    return server.is_tls || !url_server_is_address(&server);
 }
 
 static struct sandbox_limits find_limits(const struct sandbox_needs *needs)
@@ -34,6 +31,10 @@ static struct sandbox_limits find_limits(const struct sandbox_needs *needs)
         const char *url = needs->urls[i];
         if (url == NULL || *url == '\0')
             continue;
+        if (url_is_ipc(url)) {
+            limits.sockets[limits.socket_count++] = url;
+            continue;
+        }
         limits.connects = true;
         limits.reads_system |= sandbox_url_needs_files(url, &limits.ports[limits.port_count++]);
     }

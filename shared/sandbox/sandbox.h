@@ -6,12 +6,12 @@
 
 #include <stdbool.h>
 
-#define SANDBOX_URLS_MAX 6
+#define SANDBOX_URLS_MAX 7
 
 struct sandbox_needs {
     bool serves;                        /* accepts connections */
     bool connects_anywhere;             /* to other conductors, whose addresses are not known yet */
-    const char *urls[SANDBOX_URLS_MAX]; /* otherwise, it connects to these servers only; "" or NULL: none */
+    const char *urls[SANDBOX_URLS_MAX]; /* otherwise, it connects to these servers and sockets only; "" or NULL: none */
     const char *directory;              /* where it keeps its files; NULL: it writes no files */
 };
 

@@ -11,11 +11,13 @@
 /* What the needs mean for the kernel. */
 struct sandbox_limits {
     bool serves;
-    bool connects;
-    bool reads_system;                    /* files that everybody may read, for host names and certificates */
-    const char *directory;                /* NULL: none */
-    uint16_t ports[SANDBOX_URLS_MAX + 1]; /* the only ones that it may connect to, by TCP */
-    size_t port_count;                    /* 0: all */
+    bool connects;                         /* by TCP */
+    bool reads_system;                     /* files that everybody may read, for host names and certificates */
+    const char *directory;                 /* NULL: none */
+    uint16_t ports[SANDBOX_URLS_MAX + 1];  /* the only ones that it may connect to, by TCP */
+    size_t port_count;                     /* 0: all */
+    const char *sockets[SANDBOX_URLS_MAX]; /* the paths of the Unix sockets that it connects to */
+    size_t socket_count;
 };
 
 /* Sets ret_port. Returns whether a client needs files to connect: for the host's name or for certificates. Pure. */

@@ -122,7 +122,9 @@ static int add_rules(scmp_filter_ctx filter, const struct sandbox_limits *limits
         rc = allow_internet(filter, limits->reads_system);
     if (rc == 0 && limits->serves)
         rc = allow_calls(filter, to_serve, sizeof to_serve / sizeof *to_serve);
-    if (rc == 0 && limits->connects)
+    if (rc == 0 && limits->socket_count > 0)
+        rc = allow_socket(filter, CALL(socket), AF_UNIX, SOCK_STREAM);
+    if (rc == 0 && (limits->connects || limits->socket_count > 0))
         rc = allow_calls(filter, to_connect, sizeof to_connect / sizeof *to_connect);
     if (rc == 0 && limits->reads_system)
         rc = allow_checked(filter, &netlink);

@@ -1,6 +1,8 @@
 /* Goes round: dial in a thread, listen, wait, dial again. */
 #include "shared/websocket/client.h"
 
+#include "shared/base/url.h"
+#include "shared/curl/authorities.h"
 #include "shared/websocket/connection.h"
 
 #define RETRY_FIRST_MS 100
@@ -50,6 +52,10 @@ static void on_dialed(uv_work_t *work, int status)
         .ctx = c,
     };
     (void)status;
+    if (c->dialed.is_untrusted && c->trust_problem != NULL) {
+        retry_later(c, WEBSOCKET_DIAL_FAILED, c->trust_problem);
+        return;
+    }
     if (options.curl != NULL)
         c->connection = websocket_open(work->loop, &options);
     if (c->connection == NULL) {
@@ -76,6 +82,8 @@ static void begin_dial(uv_timer_t *timer)
 void websocket_client_start(struct websocket_client *c, uv_loop_t *loop, const struct websocket_client_options *options)
 {
     *c = (struct websocket_client){.options = *options, .retry_delay_ms = RETRY_FIRST_MS};
+    if (url_find_server(options->target.url).is_tls)
+        c->trust_problem = authorities_load();
     uv_timer_init(loop, &c->timer);
     c->timer.data = c->work.data = c;
     begin_dial(&c->timer);

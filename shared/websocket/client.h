@@ -22,6 +22,7 @@ struct websocket_client_options {
 struct websocket_client {
     struct websocket_client_options options;
     struct websocket *connection; /* NULL: it waits or dials */
+    const char *trust_problem;    /* with SSL_CERT_FILE or SSL_CERT_DIR; NULL: none */
     uint64_t connected_ms;
     uint64_t retry_delay_ms;
     uv_timer_t timer;

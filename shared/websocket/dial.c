@@ -3,58 +3,22 @@
 
 #include "shared/base/clock.h"
 #include "shared/base/err.h"
+#include "shared/base/url.h"
+#include "shared/curl/authorities.h"
 #include "shared/websocket/handshake.h"
 
 #include <errno.h>
-#include <openssl/evp.h>
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #define DIAL_TIMEOUT_MS 5000
-#define URL_SIZE 2048
-#define HEAD_SIZE 16384
 
 static int fail(struct websocket_dialed *d, const char *text)
 {
     snprintf(d->error, sizeof d->error, "%s", text);
     return OC_ECLOSED;
-}
-
-/* Appends `before` and a part of the URL, if the URL has that part. */
-static void append_part(char text[URL_SIZE], const char *before, CURLU *url, CURLUPart which, unsigned flags)
-{
-    char *part = NULL;
-    size_t len = strlen(text);
-    if (curl_url_get(url, which, &part, flags) == CURLUE_OK)
-        snprintf(text + len, URL_SIZE - len, "%s%s", before, part);
-    curl_free(part);
-}
-
-static int write_request(const char *http_url, const char *key, char ret[HEAD_SIZE])
-{
-    char path[URL_SIZE] = "", host[URL_SIZE] = "", login[URL_SIZE] = "", encoded[2 * URL_SIZE];
-    CURLU *url = curl_url();
-    if (url == NULL || curl_url_set(url, CURLUPART_URL, http_url, 0) != CURLUE_OK) {
-        curl_url_cleanup(url);
-        return OC_ESYNTAX;
-    }
-    append_part(path, "", url, CURLUPART_PATH, 0);
-    append_part(path, "?", url, CURLUPART_QUERY, 0);
-    append_part(host, "", url, CURLUPART_HOST, 0);
-    append_part(host, ":", url, CURLUPART_PORT, 0);
-    append_part(login, "", url, CURLUPART_USER, CURLU_URLDECODE);
-    snprintf(login + strlen(login), sizeof login - strlen(login), ":");
-    append_part(login, "", url, CURLUPART_PASSWORD, CURLU_URLDECODE);
-    curl_url_cleanup(url);
-    const size_t login_len = strcmp(login, ":") != 0 ? strlen(login) : 0;
-    (void)EVP_EncodeBlock((unsigned char *)encoded, (const unsigned char *)login, (int)login_len);
-    snprintf(ret, HEAD_SIZE,
-             "GET %s HTTP/1.1\r\nHost: %s\r\nUser-Agent: op-conductor\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n"
-             "Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: %s%s%s\r\n\r\n",
-             path, host, key, login_len > 0 ? "\r\nAuthorization: Basic " : "", encoded);
-    return 0;
 }
 
 static int set_proxy(CURL *curl, const struct websocket_target *target)
@@ -73,7 +37,6 @@ static int set_proxy(CURL *curl, const struct websocket_target *target)
 
 static int connect_to(struct websocket_dialed *d, const char *http_url, const struct websocket_target *target)
 {
-    const char *ca_file = getenv("SSL_CERT_FILE"), *ca_dir = getenv("SSL_CERT_DIR");
     d->curl = curl_easy_init();
     if (d->curl == NULL || set_proxy(d->curl, target) < 0)
         return fail(d, "out of memory");
@@ -86,13 +49,11 @@ static int connect_to(struct websocket_dialed *d, const char *http_url, const st
     (void)curl_easy_setopt(d->curl, CURLOPT_TCP_KEEPALIVE, 1L);
     (void)curl_easy_setopt(d->curl, CURLOPT_TCP_KEEPIDLE, 1L);
     (void)curl_easy_setopt(d->curl, CURLOPT_TCP_KEEPINTVL, 1L);
-    if (ca_file != NULL && ca_file[0] != '\0')
-        (void)curl_easy_setopt(d->curl, CURLOPT_CAINFO, ca_file);
-    if (ca_dir != NULL && ca_dir[0] != '\0')
-        (void)curl_easy_setopt(d->curl, CURLOPT_CAPATH, ca_dir);
+    authorities_apply(d->curl);
     (void)curl_easy_setopt(d->curl, CURLOPT_ERRORBUFFER, d->error);
     CURLcode code = curl_easy_perform(d->curl);
     (void)curl_easy_setopt(d->curl, CURLOPT_ERRORBUFFER, NULL);
+    d->is_untrusted = code == CURLE_PEER_FAILED_VERIFICATION;
     if (code == CURLE_OK)
         code = curl_easy_getinfo(d->curl, CURLINFO_ACTIVESOCKET, &d->fd);
     if (code != CURLE_OK && target->proxy[0] != '\0' && strstr(d->error, "Unsupported proxy") != NULL)
@@ -129,12 +90,12 @@ static int send_request(struct websocket_dialed *d, const char *request, uint64_
 }
 
 /* Reads single bytes, because the first message may follow at once. */
-static int read_answer(struct websocket_dialed *d, char ret[HEAD_SIZE], uint64_t deadline_ms)
+static int read_answer(struct websocket_dialed *d, char ret[HANDSHAKE_HEAD_SIZE], uint64_t deadline_ms)
 {
     size_t len = 0;
     while (len < 4 || memcmp(ret + len - 4, "\r\n\r\n", 4) != 0) {
         size_t n = 0;
-        if (len == HEAD_SIZE - 1)
+        if (len == HANDSHAKE_HEAD_SIZE - 1)
             return fail(d, "the server's answer to the handshake is too long");
         CURLcode code = curl_easy_recv(d->curl, ret + len, 1, &n);
         if (code == CURLE_OK && n == 1)
@@ -149,11 +110,11 @@ static int read_answer(struct websocket_dialed *d, char ret[HEAD_SIZE], uint64_t
 void websocket_dial(const struct websocket_target *target, struct websocket_dialed *ret)
 {
     const uint64_t deadline_ms = clock_mono_ms() + DIAL_TIMEOUT_MS;
-    char http_url[URL_SIZE], key[HANDSHAKE_KEY_SIZE], head[HEAD_SIZE];
+    char http_url[URL_HTTP_SIZE], key[HANDSHAKE_KEY_SIZE], head[HANDSHAKE_HEAD_SIZE];
     *ret = (struct websocket_dialed){.fd = -1};
-    snprintf(http_url, sizeof http_url, "http%s", target->url + strlen("ws"));
+    url_websocket_to_http(target->url, http_url);
     int rc = handshake_make_key(key) < 0 ? fail(ret, "the kernel gives no random bytes") : 0;
-    if (rc == 0 && write_request(http_url, key, head) < 0)
+    if (rc == 0 && handshake_write_request(http_url, key, head) < 0)
         rc = fail(ret, "the URL is malformed");
     if (rc == 0)
         rc = connect_to(ret, http_url, target);

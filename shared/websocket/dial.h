@@ -3,6 +3,7 @@
 #define OC_SHARED_WEBSOCKET_DIAL_H
 
 #include <curl/curl.h>
+#include <stdbool.h>
 
 struct websocket_target {
     const char *url;      /* ws:// or wss://. A user and a password in it are sent as basic authentication. */
@@ -13,10 +14,12 @@ struct websocket_target {
 struct websocket_dialed {
     CURL *curl; /* owns the connection; NULL: the attempt failed */
     int fd;
+    bool is_untrusted; /* it failed because of the server's certificate */
     char error[CURL_ERROR_SIZE];
 };
 
-/* Blocks for up to 5 s, or until the look-up of the name gives up. Do not call it in an event loop. */
+/* Blocks for up to 5 s, or until the look-up of the name gives up. Do not call it in an event loop. For wss://, call
+ * authorities_load first. */
 void websocket_dial(const struct websocket_target *target, struct websocket_dialed *ret);
 
 #endif

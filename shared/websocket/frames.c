@@ -108,6 +108,14 @@ static int keep_piece(struct frames *f, const uint8_t *data, size_t len)
     return 0;
 }
 
+uint8_t *frames_keep_message(struct frames *f)
+{
+    uint8_t *message = f->message;
+    f->message = NULL;
+    f->message_size = 0;
+    return message;
+}
+
 static void forget_message(struct frames *f)
 {
     f->message_opcode = WSLAY_CONTINUATION_FRAME;

@@ -1,15 +1,18 @@
 #include "shared/websocket/handshake.h"
 
 #include "shared/base/err.h"
+#include "shared/base/url.h"
 
 /* The newer functions for SHA-1 allocate. If that fails once, they may fail for good. */
 #define OPENSSL_SUPPRESS_DEPRECATED
 
+#include <curl/curl.h>
 #include <errno.h>
 #include <openssl/evp.h>
 #include <openssl/sha.h>
 #include <stdbool.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -95,6 +98,41 @@ int handshake_make_key(char ret[HANDSHAKE_KEY_SIZE])
     return 0;
 }
 
+/* Appends `before` and a part of the URL, if the URL has that part. */
+static void append_part(char text[URL_HTTP_SIZE], const char *before, CURLU *url, CURLUPart which, unsigned flags)
+{
+    char *part = NULL;
+    size_t len = strlen(text);
+    if (curl_url_get(url, which, &part, flags) == CURLUE_OK)
+        snprintf(text + len, URL_HTTP_SIZE - len, "%s%s", before, part);
+    curl_free(part);
+}
+
+int handshake_write_request(const char *http_url, const char *key, char ret[HANDSHAKE_HEAD_SIZE])
+{
+    char path[URL_HTTP_SIZE] = "", host[URL_HTTP_SIZE] = "", login[URL_HTTP_SIZE] = "", encoded[2 * URL_HTTP_SIZE];
+    CURLU *url = curl_url();
+    if (url == NULL || curl_url_set(url, CURLUPART_URL, http_url, 0) != CURLUE_OK) {
+        curl_url_cleanup(url);
+        return OC_ESYNTAX;
+    }
+    append_part(path, "", url, CURLUPART_PATH, 0);
+    append_part(path, "?", url, CURLUPART_QUERY, 0);
+    append_part(host, "", url, CURLUPART_HOST, 0);
+    append_part(host, ":", url, CURLUPART_PORT, 0);
+    append_part(login, "", url, CURLUPART_USER, CURLU_URLDECODE);
+    snprintf(login + strlen(login), sizeof login - strlen(login), ":");
+    append_part(login, "", url, CURLUPART_PASSWORD, CURLU_URLDECODE);
+    curl_url_cleanup(url);
+    const size_t login_len = strcmp(login, ":") != 0 ? strlen(login) : 0;
+    (void)EVP_EncodeBlock((unsigned char *)encoded, (const unsigned char *)login, (int)login_len);
+    snprintf(ret, HANDSHAKE_HEAD_SIZE,
+             "GET %s HTTP/1.1\r\nHost: %s\r\nUser-Agent: op-conductor\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n"
+             "Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: %s%s%s\r\n\r\n",
+             path, host, key, login_len > 0 ? "\r\nAuthorization: Basic " : "", encoded);
+    return 0;
+}
+
 static bool has_proof(const char *head, const char *key)
 {
     static const char name[] = "\r\nSec-WebSocket-Accept:";
@@ -108,13 +146,19 @@ static bool has_proof(const char *head, const char *key)
     return strcspn(value, " \t\r") == strlen(proof) && strncmp(value, proof, strlen(proof)) == 0;
 }
 
-int handshake_check_answer(const char *head, const char *key, char *error, size_t error_size)
+int handshake_find_status(const char *head)
 {
     char status[4];
-    if (sscanf(head, "HTTP/1.%*1[01] %3[0-9]", status) != 1)
+    return sscanf(head, "HTTP/1.%*1[01] %3[0-9]", status) == 1 ? (int)strtol(status, NULL, 10) : -1;
+}
+
+int handshake_check_answer(const char *head, const char *key, char *error, size_t error_size)
+{
+    const int status = handshake_find_status(head);
+    if (status < 0)
         snprintf(error, error_size, "the server does not speak HTTP: check the port, and ws:// or wss://");
-    else if (strcmp(status, "101") != 0)
-        snprintf(error, error_size, "the server answered with HTTP status %s instead of opening a WebSocket", status);
+    else if (status != 101)
+        snprintf(error, error_size, "the server answered with HTTP status %d instead of opening a WebSocket", status);
     else if (!has_proof(head, key))
         snprintf(error, error_size, "the server's Sec-WebSocket-Accept is missing or wrong");
     else

@@ -6,6 +6,7 @@
 
 #define HANDSHAKE_KEY_SIZE 25
 #define HANDSHAKE_ANSWER_SIZE 160
+#define HANDSHAKE_HEAD_SIZE 16384 /* of what a client sends, and of what it takes */
 
 /* ---- the server ---- */
 
@@ -29,7 +30,11 @@ size_t handshake_write_answer(const char *key, char ret[HANDSHAKE_ANSWER_SIZE]);
 
 /* Returns 0 or -errno. */
 int handshake_make_key(char ret[HANDSHAKE_KEY_SIZE]);
-/* `head`: the status line and the headers. Returns 0, or OC_EPROTO with a message in `error`. */
+/* A user and a password in the URL become basic authentication. Returns 0, or OC_ESYNTAX if the URL is malformed. */
+int handshake_write_request(const char *http_url, const char *key, char ret[HANDSHAKE_HEAD_SIZE]);
+/* `head`: the status line and the headers. Returns -1 if that is not HTTP. */
+int handshake_find_status(const char *head);
+/* Returns 0, or OC_EPROTO with a message in `error`. */
 int handshake_check_answer(const char *head, const char *key, char *error, size_t error_size);
 
 #endif

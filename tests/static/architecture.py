@@ -20,8 +20,8 @@ LIBC = {"libc", "ld-linux-x86-64", "ld-linux-aarch64"}
 MAY_LINK = {
     "op-conductor": set(),
     "op-conductor-consensus": {"libraft", "libuv", "libssl", "libcrypto", "libseccomp"},
-    "op-conductor-healthd": {"libcurl", "libcjson", "libseccomp"},
-    "op-conductor-rpcd": {"libuv", "libcurl", "libcjson", "libllhttp", "libcrypto", "libseccomp"},
+    "op-conductor-healthd": {"libcurl", "libcjson", "libcrypto", "libwslay", "libseccomp"},
+    "op-conductor-rpcd": {"libuv", "libcurl", "libcjson", "libllhttp", "libcrypto", "libwslay", "libseccomp"},
     "op-conductor-relay": {"libuv", "libcurl", "libwslay", "libllhttp", "libcrypto", "libseccomp"},
     "conductorctl": {"libcurl", "libcjson", "libcrypto", "libuv", "libwslay"},
 }

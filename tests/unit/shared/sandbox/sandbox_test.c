@@ -5,15 +5,20 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/landlock.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/prctl.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
+#include <sys/un.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #define HAS_NO_LANDLOCK 77
+#define LANDLOCK_WITH_UNIX_SOCKETS 9
 
 static void urls(void **state)
 {
@@ -86,8 +91,70 @@ static void only_its_own_files(void **state)
     assert_int_equal(status, 0);
 }
 
+static struct sockaddr_un socket_in(const char *dir, const char *name)
+{
+    struct sockaddr_un address = {.sun_family = AF_UNIX};
+    snprintf(address.sun_path, sizeof address.sun_path, "%s/%s", dir, name);
+    return address;
+}
+
+static int listen_at(struct sockaddr_un address)
+{
+    int fd = socket(AF_UNIX, SOCK_STREAM, 0);
+    assert_int_equal(bind(fd, (struct sockaddr *)&address, sizeof address), 0);
+    assert_int_equal(listen(fd, 1), 0);
+    return fd;
+}
+
+static bool connects_to(struct sockaddr_un address)
+{
+    return connect(socket(AF_UNIX, SOCK_STREAM, 0), (struct sockaddr *)&address, sizeof address) == 0;
+}
+
+static void run_in(const char *dir, const char *command)
+{
+    char line[128];
+    snprintf(line, sizeof line, "cd %s && %s", dir, command);
+    assert_int_equal(system(line), 0);
+}
+
+/* The server makes its directory anew after the sandbox was entered. */
+static void only_sockets_near_its_own(void **state)
+{
+    char dir[] = "/tmp/sandbox_test.XXXXXX", byte = 0;
+    int status = -1, pair[2];
+    (void)state;
+    if (syscall(SYS_landlock_create_ruleset, NULL, 0, LANDLOCK_CREATE_RULESET_VERSION) < LANDLOCK_WITH_UNIX_SOCKETS)
+        skip();
+    assert_non_null(mkdtemp(dir));
+    assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM, 0, pair), 0);
+    run_in(dir, "mkdir -p run/geth");
+    const struct sockaddr_un own = socket_in(dir, "run/geth/geth.ipc"), other = socket_in(dir, "other.ipc");
+    pid_t pid = fork();
+    if (pid == 0) {
+        (void)close(pair[0]);
+        sandbox_enter(&(struct sandbox_needs){.urls = {own.sun_path}});
+        if (write(pair[1], &byte, 1) != 1 || read(pair[1], &byte, 1) != 1)
+            _exit(1);
+        _exit((connects_to(own) ? 0 : 2) | (connects_to(other) ? 4 : 0) | (opens("/etc", "passwd", O_RDONLY) ? 8 : 0));
+    }
+    (void)close(pair[1]);
+    assert_int_equal(read(pair[0], &byte, 1), 1);
+    run_in(dir, "rmdir run/geth && mkdir run/geth");
+    const int own_fd = listen_at(own), other_fd = listen_at(other);
+    assert_int_equal(write(pair[0], &byte, 1), 1);
+    assert_int_equal(waitpid(pid, &status, 0), pid);
+    (void)close(own_fd);
+    (void)close(other_fd);
+    (void)close(pair[0]);
+    run_in(dir, "rm -r run other.ipc");
+    assert_int_equal(rmdir(dir), 0);
+    assert_int_equal(status, 0);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(urls), cmocka_unit_test(only_its_own_files)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(urls), cmocka_unit_test(only_its_own_files),
+                                       cmocka_unit_test(only_sockets_near_its_own)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

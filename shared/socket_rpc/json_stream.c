@@ -1,0 +1,23 @@
+#include "shared/socket_rpc/json_stream.h"
+
+#include "shared/base/err.h"
+
+ssize_t json_stream_take(struct json_stream *s, const char *data, size_t len)
+{
+    for (size_t i = 0; i < len; i++) {
+        const char c = data[i];
+        if (s->is_in_string) {
+            s->is_in_string = s->is_escaped || c != '"';
+            s->is_escaped = !s->is_escaped && c == '\\';
+        } else if (c == '{' || c == '[') {
+            s->depth++;
+        } else if (s->depth == 0) {
+            return OC_EPROTO;
+        } else if (c == '"') {
+            s->is_in_string = true;
+        } else if ((c == '}' || c == ']') && --s->depth == 0) {
+            return (ssize_t)i + 1;
+        }
+    }
+    return (ssize_t)len;
+}
