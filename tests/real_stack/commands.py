@@ -92,7 +92,8 @@ class Commands:
     def boost(self, n):
         line = f"""{self.program("rollup-boost")} --l2-url={url("engine", n)} --l2-jwt-path=jwt
             --builder-url={url("builder_engine", n)} --builder-jwt-path=jwt --rpc-host=127.0.0.1
-            --rpc-port={port("boost", n)} --debug-server-port={port("boost_debug", n)}"""
+            --rpc-port={port("boost", n)} --debug-server-port={port("boost_debug", n)}
+            --health-check-interval={self.s.boost_poll}"""
         if self.s.flashblocks:
             line += f""" --flashblocks --flashblocks-builder-url={web_socket("builder_ws", n)}
                 --flashblocks-port={port("boost_ws", n)}"""

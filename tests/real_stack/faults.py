@@ -156,7 +156,7 @@ def no_builders(stack, seconds):
 
 @fault
 def after_standstill(stack, name, *arguments):
-    """no blocks until every rollup-boost has seen an old head; as soon as the chain has caught up, another fault"""
+    """no blocks until every rollup-boost has seen an old head; once caught up, another fault; try boost_poll=60"""
     no_majority(stack, 75)
     until(lambda: all(int(block("el", n)["timestamp"], 16) > time.time() - 3 for n in SEQUENCERS))
     stack.show()

@@ -44,7 +44,7 @@ class Flashblocks:
 
     def figures(self, begin, end):
         """A run is the flashblocks from one index 0 to the next. It is void if none of them became a block."""
-        end -= 2 * self.block_time
+        end = max(begin, end - 2 * self.block_time)
         seen, runs = [item for item in self.seen if begin <= item[0] <= end], []
         for _, number, index, hash_ in seen:
             if index == 0:

@@ -46,7 +46,7 @@ def judge_blocks(stack, outcome):
     return bool(dead)
 
 
-def heals_or_stops(stack, outcome, reorg_at):
+def heals_or_stops(stack, outcome, reorg_at, must_lose):
     """kona-node does not leave a lost origin by itself, and a reset can ruin it. So an honest stop is right, too."""
     def has_healed():
         statuses = stack.in_step()
@@ -63,7 +63,7 @@ def heals_or_stops(stack, outcome, reorg_at):
         return
     if not has_stopped():
         outcome.figures["end"] = "healed"
-        judge_blocks(stack, outcome)
+        outcome.require(judge_blocks(stack, outcome) or not must_lose, "the reorg should have touched an origin")
         return
     outcome.figures["end"] = "stopped"
     outcome.is_whole, outcome.may_stand = False, True
@@ -76,7 +76,16 @@ def heals_or_stops(stack, outcome, reorg_at):
 
 
 def reorg(stack, outcome, depth, then=""):
-    need("the nodes to be in step", stack.in_step, outcome.patience_s)
+    must_lose = depth > stack.settings.l1_confs
+
+    def is_staged():
+        """A sequencer may be further behind L1 than it has to be. And L1's next block must not come in between."""
+        statuses, chain = stack.in_step(), stack.beacon.chain
+        return statuses and (not must_lose or (
+            time.time() < chain[-1][1] + stack.settings.l1_period - 0.5 and
+            any(s["unsafe_l2"]["l1origin"]["number"] >= len(chain) - depth for s in statuses)))
+
+    need("the nodes to be in step, on an origin that will go", is_staged, outcome.patience_s)
     outcome.restart()
     leader = stack.leader()
     old_l1 = stack.beacon.reorg(depth)
@@ -95,7 +104,7 @@ def reorg(stack, outcome, depth, then=""):
     over = time.time()
     if stack.settings.is_kona():
         stack.start_machines([leader])
-        heals_or_stops(stack, outcome, reorg_at)
+        heals_or_stops(stack, outcome, reorg_at, must_lose)
         return
 
     def goes_on():
@@ -112,6 +121,6 @@ def reorg(stack, outcome, depth, then=""):
     judge_gaps(stack, outcome, reorg_at, old_l1)
     if judge_blocks(stack, outcome):
         return
-    outcome.require(depth <= stack.settings.l1_confs, "the reorg should have touched an origin")
+    outcome.require(not must_lose, "the reorg should have touched an origin")
     outcome.require(outcome.count("asked_to_reset", survivors) == 0, "we reset an op-node, but no origin was lost")
     outcome.require(outcome.count("started") <= bool(then), "we started a sequencer again, but no origin was lost")

@@ -214,6 +214,7 @@ class Stack:
         return bool(statuses) and all(s["safe_l2"]["timestamp"] > moment for s in statuses)
 
     def show(self):
+        shown = []
         for n in self.nodes:
             heads = "op-node is silent"
             if s := sync_status(n):
@@ -224,4 +225,6 @@ class Stack:
             print(f"   seq-{n} el={head(n)} {heads} active={ask('node', n, 'admin_sequencerActive')} "
                   f"leader={self.ask(n, 'conductor_leader')} healthy={self.ask(n, 'conductor_sequencerHealthy')}")
             for finding in self.problems(n) if n in SEQUENCERS and self.settings.conductor == "ours" else ():
-                print(f"      doctor, {finding['check']}: {finding['text']}. Fix: {finding['fix']}")
+                if finding not in shown:
+                    shown.append(finding)
+                    print(f"      doctor, {finding['check']}: {finding['text']}. Fix: {finding['fix']}")
