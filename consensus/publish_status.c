@@ -83,6 +83,8 @@ void publish_page(struct node *n)
     page.placement = watch->placement;
     page.placed_head = watch->placed_head;
     page.unproven = watch->unproven;
+    if (watch->placement == PLACED_DOOMED && watch->verdict.reason == REWIND_L1_REORG)
+        page.last_good = watch->verdict.head;
     page.kept_count = node_kept_count(n);
     page.kept_bytes = kept_is_on_disk(n) ? n->kept.disk.block_bytes : window_bytes(n->window);
     page.kept_limit_bytes = kept_is_on_disk(n) ? n->kept.disk.limit_bytes : n->config.window_bytes;

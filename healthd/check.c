@@ -5,9 +5,6 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-/* A client may be this far behind op-node without having lost anything. */
-#define INSERTING_BLOCKS 16
-
 /* The text starts with the error message of the Go op-conductor, because alerts match it. */
 __attribute__((format(printf, 3, 4))) static void fail(struct check_verdict *v, enum health_reason reason,
                                                        const char *format, ...)
@@ -112,11 +109,17 @@ static void check_builder(const struct config_healthd *config, const struct chec
 
 bool check_lost_blocks(struct check_el_head *head, uint64_t node_number, uint64_t el_number)
 {
-    bool is_lower = (el_number < head->number && el_number < node_number) ||
-                    (el_number != UINT64_MAX && el_number + INSERTING_BLOCKS < node_number);
+    bool is_lower = el_number < head->number && el_number < node_number;
+    bool is_behind = el_number != UINT64_MAX && el_number + 1 < node_number;
+    bool stays_behind = is_behind && head->is_behind && el_number + 1 < head->node_number;
     if (el_number != UINT64_MAX && !is_lower)
         head->number = el_number;
-    head->lost_count = is_lower ? head->lost_count + 1 : 0;
+    if (stays_behind || (is_lower && head->lost_count > 0))
+        head->lost_count = 2;
+    else
+        head->lost_count = is_lower || is_behind;
+    head->is_behind = is_behind;
+    head->node_number = node_number;
     return check_knows_loss(head);
 }
 
@@ -140,6 +143,8 @@ void check_evaluate(const struct config_healthd *config, const struct check_fact
     } else if (f->el_lost) {
         fail(v, HEALTH_EL_LOST, "the execution client has lost blocks that op-node has");
     }
+    if (f->is_wedged)
+        fail(v, HEALTH_WEDGED, "op-node holds on to a refused block, and builds nothing until it is restarted");
     check_unsafe_head(config, f, v);
     if (config->safe_enabled)
         check_age(v, HEALTH_SAFE_LAG, "safe", f->safe_timestamp, age_s(f, f->safe_timestamp), config->safe_interval_ms);

@@ -23,6 +23,7 @@ struct check_facts {
     bool el_gone; /* the execution client has answered before, but does not answer now; el_text says why */
     char el_text[128];
     bool el_lost;
+    bool is_wedged;
     uint64_t unsafe_timestamp, safe_timestamp; /* seconds */
     struct check_call supervisor;
     struct check_call peers;
@@ -46,13 +47,15 @@ struct check_verdict {
 
 /* What the last looks at the execution client's head found. Starts zeroed. */
 struct check_el_head {
-    uint64_t number;     /* the highest, unless op-node stepped back with it */
+    uint64_t number;      /* the highest, unless op-node stepped back with it */
+    uint64_t node_number; /* op-node's at the last look */
+    bool is_behind;      /* far enough to lack the parent of op-node's head, unless the two were asked at other times */
     unsigned lost_count; /* looks in a row that found it lower than that, and lower than op-node's */
 };
 
 /* Whether the execution client has lost blocks that op-node has, in two looks in a row. After an L1 reorg, op-node
  * steps back as well, so that does not count. While a block is being inserted, op-node may be ahead of its client, but
- * the client does not go back. UINT64_MAX: its head is not known. */
+ * the client does not go back, and at the next look it has the block. UINT64_MAX: its head is not known. */
 bool check_lost_blocks(struct check_el_head *head, uint64_t node_number, uint64_t el_number);
 /* The same, as the last look found it. */
 bool check_knows_loss(const struct check_el_head *head);

@@ -14,12 +14,19 @@ struct healthd {
     struct commands *commands;
     struct l1_watch *l1; /* NULL: there is no --l1.rpc */
     bool is_witness;
+    uint32_t client_kind; /* of the last report */
 };
 
 static void on_health(void *ctx, const struct page_health *page)
 {
     struct healthd *d = ctx;
     d->output.publish(d->output.ctx, page);
+    if (page->last.client.kind != d->client_kind) {
+        d->client_kind = page->last.client.kind;
+        LOG_INFO("the client is known", LOG_S("kind", client_of(d->client_kind)->name));
+        if (client_has(d->client_kind, HABIT_REPEATS_REFUSED))
+            commands_doubt_stop(d->commands);
+    }
     if (page->last.sequencer_active == NODE_NO)
         commands_note_inactive(d->commands);
     d->output.send(d->output.ctx, MSG_HEALTH, 0, &page->last);
@@ -27,8 +34,9 @@ static void on_health(void *ctx, const struct page_health *page)
 
 static const char *rc_text(uint32_t rc)
 {
-    static const char *const names[NODE_RC_COUNT] = {"ok",    "already", "unreachable", "refused",  "mismatch",
-                                                     "ahead", "gap",     "timeout",     "bad hash", "left blocks"};
+    static const char *const names[NODE_RC_COUNT] = {"ok",      "already",   "unreachable", "refused",  "mismatch",
+                                                     "ahead",   "gap",       "timeout",     "bad hash", "left blocks",
+                                                     "no head", "too large", "unaware"};
     return rc < NODE_RC_COUNT ? names[rc] : "unknown";
 }
 
@@ -47,6 +55,7 @@ static void on_result(void *ctx, uint64_t request_id, const struct msg_node_resu
            LOG_U("took_us", r->duration_us), LOG_U("posted", r->posted_count), LOG_U("head", r->head.number),
            LOG_HASH("hash", r->head.hash), LOG_S("text", r->text));
     monitor_note_taken(d->monitor, &r->taken);
+    monitor_note_result(d->monitor, r);
     if (r->rc == NODE_BAD_HASH)
         monitor_note_invalid(d->monitor, &r->head);
     /* Update the page before sending the result, because the supervisor may read the page when it gets the result. */
@@ -81,7 +90,7 @@ struct healthd *healthd_new(struct http *http, const struct config_healthd *conf
     if (d == NULL)
         return NULL;
     d->output = *output;
-    d->commands = commands_new(http, config->node_rpc, &events);
+    d->commands = commands_new(http, config, &events);
     d->monitor = monitor_new(http, config, clock_mono_ns(), on_health, d);
     d->l1 = config->l1_rpc[0] != '\0' ? l1_watch_new(http, config->l1_rpc, on_l1, d) : NULL;
     d->is_witness = config->is_witness != 0;
@@ -140,6 +149,7 @@ void healthd_take(struct healthd *d, enum msg_type type, uint64_t request_id, co
 uint64_t healthd_tick(struct healthd *d, uint64_t now_ns)
 {
     uint64_t commands_ns = commands_tick(d->commands, now_ns);
+    monitor_set_wedged(d->monitor, commands_is_wedged(d->commands));
     uint64_t monitor_ns = d->is_witness ? UINT64_MAX : monitor_tick(d->monitor, now_ns);
     uint64_t l1_ns = d->l1 != NULL ? l1_watch_tick(d->l1, now_ns) : UINT64_MAX;
     uint64_t next_ns = commands_ns < monitor_ns ? commands_ns : monitor_ns;

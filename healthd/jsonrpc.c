@@ -35,7 +35,8 @@ static void read_object(const cJSON *root, struct rpc_answer *ret)
 static void on_reply(void *ctx, const struct http_reply *reply)
 {
     struct rpc_call *call = ctx;
-    struct rpc_answer answer = {.rc = NODE_UNREACHABLE, .text = ""};
+    struct rpc_answer answer = {
+        .rc = NODE_UNREACHABLE, .http_status = reply->rc == 0 ? reply->http_status : 0, .text = ""};
     char status[64];
     const char *end = NULL;
     cJSON *root = NULL;
@@ -90,10 +91,20 @@ void rpc_cancel(struct rpc_call *call)
     free(call);
 }
 
-bool rpc_is_unknown_method(const struct rpc_answer *answer)
+enum client_error rpc_read_error(const struct rpc_answer *a)
 {
-    return answer->rc == NODE_REFUSED &&
-           (answer->code == RPC_METHOD_NOT_FOUND || strcasestr(answer->text, "method not found") != NULL);
+    return a->rc == NODE_REFUSED ? client_read_error(a->code, a->text) : CLIENT_SAYS_NOTHING;
+}
+
+bool rpc_read_block(const struct rpc_answer *a, struct block_id *ret)
+{
+    struct block_id block;
+    if (a->rc != NODE_OK ||
+        rpc_get_quantity(cJSON_GetObjectItemCaseSensitive(a->result, "number"), &block.number) != 0 ||
+        rpc_get_hash(cJSON_GetObjectItemCaseSensitive(a->result, "hash"), block.hash) != 0)
+        return false;
+    *ret = block;
+    return true;
 }
 
 int rpc_get_quantity(const cJSON *item, uint64_t *ret)

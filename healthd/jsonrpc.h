@@ -4,6 +4,7 @@
 
 #include "healthd/http.h"
 
+#include "shared/proto/client_kinds.h"
 #include "shared/proto/message_bodies.h"
 
 #include <cJSON.h>
@@ -14,13 +15,12 @@ struct rpc_call;
 struct rpc_answer {
     enum node_rc rc;     /* NODE_OK, NODE_UNREACHABLE, NODE_TIMEOUT, or NODE_REFUSED (JSON-RPC error) */
     int code;            /* of a JSON-RPC error, else 0 */
+    long http_status;    /* 0: no HTTP answer came */
     bool is_silent;      /* for NODE_UNREACHABLE: no HTTP answer came */
     bool is_gone;        /* for NODE_UNREACHABLE: the connection was refused or broke */
     const char *text;    /* the error message; "" for NODE_OK */
     const cJSON *result; /* for NODE_OK: never NULL, but may be a JSON null */
 };
-
-#define RPC_METHOD_NOT_FOUND (-32601)
 
 /* Called once, from http_step. The answer is only valid during the call. */
 typedef void (*rpc_done_fn)(void *ctx, const struct rpc_answer *answer);
@@ -32,8 +32,10 @@ struct rpc_call *rpc_start(struct http *h, const char *url, const char *method, 
 /* Ends a call without calling its callback. Accepts NULL. */
 void rpc_cancel(struct rpc_call *call);
 
-/* Whether the server does not know the method. */
-bool rpc_is_unknown_method(const struct rpc_answer *answer);
+/* CLIENT_SAYS_NOTHING also if the answer is no JSON-RPC error. */
+enum client_error rpc_read_error(const struct rpc_answer *answer);
+/* Reads the number and the hash in the answer to eth_getBlockByNumber. Leaves *ret alone if it has none. */
+bool rpc_read_block(const struct rpc_answer *answer, struct block_id *ret);
 
 /* Parse a "0x…" string. Return 0 or OC_ESYNTAX. */
 int rpc_get_quantity(const cJSON *item, uint64_t *ret);

@@ -1,5 +1,6 @@
 #include "healthd/monitor.h"
 
+#include "healthd/client_watch.h"
 #include "healthd/node_facts.h"
 #include "shared/base/clock.h"
 #include "shared/base/log.h"
@@ -21,6 +22,7 @@ struct monitor {
     void *ctx;
     struct page_health page;
     struct node_facts facts;
+    struct client_watch client;
 
     struct round *round; /* NULL: none is in progress */
     struct round *pulse; /* beside `round` */
@@ -33,6 +35,8 @@ struct monitor {
     bool light_wanted;
     bool full_wanted;
     struct check_el_head el_head;
+    struct block_id el_latest; /* as the last round saw it; all zero: it did not ask */
+    uint64_t el_timestamp;
     uint64_t next_full_ns, next_light_ns, next_probe_ns, next_pulse_ns, next_identity_ns;
     uint64_t round_begun_ns;
     uint64_t fast_until_ns;     /* until then, probe every MONITOR_PROBE_FAST_MS */
@@ -47,6 +51,7 @@ static void doubt_identity(struct monitor *m)
 {
     m->next_identity_ns = 0;
     m->page.last.is_identified = 0;
+    client_watch_doubt(&m->client);
 }
 
 static void emit(struct monitor *m, bool full, uint64_t now_ns)
@@ -83,6 +88,7 @@ struct monitor *monitor_new(struct http *h, const struct config_healthd *config,
         .conductor_enabled = NODE_DONT_KNOW,
         .sequencer_active = NODE_DONT_KNOW,
         .el_syncing = NODE_DONT_KNOW,
+        .client = {.kind = config->node_kind, .has_engine = config->engine_rpc[0] != '\0'},
     };
     m->page.safe_interval_ms = config->safe_interval_ms;
     m->next_full_ns = now_ns + config->interval_ms * MS_NS;
@@ -125,9 +131,15 @@ void monitor_note_loss(struct monitor *m, uint64_t now_ns)
     m->full_wanted = true;
 }
 
-static void take_status(struct monitor *m, const struct node_status *s, uint64_t now_ns)
+static void take_status(struct monitor *m, const struct node_status *given, uint64_t now_ns)
 {
     struct msg_health *h = &m->page.last;
+    struct node_status filled = *given;
+    const struct node_status *s = &filled;
+    client_watch_take_status(&m->client, given, now_ns, &h->client);
+    client_watch_fill_status(&h->client, &m->el_latest, m->el_timestamp, &filled);
+    /* Where such a client went back, and why, says nothing about L1. */
+    m->facts.may_have_lost |= client_has(h->client.kind, HABIT_TAKES_ANY);
     if (!block_id_equal(&h->unsafe_head, &s->unsafe_head))
         m->head_moved_ns = now_ns;
     h->node_reachable = 1;
@@ -192,7 +204,9 @@ static bool el_is_gone(struct monitor *m, const struct round_facts *f, uint64_t 
 
 static bool el_has_lost_blocks(struct monitor *m, const struct round_facts *f)
 {
-    if (!f->check.sync.ok || !node_status_is_blank(&f->status)) /* else op-node resets, perhaps because of that */
+    if (f->node_answered && !f->check.sync.ok) /* a knock */
+        (void)check_lost_blocks(&m->el_head, m->page.last.unsafe_head.number, f->el_number);
+    else if (!f->check.sync.ok || !node_status_is_blank(&f->status)) /* else op-node resets, perhaps because of that */
         (void)check_lost_blocks(&m->el_head, f->check.sync.ok ? f->status.unsafe_head.number : 0, f->el_number);
     m->facts.may_have_lost |= m->el_head.lost_count > 0 || (m->el_seen && !f->el_answered);
     return check_knows_loss(&m->el_head);
@@ -200,24 +214,33 @@ static bool el_has_lost_blocks(struct monitor *m, const struct round_facts *f)
 
 static void take_identity(struct monitor *m, const struct round_facts *f, uint64_t now_ns)
 {
-    if (f->identity_answers < 2 || !f->check.sync.ok)
+    if (f->identity_answers < ROUND_IDENTITY_CALLS || !f->check.sync.ok)
         return;
+    if (m->config->node_kind == CLIENT_AUTO)
+        m->page.last.client.kind = client_kind_detect(f->user_agent, f->version);
     m->page.last.is_identified = 1;
     m->page.last.facts.chain = f->chain;
     m->page.last.facts.node_id = f->node_id;
     m->page.last.block_time_ms = f->block_time_ms;
-    m->next_identity_ns = now_ns + MONITOR_IDENTITY_MS * MS_NS;
+    m->next_identity_ns = f->is_kind_open ? 0 : now_ns + MONITOR_IDENTITY_MS * MS_NS;
 }
 
 static void take_full(struct monitor *m, const struct round_facts *f, uint64_t now_ns)
 {
+    bool was_suspect = m->el_head.lost_count > 0, el_lacks = el_has_lost_blocks(m, f);
     struct msg_health *h = &m->page.last;
     struct check_facts facts = f->check;
     struct check_verdict v;
     facts.wall_s = clock_wall_ms() / 1000;
     facts.wall_distrusted = m->clock_distrusted;
     facts.el_gone = el_is_gone(m, f, now_ns);
-    facts.el_lost = f->el_syncing != NODE_YES && el_has_lost_blocks(m, f);
+    facts.el_lost = f->el_syncing != NODE_YES && el_lacks;
+    facts.is_wedged = h->client.trouble == TROUBLE_WEDGED;
+    if (f->check.sync.ok && node_status_is_blank(&f->status)) { /* the status may have been filled in */
+        facts.unsafe_timestamp = h->unsafe_timestamp;
+        facts.safe_timestamp = h->safe_timestamp;
+    }
+    m->full_wanted |= m->el_head.lost_count == 1 && !was_suspect; /* the second look tells */
     facts.head_still_s = (now_ns - m->head_moved_ns) / (1000 * MS_NS);
     check_evaluate(m->config, &facts, &m->tolerance, &v);
     log_verdict(m, &v);
@@ -234,7 +257,8 @@ static void take_full(struct monitor *m, const struct round_facts *f, uint64_t n
     if (f->el_head.number != 0)
         h->el_head = f->el_head;
     h->peer_count = f->check.peer_count;
-    take_identity(m, f, now_ns);
+    h->client.gas_limit = f->gas_limit != 0 ? f->gas_limit : h->client.gas_limit;
+    client_watch_take_el(&m->client, f->el_number, el_lacks, now_ns, &h->client);
     if (v.reason == HEALTH_OK)
         m->page.checks_ok_total++;
     else
@@ -251,10 +275,14 @@ static void on_round(void *ctx, enum round_kind kind, const struct round_facts *
     m->round = NULL;
     m->next_light_ns = now_ns + MONITOR_LIGHT_MS * MS_NS;
     m->next_probe_ns = now_ns + (fast ? MONITOR_PROBE_FAST_MS : MONITOR_PROBE_SLOW_MS) * MS_NS;
+    m->el_latest = f->el_head;
+    m->el_timestamp = f->el_timestamp;
+    take_identity(m, f, now_ns);
     if (f->check.sync.ok && !m->has_answered) /* else a command has read a newer status */
         take_status(m, &f->status, now_ns);
     if (f->check.sync.ok) {
         h->status_ns = m->round_begun_ns;
+        m->client.status_ms = f->status_ms;
         if (block_id_equal(&h->unsafe_head, &f->status.unsafe_head))
             h->facts.ancestor = f->ancestor;
     } else { /* it may be another process now, whose client lost blocks */
@@ -283,9 +311,10 @@ static void on_pulse(void *ctx, enum round_kind kind, const struct round_facts *
     struct monitor *m = ctx;
     struct msg_health *h = &m->page.last;
     bool is_useless = el_has_lost_blocks(m, f) || (m->el_seen && !f->el_answered);
-    bool has_fallen_silent = !f->check.sync.ok && h->node_reachable != 0;
-    (void)kind;
+    bool has_fallen_silent = !(kind == ROUND_KNOCK ? f->node_answered : f->check.sync.ok) && h->node_reachable != 0;
     m->pulse = NULL;
+    if (f->check.sync.ok)
+        m->client.status_ms = f->status_ms;
     /* A sequencer that went back, or has a new L1 head, may be waiting for consensus. */
     m->light_wanted |= f->check.sync.ok && !node_status_is_blank(&f->status) &&
                        (f->status.unsafe_head.number < m->facts.head.number ||
@@ -310,7 +339,8 @@ static uint64_t full_timeout_ms(const struct monitor *m)
 
 static void start_round(struct monitor *m, enum round_kind kind, uint64_t now_ns)
 {
-    uint64_t timeout_ms = kind == ROUND_FULL ? full_timeout_ms(m) : PROBE_TIMEOUT_MS;
+    uint64_t timeout_ms = client_watch_timeout_ms(&m->client, &m->page.last.client,
+                                                  kind == ROUND_FULL ? full_timeout_ms(m) : PROBE_TIMEOUT_MS);
     m->round_generation = m->active_generation;
     m->has_answered = false;
     m->round_begun_ns = now_ns;
@@ -328,6 +358,8 @@ static void start_round(struct monitor *m, enum round_kind kind, uint64_t now_ns
     }
     if (kind == ROUND_FULL && now_ns >= m->next_identity_ns)
         round_ask_identity(m->round, timeout_ms);
+    if (kind != ROUND_FULL && m->client.blank_ns != 0)
+        round_ask_el_head(m->round);
     if (kind != ROUND_PROBE && m->facts.question.ancestor_number != 0)
         round_ask_ancestor(m->round, m->facts.question.ancestor_number);
 }
@@ -339,7 +371,8 @@ static uint64_t tick_pulse(struct monitor *m, uint64_t now_ns)
     if (now_ns < m->next_pulse_ns)
         return m->next_pulse_ns;
     m->next_pulse_ns = now_ns + MONITOR_PULSE_MS * MS_NS;
-    m->pulse = round_start(m->http, m->config, ROUND_PULSE, PROBE_TIMEOUT_MS, on_pulse, m);
+    enum round_kind kind = client_watch_is_slow(&m->client, &m->page.last.client) ? ROUND_KNOCK : ROUND_PULSE;
+    m->pulse = round_start(m->http, m->config, kind, PROBE_TIMEOUT_MS, on_pulse, m);
     return m->pulse != NULL ? UINT64_MAX : m->next_pulse_ns;
 }
 
@@ -382,6 +415,9 @@ void monitor_node_event(struct monitor *m, bool up, uint32_t incarnation, uint64
     m->light_wanted = false;
     m->facts.may_have_lost = true;
     doubt_identity(m);
+    m->client.blank_ns = 0;
+    h->client.trouble = TROUBLE_NONE;
+    h->client.needs_from = 0;
     h->node_incarnation = incarnation;
     h->node_reachable = 0;
     h->node_gone = !up;
@@ -426,6 +462,22 @@ void monitor_note_taken(struct monitor *m, const struct block_id *block)
 void monitor_note_invalid(struct monitor *m, const struct block_id *block)
 {
     m->page.last.facts.invalid = *block;
+}
+
+void monitor_note_result(struct monitor *m, const struct msg_node_result *result)
+{
+    client_watch_take_result(result, &m->page.last.client);
+    /* Only a full check shows whether the execution client has what it lacked. */
+    m->full_wanted |= result->verb != NODE_CMD_STOP && result->posted_count > 0 && m->page.last.client.needs_from != 0;
+}
+
+void monitor_set_wedged(struct monitor *m, bool is_wedged)
+{
+    struct client_report *r = &m->page.last.client;
+    if (is_wedged == (r->trouble == TROUBLE_WEDGED))
+        return;
+    r->trouble = is_wedged ? TROUBLE_WEDGED : TROUBLE_NONE;
+    m->full_wanted = true;
 }
 
 void monitor_note_status(struct monitor *m, const struct node_status *status, uint64_t now_ns)

@@ -54,6 +54,9 @@ void monitor_request_check(struct monitor *m);
 /* Publishes what a command has learned about the sequencer, and requests a light check. With NODE_DONT_KNOW, the last
  * known state stays, unless the command `may_have_changed` it. */
 void monitor_note_command(struct monitor *m, enum node_tristate active, bool may_have_changed, uint64_t now_ns);
+/* Notes what has kept a command from bringing blocks. monitor_note_command publishes it. */
+void monitor_note_result(struct monitor *m, const struct msg_node_result *result);
+void monitor_set_wedged(struct monitor *m, bool is_wedged);
 /* Stores the status that a command has read from op-node. The next check publishes it. */
 void monitor_note_status(struct monitor *m, const struct node_status *status, uint64_t now_ns);
 

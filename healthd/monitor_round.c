@@ -1,5 +1,7 @@
 #include "healthd/monitor_round.h"
 
+#include "shared/base/clock.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -19,6 +21,7 @@ struct round {
     struct http *http;
     const struct config_healthd *config;
     enum round_kind kind;
+    uint64_t begun_ns;
     round_done_fn done;
     void *ctx;
     struct round_slot slots[CALL_COUNT];
@@ -112,25 +115,35 @@ static void read_syncing(struct round *r, const struct rpc_answer *a)
         current >= highest;
 }
 
-static bool read_el_block(const struct rpc_answer *a, struct block_id *ret)
+static void read_el_head(struct round_facts *f, const struct rpc_answer *a)
 {
-    struct block_id block;
-    if (a->rc != NODE_OK ||
-        rpc_get_quantity(cJSON_GetObjectItemCaseSensitive(a->result, "number"), &block.number) != 0 ||
-        rpc_get_hash(cJSON_GetObjectItemCaseSensitive(a->result, "hash"), block.hash) != 0)
-        return false;
-    *ret = block;
-    return true;
+    if (!rpc_read_block(a, &f->el_head))
+        return;
+    f->el_number = f->el_head.number;
+    (void)rpc_get_quantity(cJSON_GetObjectItemCaseSensitive(a->result, "timestamp"), &f->el_timestamp);
+    (void)rpc_get_quantity(cJSON_GetObjectItemCaseSensitive(a->result, "gasLimit"), &f->gas_limit);
+}
+
+static void copy_text(const cJSON *item, char *ret, size_t size)
+{
+    snprintf(ret, size, "%s", cJSON_IsString(item) ? item->valuestring : "");
 }
 
 static void read_identity(struct round_facts *f, enum round_call which, const struct rpc_answer *a)
 {
     f->identity_answers += a->rc == NODE_OK || a->rc == NODE_REFUSED;
-    if (a->rc == NODE_OK && which == CALL_CHAIN) {
+    f->node_answered |= a->http_status != 0;
+    f->is_kind_open |= which != CALL_CHAIN && rpc_read_error(a) == CLIENT_SAYS_NO_REASON;
+    if (a->rc != NODE_OK)
+        return;
+    if (which == CALL_CHAIN) {
         f->chain = node_status_read_chain(a->result);
         f->block_time_ms = node_status_read_block_time_ms(a->result);
-    } else if (a->rc == NODE_OK) {
+    } else if (which == CALL_SELF) {
         f->node_id = node_status_read_id(a->result);
+        copy_text(cJSON_GetObjectItemCaseSensitive(a->result, "userAgent"), f->user_agent, sizeof f->user_agent);
+    } else {
+        copy_text(a->result, f->version, sizeof f->version);
     }
 }
 
@@ -150,13 +163,14 @@ static void on_answer(void *ctx, const struct rpc_answer *a)
     switch (slot->which) {
     case CALL_SYNC:
         read_sync(f, a);
+        f->status_ms = (clock_mono_ns() - r->begun_ns) / MS_NS;
         break;
     case CALL_ACTIVE:
         f->active = read_bool(a);
         break;
     case CALL_ENABLED:
         /* An old op-node does not know the method. Assume that it uses a conductor. */
-        f->enabled = rpc_is_unknown_method(a) ? NODE_YES : read_bool(a);
+        f->enabled = rpc_read_error(a) == CLIENT_SAYS_NO_METHOD ? NODE_YES : read_bool(a);
         break;
     case CALL_PEERS:
         read_peers(f, a);
@@ -174,8 +188,7 @@ static void on_answer(void *ctx, const struct rpc_answer *a)
         break;
     case CALL_EL_HEAD:
         read_el_contact(f, a);
-        if (read_el_block(a, &f->el_head))
-            f->el_number = f->el_head.number;
+        read_el_head(f, a);
         break;
     case CALL_EL_NUMBER:
         read_el_contact(f, a);
@@ -184,10 +197,11 @@ static void on_answer(void *ctx, const struct rpc_answer *a)
         break;
     case CALL_CHAIN:
     case CALL_SELF:
+    case CALL_VERSION:
         read_identity(f, slot->which, a);
         break;
     case CALL_ANCESTOR:
-        (void)read_el_block(a, &f->ancestor);
+        (void)rpc_read_block(a, &f->ancestor);
         break;
     case CALL_COUNT:
     default:
@@ -289,6 +303,7 @@ struct round *round_start(struct http *h, const struct config_healthd *config, e
     r->http = h;
     r->config = config;
     r->kind = kind;
+    r->begun_ns = clock_mono_ns();
     r->done = done;
     r->ctx = ctx;
     r->facts.el_number = UINT64_MAX;
@@ -297,8 +312,11 @@ struct round *round_start(struct http *h, const struct config_healthd *config, e
     set_call(&r->facts.check.supervisor, false, not_made);
     set_call(&r->facts.check.peers, false, not_made);
     set_call(&r->facts.check.el_peers, false, not_made);
-    start_call(r, CALL_SYNC, config->node_rpc, "optimism_syncStatus", "[]", timeout_ms);
-    if (kind == ROUND_PULSE)
+    if (kind == ROUND_KNOCK)
+        start_call(r, CALL_VERSION, config->node_rpc, "optimism_version", "[]", timeout_ms);
+    else
+        start_call(r, CALL_SYNC, config->node_rpc, "optimism_syncStatus", "[]", timeout_ms);
+    if (kind == ROUND_PULSE || kind == ROUND_KNOCK)
         start_call(r, CALL_EL_NUMBER, config->execution_rpc, "eth_blockNumber", "[]", timeout_ms);
     if (kind == ROUND_LIGHT || kind == ROUND_FULL)
         start_call(r, CALL_ACTIVE, config->node_rpc, "admin_sequencerActive", "[]", timeout_ms);
@@ -315,6 +333,12 @@ void round_ask_identity(struct round *r, uint64_t timeout_ms)
 {
     start_call(r, CALL_CHAIN, r->config->node_rpc, "optimism_rollupConfig", "[]", timeout_ms);
     start_call(r, CALL_SELF, r->config->node_rpc, "opp2p_self", "[]", timeout_ms);
+    start_call(r, CALL_VERSION, r->config->node_rpc, "optimism_version", "[]", timeout_ms);
+}
+
+void round_ask_el_head(struct round *r)
+{
+    start_call(r, CALL_EL_HEAD, r->config->execution_rpc, "eth_getBlockByNumber", "[\"latest\",false]", EL_TIMEOUT_MS);
 }
 
 void round_ask_ancestor(struct round *r, uint64_t number)

@@ -6,14 +6,15 @@
 
 /* How long a STOP waits for the answer to a start in progress. */
 #define START_GRACE_NS (300 * MS_NS)
+#define SECOND_STOP_TIMEOUT_MS 1000
 
-struct commands *commands_new(struct http *h, const char *node_url, const struct commands_events *events)
+struct commands *commands_new(struct http *h, const struct config_healthd *config, const struct commands_events *events)
 {
     struct commands *c = calloc(1, sizeof *c);
     if (c == NULL)
         return NULL;
     c->http = h;
-    c->url = node_url;
+    c->config = config;
     c->events = *events;
     return c;
 }
@@ -24,6 +25,7 @@ void commands_free(struct commands *c)
         return;
     rpc_cancel(c->call);
     rpc_cancel(c->waking);
+    rpc_cancel(c->second_stop);
     if (c->busy)
         payloads_close(c->job.records);
     for (size_t i = 0; i < c->queued; i++)
@@ -41,10 +43,32 @@ bool commands_may_be_active(const struct commands *c)
     return c->may_be_active;
 }
 
+static void on_second_stop(void *ctx, const struct rpc_answer *a)
+{
+    struct commands *c = ctx;
+    c->second_stop = NULL;
+    c->stop_state = a->rc == NODE_TIMEOUT ? STOP_WEDGED : STOP_ANSWERED;
+}
+
 void commands_note_inactive(struct commands *c)
 {
-    if (!c->busy)
-        c->may_be_active = false;
+    if (c->busy && c->job.cmd.verb != NODE_CMD_FOLLOW)
+        return;
+    c->may_be_active = false;
+    if (c->stop_state != STOP_ANSWERED && c->second_stop == NULL && c->queued == 0)
+        c->second_stop = rpc_start(c->http, c->config->node_rpc, "admin_stopSequencer", "[]", SECOND_STOP_TIMEOUT_MS,
+                                   on_second_stop, c);
+}
+
+void commands_doubt_stop(struct commands *c)
+{
+    if (c->stop_state == STOP_ANSWERED)
+        c->stop_state = STOP_UNANSWERED;
+}
+
+bool commands_is_wedged(const struct commands *c)
+{
+    return c->stop_state == STOP_WEDGED;
 }
 
 void commands_note_left(struct commands *c, uint64_t left_count)
@@ -75,6 +99,12 @@ void command_finish(struct commands *c, enum node_rc rc, enum node_tristate acti
     struct job job = c->job;
     if (rc == NODE_LEFT_BLOCKS && c->posted_count > 0 && !hash_is_known(c->head.hash))
         r.taken = c->first_posted;
+    if (rc == NODE_TOO_LARGE || rc == NODE_UNAWARE) {
+        r.large = c->large;
+        r.large_bytes = c->large_bytes;
+    }
+    if (c->stage == STAGE_STOP && rc == NODE_TIMEOUT && !client_has(job.cmd.client_kind, HABIT_DROPS_REFUSED))
+        commands_doubt_stop(c);
     snprintf(r.text, sizeof r.text, "%s", text);
     rpc_cancel(c->call);
     c->call = NULL;
@@ -147,7 +177,7 @@ void commands_cancel_posts(struct commands *c, uint64_t now_ns)
         else
             refuse_job(c, &waiting[i], NODE_REFUSED, WHY, now_ns);
     }
-    if (c->busy && c->job.records != NULL && c->stage != STAGE_START) /* a stop follows a start */
+    if (c->busy && c->job.records != NULL && c->stage < STAGE_START) /* a stop follows a start */
         command_finish(c, NODE_REFUSED, NODE_DONT_KNOW, WHY, now_ns);
 }
 
@@ -163,6 +193,9 @@ void commands_node_down(struct commands *c, uint64_t now_ns)
     for (size_t i = 0; i < count; i++)
         refuse_job(c, &waiting[i], NODE_UNREACHABLE, "op-node has exited", now_ns);
     memset(&c->head, 0, sizeof c->head);
+    rpc_cancel(c->second_stop);
+    c->second_stop = NULL;
+    c->stop_state = STOP_ANSWERED;
 }
 
 static void describe_timeout(const struct commands *c, char *text, size_t size)

@@ -4,9 +4,8 @@
  *   ADOPT     like TAKEOVER, but for a sequencer that is already running
  *   FOLLOW    like ADOPT, but for an op-node that does not sequence
  *   RESET     makes op-node leave blocks that L1 has no place for, unless it has done so meanwhile
- *   RESTART   stops the sequencer, and starts it on op-node's own head, where its commits are refused. Only op-node
- *             bears that: other clients gossip a refused block, or never let go of it. They are told apart by their
- *             answer to a second stop
+ *   RESTART   stops the sequencer, and starts it on op-node's own head, where its commits are refused. Only a client
+ *             with HABIT_DROPS_REFUSED bears that. One of unknown kind must refuse a second stop, as only those do
  *   STOP      stops the sequencer. Cancels all other commands. If op-node is just starting the sequencer, STOP first
  *             waits a moment for the answer. */
 #ifndef OC_HEALTHD_OP_NODE_COMMANDS_H
@@ -15,7 +14,7 @@
 #include "healthd/http.h"
 #include "healthd/node_status.h"
 
-#include "shared/proto/message_bodies.h"
+#include "shared/config/worker_config.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -33,8 +32,9 @@ struct commands_events {
     void (*status)(void *ctx, const struct node_status *status);
 };
 
-/* http and node_url must stay valid. Returns NULL if out of memory. */
-struct commands *commands_new(struct http *h, const char *node_url, const struct commands_events *events);
+/* http and config must stay valid. Returns NULL if out of memory. */
+struct commands *commands_new(struct http *h, const struct config_healthd *config,
+                              const struct commands_events *events);
 void commands_free(struct commands *c); /* does not report results; accepts NULL */
 
 /* Queues a command. `fd` has the payloads (-1: none). The caller keeps it. If the command is refused, `result` is
@@ -52,8 +52,13 @@ uint64_t commands_tick(struct commands *c, uint64_t now_ns);
 /* Call this when the managed op-node has exited. All commands fail. */
 void commands_node_down(struct commands *c, uint64_t now_ns);
 
-/* Call this when op-node has reported that its sequencer is not active. */
+/* Call this when op-node has reported that its sequencer is not active. If it has left a stop unanswered, it gets
+ * another one. */
 void commands_note_inactive(struct commands *c);
+/* It may have left one unanswered before this process started. */
+void commands_doubt_stop(struct commands *c);
+/* Whether it has not answered that second stop either. */
+bool commands_is_wedged(const struct commands *c);
 
 bool commands_is_idle(const struct commands *c);
 

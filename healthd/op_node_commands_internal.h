@@ -1,12 +1,29 @@
-/* Shared by op_node_commands.c, which queues commands, and op_node_steps.c, which carries them out. */
+/* Shared by op_node_commands.c, which queues commands, and by op_node_steps.c and op_node_calls.c, which carry them
+ * out.
+ */
 #ifndef OC_HEALTHD_OP_NODE_COMMANDS_INTERNAL_H
 #define OC_HEALTHD_OP_NODE_COMMANDS_INTERNAL_H
 
+#include "healthd/catch_up.h"
 #include "healthd/jsonrpc.h"
 #include "healthd/op_node_commands.h"
 #include "healthd/payloads.h"
 
-enum stage { STAGE_READ, STAGE_POST, STAGE_RESET, STAGE_START, STAGE_STOP };
+enum stage {
+    STAGE_READ,
+    STAGE_LOOK, /* at the execution client */
+    STAGE_POST,
+    STAGE_EXECUTE, /* these two go to the Engine API */
+    STAGE_CHOOSE,
+    STAGE_RESET,
+    STAGE_START,
+    STAGE_STOP,
+    STAGE_ASK_ACTIVE, /* after a start or a stop whose error says nothing */
+    STAGE_COUNT
+};
+
+/* Some clients never let go of a refused block. It shows in that they do not answer a stop. */
+enum stop_state { STOP_ANSWERED, STOP_UNANSWERED, STOP_WEDGED };
 
 struct job {
     uint64_t request_id;
@@ -17,10 +34,12 @@ struct job {
 
 struct commands {
     struct http *http;
-    const char *url;
+    const struct config_healthd *config;
     struct commands_events events;
     bool may_be_active;
     uint64_t left_count;
+    enum stop_state stop_state;
+    struct rpc_call *second_stop; /* see commands_note_inactive. Independent of `job` */
     struct job queue[COMMANDS_QUEUE_MAX];
     size_t queued;
 
@@ -33,11 +52,17 @@ struct commands {
     uint64_t cancel_ns;   /* when to cancel the job, because a STOP waits; 0: never */
     struct block_id head; /* op-node's last known unsafe head */
     struct block_id first_posted;
-    size_t next_post, post_end; /* the records to post */
-    bool has_read;              /* `head` is from this job */
-    bool has_stopped;           /* RESTART: op-node has answered a stop with success */
-    uint64_t progress_ns;       /* time of the last post or change of the head */
-    unsigned failures;          /* in a row */
+    struct catch_up_case seen;
+    uint64_t look_number;
+    struct block_id large; /* see msg_node_result */
+    uint64_t large_bytes;
+    enum stage refused_stage;      /* in STAGE_ASK_ACTIVE: the start or the stop … */
+    enum client_error refused_for; /* … and what its error said */
+    size_t next_post, post_end;    /* the records to post */
+    bool has_read;                 /* `head` is from this job */
+    bool has_stopped;              /* RESTART: op-node has answered a stop with success */
+    uint64_t progress_ns;          /* time of the last post or change of the head */
+    unsigned failures;             /* in a row */
     uint32_t posted_count;
     char text[TEXT_SIZE]; /* of the last failure */
 };
@@ -48,6 +73,9 @@ void command_finish(struct commands *c, enum node_rc rc, enum node_tristate acti
 
 /* ---- op_node_steps.c ---- */
 void command_begin(struct commands *c, const struct job *job, uint64_t now_ns);
+void command_on_answer(void *ctx, const struct rpc_answer *a);
+
+/* ---- op_node_calls.c ---- */
 /* Makes the call of the current stage. */
 void command_make_call(struct commands *c, uint64_t now_ns);
 

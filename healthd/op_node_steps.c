@@ -1,14 +1,11 @@
-/* Carries out one command: a sequence of calls to op-node. */
+/* Carries out one command: decides from each answer which call comes next. */
 #include "healthd/op_node_commands_internal.h"
 
-#include "healthd/catch_up.h"
+#include "healthd/engine_api.h"
 #include "shared/base/clock.h"
-#include "shared/payload/hex.h"
-#include "shared/payload/json.h"
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 /* How often to read the unsafe head while op-node adopts payloads. The pause grows while nothing happens. */
@@ -19,14 +16,14 @@
 /* Pause before a failed call is repeated. */
 #define RETRY_NS (50 * MS_NS)
 #define FAILURES_MAX 5
-/* Shorter than a command's deadline, so that a status call to a hanging op-node is repeated. */
-#define STATUS_TIMEOUT_MS 2000
 #define WAKE_TIMEOUT_MS 1000
+#define HTTP_TOO_LARGE 413
+/* Of the JSON of a post, besides the hex digits of the block. */
+#define POST_OVERHEAD_BYTES 2048
 
-static uint64_t remaining_ms(const struct commands *c, uint64_t now_ns)
+static bool has(const struct commands *c, enum client_habit habit)
 {
-    uint64_t deadline = c->job.cmd.deadline_mono_ns;
-    return deadline > now_ns ? (deadline - now_ns + MS_NS - 1) / MS_NS : 1;
+    return client_has(c->job.cmd.client_kind, habit);
 }
 
 static void call_later(struct commands *c, enum stage stage, uint64_t at_ns)
@@ -57,6 +54,14 @@ static void call_now(struct commands *c, enum stage stage, uint64_t now_ns)
 {
     c->stage = stage;
     command_make_call(c, now_ns);
+}
+
+static struct block_id next_block(const struct commands *c)
+{
+    const struct payload_view *view = payloads_get(c->job.records, c->next_post);
+    struct block_id block = {.number = view->header.block_number};
+    memcpy(block.hash, view->header.block_hash, HASH_SIZE);
+    return block;
 }
 
 static void post_next(struct commands *c, uint64_t now_ns)
@@ -92,13 +97,60 @@ static void act_if_still_there(struct commands *c, const struct node_status *sta
         call_now(c, is_reset ? STAGE_RESET : STAGE_START, now_ns);
 }
 
-static void on_read(void *ctx, const struct rpc_answer *a)
+/* The execution client has a block that op-node lacks. op-node looks there when it starts, and when it resets. */
+static void point_out(struct commands *c, const char *text, uint64_t now_ns)
 {
-    struct commands *c = ctx;
-    uint64_t now_ns = clock_mono_ns();
-    struct node_status status;
+    snprintf(c->text, sizeof c->text, "%s", text);
+    if (c->config->node_managed || has(c, HABIT_RESET_HARMS))
+        command_finish(c, NODE_UNAWARE, NODE_DONT_KNOW, text, now_ns);
+    else
+        call_now(c, STAGE_RESET, now_ns);
+}
+
+static void decide(struct commands *c, uint64_t now_ns)
+{
     struct catch_up_step step;
-    c->call = NULL;
+    catch_up_decide(&c->seen, &step);
+    c->head = catch_up_own_head(&c->seen);
+    switch (step.act) {
+    case CATCH_UP_ADOPTED:
+        on_adopted(c, now_ns);
+        return;
+    case CATCH_UP_FAIL:
+        if (step.rc == NODE_UNAWARE)
+            point_out(c, step.text, now_ns);
+        else
+            command_finish(c, step.rc, NODE_DONT_KNOW, step.text, now_ns);
+        return;
+    case CATCH_UP_WAIT:
+        snprintf(c->text, sizeof c->text, "op-node has no unsafe head yet");
+        call_later(c, STAGE_READ, now_ns + RETRY_NS);
+        return;
+    case CATCH_UP_LOOK:
+        c->look_number = step.number;
+        call_now(c, STAGE_LOOK, now_ns);
+        return;
+    case CATCH_UP_GIVE:
+        c->next_post = step.first_needed;
+        c->post_end = step.needed_end;
+        call_now(c, STAGE_EXECUTE, now_ns);
+        return;
+    case CATCH_UP_POST:
+    default:
+        break;
+    }
+    c->post_end = step.needed_end;
+    if (c->next_post < step.first_needed || now_ns - c->progress_ns >= REPOST_NS)
+        c->next_post = step.first_needed;
+    if (c->seen.too_large != 0 && c->next_post < c->post_end && next_block(c).number >= c->seen.too_large)
+        read_later(c, now_ns); /* until op-node has the blocks before it */
+    else
+        post_next(c, now_ns);
+}
+
+static void on_read(struct commands *c, const struct rpc_answer *a, uint64_t now_ns)
+{
+    struct node_status status;
     if (a->rc != NODE_OK) {
         retry_or_fail(c, a->rc == NODE_REFUSED ? NODE_REFUSED : NODE_UNREACHABLE, a->text, STAGE_READ, now_ns);
         return;
@@ -109,102 +161,107 @@ static void on_read(void *ctx, const struct rpc_answer *a)
     }
     c->events.status(c->events.ctx, &status);
     c->failures = 0;
-    if (status.unsafe_head.number != c->head.number)
+    if (status.unsafe_head.number != c->seen.own.number)
         c->progress_ns = now_ns;
     bool is_known = !node_status_is_blank(&status);
     bool went_back = c->has_read && (!is_known || status.unsafe_head.number < c->head.number);
-    c->head = status.unsafe_head;
-    c->has_read = is_known;
-    if (c->job.cmd.verb == NODE_CMD_RESET || c->job.cmd.verb == NODE_CMD_RESTART) {
+    c->head = c->seen.own = status.unsafe_head;
+    c->seen.el = (struct el_look){0};
+    c->has_read = is_known && !has(c, HABIT_TAKES_ANY);
+    if (c->job.cmd.verb == NODE_CMD_RESET || c->job.cmd.verb == NODE_CMD_RESTART)
         act_if_still_there(c, &status, now_ns);
-        return;
-    }
-    if (went_back ||
-        (c->job.records != NULL &&
-         c->left_count > c->job.cmd.left_count)) { /* L1 may have lost the blocks: do not post them again */
+    else if (went_back || (c->job.records != NULL && c->left_count > c->job.cmd.left_count))
+        /* L1 may have lost the blocks: do not post them again. */
         command_finish(c, NODE_LEFT_BLOCKS, NODE_DONT_KNOW, "op-node went back", now_ns);
+    else
+        decide(c, now_ns);
+}
+
+static void on_look(struct commands *c, const struct rpc_answer *a, uint64_t now_ns)
+{
+    struct el_look *el = &c->seen.el;
+    bool is_latest = c->look_number == CATCH_UP_LATEST;
+    bool is_read = rpc_read_block(a, is_latest ? &el->latest : &el->lower);
+    el->is_asked = true;
+    if ((is_read && (is_latest || el->lower.number == c->look_number)) || (is_latest && !has(c, HABIT_TAKES_ANY))) {
+        decide(c, now_ns);
         return;
     }
-    catch_up_decide(&status, c->job.cmd.head_valid ? &c->job.cmd.head : NULL, c->job.records, &step);
-    switch (step.act) {
-    case CATCH_UP_ADOPTED:
-        on_adopted(c, now_ns);
-        return;
-    case CATCH_UP_FAIL:
-        command_finish(c, step.rc, NODE_DONT_KNOW, step.text, now_ns);
-        return;
-    case CATCH_UP_WAIT:
-        snprintf(c->text, sizeof c->text, "op-node has no unsafe head yet");
-        call_later(c, STAGE_READ, now_ns + RETRY_NS);
-        return;
-    case CATCH_UP_POST:
-    default:
-        break;
-    }
-    c->post_end = step.needed_end;
-    if (c->next_post < step.first_needed || now_ns - c->progress_ns >= REPOST_NS)
-        c->next_post = step.first_needed;
-    post_next(c, now_ns);
+    snprintf(c->text, sizeof c->text, "the execution client does not say which blocks it has");
+    call_later(c, STAGE_READ, now_ns + RETRY_NS);
+}
+
+/* A server may also close the connection while the request is still being sent. */
+static bool is_too_large(const struct commands *c, const struct rpc_answer *a)
+{
+    size_t bytes = 2 * (size_t)payloads_get(c->job.records, c->next_post)->header.ssz_bytes + POST_OVERHEAD_BYTES;
+    return a->http_status == HTTP_TOO_LARGE || (a->rc != NODE_OK && rpc_read_error(a) != CLIENT_SAYS_BAD_HASH &&
+                                                bytes > client_of(c->job.cmd.client_kind)->request_max_bytes);
+}
+
+static void note_posted(struct commands *c, uint64_t now_ns)
+{
+    c->failures = 0;
+    if (c->posted_count++ == 0)
+        c->first_posted = next_block(c);
+    c->progress_ns = now_ns;
+    c->next_post++;
 }
 
 /* Success only means that op-node has queued the payload. Its head shows when it has adopted it. */
-static void on_post(void *ctx, const struct rpc_answer *a)
+static void on_post(struct commands *c, const struct rpc_answer *a, uint64_t now_ns)
 {
-    struct commands *c = ctx;
-    uint64_t now_ns = clock_mono_ns();
-    bool is_known = a->rc == NODE_REFUSED && strstr(a->text, "duplicate") != NULL;
-    c->call = NULL;
-    const struct payload_view *view = payloads_get(c->job.records, c->next_post);
-    struct block_id posted = {.number = view->header.block_number};
-    memcpy(posted.hash, view->header.block_hash, HASH_SIZE);
-    if (a->rc == NODE_REFUSED && strstr(a->text, "bad block hash") != NULL) {
-        c->head = posted;
+    enum client_error error = rpc_read_error(a);
+    if (a->rc == NODE_OK || error == CLIENT_SAYS_KNOWN_BLOCK) {
+        note_posted(c, now_ns);
+        post_next(c, now_ns);
+    } else if (error == CLIENT_SAYS_BAD_HASH) {
+        c->head = next_block(c);
         command_finish(c, NODE_BAD_HASH, NODE_DONT_KNOW, a->text, now_ns);
-        return;
-    }
-    if (rpc_is_unknown_method(a)) {
+    } else if (error == CLIENT_SAYS_NO_METHOD) {
         command_finish(c, NODE_REFUSED, NODE_DONT_KNOW, a->text, now_ns);
-        return;
-    }
-    if (a->rc != NODE_OK && !is_known) {
+    } else if (is_too_large(c, a)) {
+        c->large = next_block(c);
+        c->large_bytes = payloads_get(c->job.records, c->next_post)->header.ssz_bytes;
+        c->seen.too_large = c->large.number;
+        call_now(c, STAGE_READ, now_ns);
+    } else {
         retry_or_fail(c, a->rc == NODE_REFUSED ? NODE_REFUSED : NODE_UNREACHABLE, a->text, STAGE_POST, now_ns);
-        return;
     }
-    c->failures = 0;
-    if (c->posted_count++ == 0)
-        c->first_posted = posted;
-    c->progress_ns = now_ns;
-    c->next_post++;
-    post_next(c, now_ns);
 }
 
-static char *post_params(const struct payload_view *view)
+static void on_engine(struct commands *c, const struct rpc_answer *a, uint64_t now_ns)
 {
-    size_t len;
-    char *json = payload_record_to_json(view, &len);
-    char *params = json != NULL ? malloc(len + 3) : NULL;
-    if (params != NULL) {
-        params[0] = '[';
-        memcpy(params + 1, json, len);
-        memcpy(params + 1 + len, "]", 2);
+    char text[TEXT_SIZE];
+    if (!engine_read_answer(a, text, sizeof text)) {
+        command_finish(c, c->seen.too_large != 0 ? NODE_TOO_LARGE : NODE_REFUSED, NODE_DONT_KNOW, text, now_ns);
+    } else if (c->stage == STAGE_EXECUTE) {
+        call_now(c, STAGE_CHOOSE, now_ns);
+    } else {
+        note_posted(c, now_ns);
+        if (c->next_post < c->post_end)
+            call_now(c, STAGE_EXECUTE, now_ns);
+        else
+            read_later(c, now_ns);
     }
-    free(json);
-    return params;
 }
+
+/* op-node begins when it hears of the next L1 block. */
+static void on_reset(struct commands *c, const struct rpc_answer *a, uint64_t now_ns)
+{
+    if (c->job.cmd.verb == NODE_CMD_RESET)
+        command_finish(c, a->rc, NODE_DONT_KNOW, a->text, now_ns);
+    else
+        command_finish(c, NODE_UNAWARE, NODE_DONT_KNOW, c->text, now_ns);
+}
+
+/* ---- starts and stops ---- */
 
 static void on_woken(void *ctx, const struct rpc_answer *a)
 {
     struct commands *c = ctx;
     (void)a;
     c->waking = NULL;
-}
-
-/* op-node begins when it hears of the next L1 block. */
-static void on_reset(void *ctx, const struct rpc_answer *a)
-{
-    struct commands *c = ctx;
-    c->call = NULL;
-    command_finish(c, a->rc, NODE_DONT_KNOW, a->text, clock_mono_ns());
 }
 
 /* After admin_startSequencer, op-node builds no block until its event loop gets an event, which can take two block
@@ -214,54 +271,61 @@ static void wake_sequencer(struct commands *c)
     char params[32];
     rpc_cancel(c->waking);
     snprintf(params, sizeof params, "[\"0x%" PRIx64 "\"]", c->head.number);
-    c->waking = rpc_start(c->http, c->url, "optimism_outputAtBlock", params, WAKE_TIMEOUT_MS, on_woken, c);
+    c->waking = rpc_start(c->http, c->config->node_rpc, "optimism_outputAtBlock", params, WAKE_TIMEOUT_MS, on_woken, c);
 }
 
-static void on_start(void *ctx, const struct rpc_answer *a)
+static void ask_active(struct commands *c, const struct rpc_answer *a, uint64_t now_ns)
 {
-    struct commands *c = ctx;
-    uint64_t now_ns = clock_mono_ns();
-    c->call = NULL;
+    snprintf(c->text, sizeof c->text, "%s", a->text);
+    c->refused_stage = c->stage;
+    c->refused_for = rpc_read_error(a);
+    call_now(c, STAGE_ASK_ACTIVE, now_ns);
+}
+
+/* A start that needs no look at op-node's head, because op-node checks that itself. */
+static bool starts_blindly(const struct commands *c)
+{
+    return c->job.cmd.verb == NODE_CMD_START && c->job.cmd.head_valid && has(c, HABIT_CHECKS_START);
+}
+
+static void on_start(struct commands *c, const struct rpc_answer *a, uint64_t now_ns)
+{
+    enum client_error error = rpc_read_error(a);
     if (a->rc == NODE_OK) {
         wake_sequencer(c);
         command_finish(c, NODE_OK, NODE_YES, "", now_ns);
     } else if (a->rc != NODE_REFUSED) {
         /* op-node may have started its sequencer anyway. The next health check will tell. */
         command_finish(c, a->rc, NODE_DONT_KNOW, a->text, now_ns);
-    } else if (strstr(a->text, "already running") != NULL || strstr(a->text, "already started") != NULL) {
+    } else if (error == CLIENT_SAYS_RUNNING) {
         command_finish(c, NODE_ALREADY, NODE_YES, a->text, now_ns);
-    } else if (strstr(a->text, "block hash does not match") != NULL || strstr(a->text, "no prestate") != NULL) {
-        /* The sequencer learns about a new head after optimism_syncStatus reports it. Try again until the deadline. */
+    } else if (error == CLIENT_SAYS_OTHER_HEAD) { /* try again until the deadline */
         snprintf(c->text, sizeof c->text, "%s", a->text);
-        call_later(c, c->job.cmd.verb == NODE_CMD_START && c->job.cmd.head_valid ? STAGE_START : STAGE_READ,
-                   now_ns + POLL_LAST_NS);
-    } else if (strstr(a->text, "not the leader") != NULL || strstr(a->text, "leader check failed") != NULL) {
+        call_later(c, starts_blindly(c) ? STAGE_START : STAGE_READ, now_ns + POLL_LAST_NS);
+    } else if (error == CLIENT_SAYS_NOT_LEADER) {
         retry_or_fail(c, NODE_REFUSED, a->text, STAGE_START, now_ns);
     } else {
-        command_finish(c, NODE_REFUSED, NODE_DONT_KNOW, a->text, now_ns);
+        ask_active(c, a, now_ns);
     }
 }
 
-/* op-node refuses to stop twice. kona-node and base-consensus do not. */
 static void go_on_with_restart(struct commands *c, bool was_idle, uint64_t now_ns)
 {
-    bool has_stopped = c->has_stopped;
+    bool has_stopped = c->has_stopped, bears_it = was_idle || has(c, HABIT_DROPS_REFUSED);
     c->has_stopped = true;
-    if (was_idle || !has_stopped)
-        call_now(c, was_idle ? STAGE_READ : STAGE_STOP, now_ns);
+    if (bears_it || !has_stopped)
+        call_now(c, bears_it ? STAGE_READ : STAGE_STOP, now_ns);
     else
         command_finish(c, NODE_REFUSED, NODE_NO, "this client may not sequence on another head than consensus has",
                        now_ns);
 }
 
-static void on_stop(void *ctx, const struct rpc_answer *a)
+static void on_stop(struct commands *c, const struct rpc_answer *a, uint64_t now_ns)
 {
-    struct commands *c = ctx;
-    uint64_t now_ns = clock_mono_ns();
     struct block_id stopped_at = {0};
-    c->call = NULL;
-    bool was_idle =
-        a->rc == NODE_REFUSED && (strstr(a->text, "not running") != NULL || strstr(a->text, "already stopped") != NULL);
+    bool was_idle = rpc_read_error(a) == CLIENT_SAYS_STOPPED;
+    if (a->rc == NODE_OK || was_idle)
+        c->stop_state = STOP_ANSWERED;
     if (c->job.cmd.verb == NODE_CMD_RESTART && (a->rc == NODE_OK || was_idle)) {
         go_on_with_restart(c, was_idle, now_ns);
     } else if (a->rc == NODE_OK) {
@@ -272,52 +336,38 @@ static void on_stop(void *ctx, const struct rpc_answer *a)
         command_finish(c, NODE_OK, NODE_NO, "", now_ns);
     } else if (was_idle) {
         command_finish(c, NODE_ALREADY, NODE_NO, a->text, now_ns);
+    } else if (a->rc == NODE_REFUSED && c->job.cmd.verb == NODE_CMD_STOP) {
+        ask_active(c, a, now_ns);
     } else {
         command_finish(c, a->rc, NODE_DONT_KNOW, a->text, now_ns);
     }
 }
 
-/* ---- calls ---- */
-
-static void start_params(const struct commands *c, char *ret, size_t size)
+static void on_active(struct commands *c, const struct rpc_answer *a, uint64_t now_ns)
 {
-    const uint8_t *hash = c->job.cmd.head_valid ? c->job.cmd.head.hash : c->head.hash;
-    char digits[2 * HASH_SIZE];
-    hex_encode(hash, HASH_SIZE, digits);
-    snprintf(ret, size, "[\"0x%.*s\"]", (int)sizeof digits, digits);
+    char text[TEXT_SIZE];
+    bool was_start = c->refused_stage == STAGE_START;
+    bool is_told = a->rc == NODE_OK && cJSON_IsBool(a->result), is_active = cJSON_IsTrue(a->result);
+    enum node_tristate active = !is_told ? NODE_DONT_KNOW : is_active ? NODE_YES : NODE_NO;
+    memcpy(text, c->text, sizeof text);
+    if (is_told && is_active == was_start)
+        command_finish(c, NODE_ALREADY, active, text, now_ns);
+    else if (was_start && c->refused_for == CLIENT_SAYS_NO_REASON) /* it may only have come a moment too early */
+        retry_or_fail(c, NODE_REFUSED, text, STAGE_START, now_ns);
+    else
+        command_finish(c, NODE_REFUSED, active, text, now_ns);
 }
 
-void command_make_call(struct commands *c, uint64_t now_ns)
+void command_on_answer(void *ctx, const struct rpc_answer *a)
 {
-    uint64_t left_ms = remaining_ms(c, now_ns);
-    char hash[2 * HASH_SIZE + 8];
-    char *params;
-    switch (c->stage) {
-    case STAGE_READ:
-        c->call = rpc_start(c->http, c->url, "optimism_syncStatus", "[]",
-                            left_ms < STATUS_TIMEOUT_MS ? left_ms : STATUS_TIMEOUT_MS, on_read, c);
-        break;
-    case STAGE_POST:
-        params = post_params(payloads_get(c->job.records, c->next_post));
-        if (params != NULL)
-            c->call = rpc_start(c->http, c->url, "admin_postUnsafePayload", params, left_ms, on_post, c);
-        free(params);
-        break;
-    case STAGE_RESET:
-        c->call = rpc_start(c->http, c->url, "admin_resetDerivationPipeline", "[]", left_ms, on_reset, c);
-        break;
-    case STAGE_START:
-        start_params(c, hash, sizeof hash);
-        c->may_be_active = true;
-        c->call = rpc_start(c->http, c->url, "admin_startSequencer", hash, left_ms, on_start, c);
-        break;
-    case STAGE_STOP:
-    default:
-        c->call = rpc_start(c->http, c->url, "admin_stopSequencer", "[]", left_ms, on_stop, c);
-        break;
-    }
-    if (c->call == NULL)
-        command_finish(c, NODE_REFUSED, NODE_DONT_KNOW, "out of memory", now_ns);
+    static void (*const takers[STAGE_COUNT])(struct commands *, const struct rpc_answer *, uint64_t) = {
+        [STAGE_READ] = on_read,      [STAGE_LOOK] = on_look,     [STAGE_POST] = on_post,
+        [STAGE_EXECUTE] = on_engine, [STAGE_CHOOSE] = on_engine, [STAGE_RESET] = on_reset,
+        [STAGE_START] = on_start,    [STAGE_STOP] = on_stop,     [STAGE_ASK_ACTIVE] = on_active,
+    };
+    struct commands *c = ctx;
+    c->call = NULL;
+    takers[c->stage](c, a, clock_mono_ns());
 }
 
 void command_begin(struct commands *c, const struct job *job, uint64_t now_ns)
@@ -332,12 +382,12 @@ void command_begin(struct commands *c, const struct job *job, uint64_t now_ns)
     c->posted_count = 0;
     c->text[0] = '\0';
     c->has_read = c->has_stopped = false;
+    c->seen = (struct catch_up_case){
+        .cmd = &c->job.cmd, .records = job->records, .own = c->head, .has_engine = c->config->engine_rpc[0] != '\0'};
     if (job->cmd.verb == NODE_CMD_STOP || job->cmd.verb == NODE_CMD_RESTART)
         c->stage = STAGE_STOP;
-    else if (job->cmd.verb == NODE_CMD_START && job->cmd.head_valid)
-        c->stage = STAGE_START;
     else
-        c->stage = STAGE_READ;
+        c->stage = starts_blindly(c) ? STAGE_START : STAGE_READ;
     if (c->stage == STAGE_START)
         c->head = job->cmd.head;
     command_make_call(c, now_ns);

@@ -48,6 +48,13 @@ static int io_node_restart(void *ctx)
     return ask_node(ctx, child_request_restart);
 }
 
+static void io_node_kill(void *ctx, const char *why, bool finds_own_head)
+{
+    struct runtime *rt = ctx;
+    rt->op_node.finds_own_head |= finds_own_head;
+    child_request_kill(&rt->children[CHILD_NODE], why);
+}
+
 static int io_worker_restart(void *ctx, enum proc_role role)
 {
     struct runtime *rt = ctx;
@@ -94,6 +101,7 @@ void conductor_io_fill(struct runtime *rt, struct conductor_io *ret)
         .node_start = io_node_start,
         .node_stop = io_node_stop,
         .node_restart = io_node_restart,
+        .node_kill = io_node_kill,
         .worker_restart = io_worker_restart,
         .publish = io_publish,
         .stop_finished = io_stop_finished,

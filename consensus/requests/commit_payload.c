@@ -106,7 +106,7 @@ static void note_misfit(struct node *n, const struct judge_input *in, const stru
     memcpy(rebuilt.parent.hash, in->parent_hash, HASH_SIZE);
     memcpy(rebuilt.origin.hash, origin.hash, HASH_SIZE);
     channels_send_supervisor(n->channels, MSG_HEAD_EVENT, 0, &event, -1);
-    move_head_on_refused(n, leader, &rebuilt, in->received_ns);
+    move_head_on_refused(n, leader, &in->block, &rebuilt, in->received_ns);
 }
 
 /* A new cluster may also be led by a member that was paused before it joined. */

@@ -138,6 +138,10 @@ static bool is_due(const struct node *n, const struct leader_view *v, bool is_se
     case EVIDENCE_REFUSED:
         return n->config.drop_refused != 0 && refused_block_has_lasted(n, &verdict->head, now_ms);
     case EVIDENCE_DESCENDS:
+        /* This node's own sequencer has built it, and gossiped it without our word. So there is no other to wait for.
+         */
+        if (block_id_equal(&verdict->head, &n->head_watch.refused) && v->chain.count == 0)
+            return true;
         return (is_sequencing || !n->commits.is_paused) && v->chain.count == 0 &&
                now_ms >= n->self_moved_ms + LIMIT_ADOPT_MS && now_ms >= n->head_changed_ms + LIMIT_NO_BLOCK_MS;
     default:
@@ -194,10 +198,11 @@ void move_head_look(struct node *n, const struct leader_view *v, uint64_t now_ms
     lead(n, v, false, now_ms);
 }
 
-void move_head_on_refused(struct node *n, const struct leader_view *v, const struct rebuilt_block *block,
-                          uint64_t received_ns)
+void move_head_on_refused(struct node *n, const struct leader_view *v, const struct block_id *refused,
+                          const struct rebuilt_block *block, uint64_t received_ns)
 {
     uint64_t now_ms = clock_mono_ms();
+    n->head_watch.refused = *refused;
     n->head_watch.rebuilt.parent = block->parent;
     n->head_watch.rebuilt.origin = block->origin;
     n->head_watch.rebuilt_ns = received_ns;

@@ -15,6 +15,7 @@ struct head_watch {
     /* What this node has seen: */
     struct rebuilt_block rebuilt; /* the last refused block … */
     uint64_t rebuilt_ns;          /* … and when it arrived */
+    struct block_id refused;      /* its own name */
     uint64_t went_back_ns;        /* see msg_self_record */
     struct msg_adopt_head order;  /* of an operator, while adopt_head.c works on it … */
     uint64_t order_ns;            /* … and when it came */
@@ -37,8 +38,8 @@ void move_head_look(struct node *n, const struct leader_view *v, uint64_t now_ms
 void move_head_judge(struct node *n, const struct leader_view *v, uint64_t now_ms);
 /* A block was refused, because it does not fit the head. If the verdict lets the head move, op-node's next try
  * succeeds. */
-void move_head_on_refused(struct node *n, const struct leader_view *v, const struct rebuilt_block *block,
-                          uint64_t received_ns);
+void move_head_on_refused(struct node *n, const struct leader_view *v, const struct block_id *refused,
+                          const struct rebuilt_block *block, uint64_t received_ns);
 /* Proposes the verdict's head, in the entry that the cluster's level allows. Returns 0 or a negative code. */
 int move_head_propose(struct node *n, const struct leader_view *v, const struct head_verdict *verdict,
                       uint64_t *ret_index, uint64_t *ret_term);

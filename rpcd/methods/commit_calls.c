@@ -3,6 +3,7 @@
 #include "rpcd/channels.h"
 #include "rpcd/methods/decode_payload.h"
 #include "rpcd/methods/methods.h"
+#include "rpcd/methods/refuse_commit.h"
 #include "rpcd/metrics/call_metrics.h"
 #include "rpcd/rpcd.h"
 #include "shared/base/clock.h"
@@ -22,6 +23,11 @@
 #define RETRY_NS UINT64_C(5000000)
 /* How long rpcd waits for consensus after a commit's deadline. The supervisor replaces a hung process much sooner. */
 #define ANSWER_MAX_NS UINT64_C(60000000000)
+/* Some clients repeat a refused commit without a pause. If it comes back sooner than op-node would send it, it waits.
+ */
+#define REPEAT_SOON_NS UINT64_C(25000000)
+#define REPEAT_PAUSE_NS UINT64_C(250000000)
+#define REPEATS_FREE 8
 #define MS UINT64_C(1000000)
 /* The parent beacon block root, which precedes the payload in an SSZ envelope. */
 #define SSZ_ENVELOPE_ROOT_BYTES 32
@@ -47,6 +53,9 @@ struct commits {
     uint32_t count, held_count;
     uv_timer_t timer;
     uint64_t memfd_bytes;
+    struct block_id refused; /* last … */
+    uint64_t refused_ns;
+    unsigned repeats; /* … and how often it has come back that soon */
 };
 
 struct commits *commits_new(struct rpcd *app)
@@ -102,13 +111,16 @@ static void answer(struct commit *c, int rc, const char *text)
     uint64_t took_ns = clock_mono_ns() - c->stamps.first_byte;
     metrics_count_commit(app->metrics, rc == 0, binary != NULL, took_ns, c->record.len);
     commit_history_add(&app->status.commits, c->record.block.number, clock_wall_ms(), took_ns / 1000, rc == 0);
-    if (rc != 0)
+    if (rc != 0) {
         LOG_WARN("Commit failed", LOG_U("number", c->record.block.number), LOG_HASH("hash", c->record.block.hash),
                  LOG_S("reason", text));
+        c->all->refused = c->record.block;
+        c->all->refused_ns = clock_mono_ns();
+    }
     if (call != NULL && rc == 0)
         rpc_reply_null(call);
     else if (call != NULL)
-        rpc_reply_error(call, JSONRPC_SERVER, "failed to apply payload envelope: %s", text);
+        refuse_commit(call, rc, text);
     else if (rc == 0)
         http_respond(binary, 200, NULL, NULL, 0);
     else
@@ -321,6 +333,11 @@ static void start(struct commit *c)
 {
     struct commits *cs = c->all;
     metrics_count_commit_parsed(cs->app->metrics, c->stamps.parsed - c->stamps.body_complete);
+    bool is_repeat =
+        block_id_equal(&c->record.block, &cs->refused) && c->stamps.first_byte < cs->refused_ns + REPEAT_SOON_NS;
+    cs->repeats = is_repeat ? cs->repeats + (cs->repeats < REPEATS_FREE) : 0;
+    if (cs->repeats == REPEATS_FREE)
+        c->retry_ns = limit_shorter(c->stamps.parsed + REPEAT_PAUSE_NS, c->hold_until_ns);
     step(c, clock_mono_ns());
     set_timer(cs);
 }

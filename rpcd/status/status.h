@@ -29,6 +29,9 @@
  *                   blocks than the conductors keep; null: no need
  *   unproven        an op-node went back to this block, the chain stands still, and no majority can tell whether L1
  *                   has reorganised; null: it is not so
+ *   last_good       L1 has no place for the blocks above this one, and op-node is still on them; null: it is not so
+ *   client          {kind, managed, has_engine, gas_limit, trouble, block, block_bytes}: see struct client_report.
+ *                   trouble is "", "wedged", "no_head", "too_large" or "unaware". null before op-node has answered
  *   chain           {l1_id, l2_id, genesis} of the cluster; null while unknown
  *   kept            {blocks, bytes, limit_bytes, capped}: the newest blocks that this node can give to op-node;
  *                   capped: the limit has cost blocks that are not safe yet

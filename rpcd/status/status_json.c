@@ -60,6 +60,7 @@ static const char *health_reason_name(uint32_t reason)
         [HEALTH_BOOST_UNHEALTHY] = "boost_unhealthy",
         [HEALTH_EL_GONE] = "el_gone",
         [HEALTH_EL_LOST] = "el_lost",
+        [HEALTH_WEDGED] = "wedged",
     };
     return PICK(names, reason);
 }
@@ -245,6 +246,26 @@ static void put_health(struct text *o, const struct page_health *h, bool is_know
     text_put(o, ",\"l1_lag_s\":%" PRIu64, heads_l1_lag_s(l, clock_wall_ms() / 1000));
 }
 
+static void put_client(struct text *o, const struct client_report *c, const struct page_supervisor *supervisor)
+{
+    static const char *const troubles[TROUBLE_COUNT] = {
+        [TROUBLE_NONE] = "",           [TROUBLE_WEDGED] = "wedged",
+        [TROUBLE_NO_HEAD] = "no_head", [TROUBLE_TOO_LARGE] = "too_large",
+        [TROUBLE_UNAWARE] = "unaware",
+    };
+    if (c->kind == CLIENT_AUTO) {
+        text_put(o, ",\"client\":null");
+        return;
+    }
+    text_put(o,
+             ",\"client\":{\"kind\":\"%s\",\"managed\":%s,\"has_engine\":%s,\"gas_limit\":%" PRIu64
+             ",\"trouble\":\"%s\",\"block_bytes\":%" PRIu64 ",\"block\":",
+             client_of(c->kind)->name, bool_text(supervisor->node_managed != 0), bool_text(c->has_engine != 0),
+             c->gas_limit, PICK(troubles, c->trouble), c->trouble != TROUBLE_NONE ? c->block_bytes : 0);
+    put_block(o, c->trouble != TROUBLE_NONE, &c->block);
+    text_put(o, "}");
+}
+
 static void put_consensus(struct text *o, const struct page_consensus *p, bool is_fresh)
 {
     static const uint8_t no_cluster[sizeof p->cluster_id];
@@ -268,6 +289,8 @@ static void put_consensus(struct text *o, const struct page_consensus *p, bool i
     put_block(o, true, &p->majority_head);
     text_put(o, ",\"unproven\":");
     put_block(o, true, &p->unproven);
+    text_put(o, ",\"last_good\":");
+    put_block(o, true, &p->last_good);
     put_chain(o, &p->chain);
     text_put(o, ",\"kept\":{\"blocks\":%" PRIu64 ",\"bytes\":%" PRIu64 ",\"limit_bytes\":%" PRIu64 ",\"capped\":%s}",
              p->kept_count, p->kept_bytes, p->kept_limit_bytes, bool_text(p->kept_is_capped != 0));
@@ -300,6 +323,7 @@ void status_put_json(const struct status *s, struct text *out)
     put_supervisor(out, &supervisor, has_supervisor);
     put_wait_reason(out, supervisor.wait_reason);
     put_health(out, &health, has_health);
+    put_client(out, &health.last.client, &supervisor);
     put_consensus(out, &consensus, has_consensus);
     text_put(out, ",\"flashblocks\":");
     flashblocks_put_json(s, &supervisor, out);

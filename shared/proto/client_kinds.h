@@ -39,9 +39,10 @@ struct client {
 /* CLIENT_AUTO, and numbers that are out of range, are CLIENT_UNKNOWN. */
 const struct client *client_of(uint32_t kind);
 
-static inline bool client_has(uint32_t kind, enum client_habit habit)
+/* Whether it has any of these. */
+static inline bool client_has(uint32_t kind, uint32_t habits)
 {
-    return (client_of(kind)->habits & habit) != 0;
+    return (client_of(kind)->habits & habits) != 0;
 }
 
 /* Reads the value of --node.kind. Returns CLIENT_KIND_COUNT if it is none of CLIENT_KINDS_TEXT. */

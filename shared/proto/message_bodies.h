@@ -287,6 +287,7 @@ enum health_reason {
     HEALTH_BOOST_UNHEALTHY,
     HEALTH_EL_GONE, /* the execution client answered earlier, but not any more */
     HEALTH_EL_LOST, /* the execution client has lost blocks that op-node has */
+    HEALTH_WEDGED,  /* see TROUBLE_WEDGED */
     HEALTH_REASON_COUNT
 };
 
@@ -299,6 +300,27 @@ enum health_reason {
 #define HEALTH_BITS_OF_PROGRESS (HEALTH_BITS_BUILDER | HEALTH_BIT(HEALTH_UNSAFE_LAG) | HEALTH_BIT(HEALTH_SAFE_LAG))
 
 enum node_tristate { NODE_NO, NODE_YES, NODE_DONT_KNOW };
+
+/* What keeps op-node from going on, until it is restarted or an operator acts. */
+enum client_trouble {
+    TROUBLE_NONE,
+    TROUBLE_WEDGED,    /* its sequencer is not active, but does not answer a stop: it holds on to a refused block */
+    TROUBLE_NO_HEAD,   /* it has no head, and consensus has no block that would give it one */
+    TROUBLE_TOO_LARGE, /* it lacks a block that does not fit into a request */
+    TROUBLE_UNAWARE,   /* its execution client has got that block by the Engine API, but op-node does not look there */
+    TROUBLE_COUNT
+};
+
+struct client_report {
+    uint32_t kind;    /* enum client_kind; CLIENT_AUTO: not asked yet */
+    uint32_t trouble; /* enum client_trouble */
+    /* op-node has no head, or one that its execution client lacks. Blocks from this one on would help. 0: not so. */
+    uint64_t needs_from;
+    struct block_id block; /* that is too large … */
+    uint64_t block_bytes;  /* … and its size */
+    uint64_t gas_limit;    /* of the newest block; 0: not known */
+    uint64_t has_engine;
+};
 
 struct msg_health {
     uint32_t healthy;
@@ -332,6 +354,7 @@ struct msg_health {
     uint64_t left_count; /* how often; 0: never */
     struct block_id left_head, left_for;
     struct chain_facts facts;
+    struct client_report client;
     char text[TEXT_SIZE]; /* what failed, "" when nothing */
 };
 
@@ -366,6 +389,9 @@ struct msg_node_cmd {
     uint64_t deadline_mono_ns;
     uint64_t record_count; /* in the fd, ascending by number */
     uint64_t left_count;   /* see msg_health. If op-node has gone back since, nothing is posted */
+    uint32_t client_kind;  /* see client_report, as for the next one */
+    uint32_t needs_blocks;
+    uint64_t may_go_back; /* op-node is on blocks that it must leave, and takes any block */
 };
 
 enum node_rc {
@@ -379,6 +405,10 @@ enum node_rc {
     NODE_TIMEOUT,     /* the deadline passed */
     NODE_BAD_HASH,    /* the hash of a posted block does not match its contents */
     NODE_LEFT_BLOCKS, /* op-node went back to `head` during the command */
+    /* See enum client_trouble: */
+    NODE_NO_HEAD,
+    NODE_TOO_LARGE,
+    NODE_UNAWARE,
     NODE_RC_COUNT
 };
 
@@ -389,6 +419,8 @@ struct msg_node_result {
     uint32_t posted_count;
     struct block_id head;  /* op-node's unsafe head after the call; STOP: op-node's answer; BAD_HASH: the bad block */
     struct block_id taken; /* LEFT_BLOCKS: the first block that was posted, if op-node has reset right after that */
+    struct block_id large; /* TOO_LARGE, UNAWARE: that block, and its size */
+    uint64_t large_bytes;
     uint64_t duration_us;
     char text[TEXT_SIZE];
 };

@@ -72,6 +72,7 @@ struct page_consensus {
     /* A voter's op-node went back to this block, perhaps because of a reorg of L1. No majority can prove that, and the
      * chain stands still. All zero: it is not so. */
     struct block_id unproven;
+    struct block_id last_good; /* with PLACED_DOOMED: the newest block that stays; all zero: not known */
     /* The blocks that this node can give to op-node: the newest ones, without a gap. */
     uint64_t kept_count, kept_bytes;
     uint64_t kept_limit_bytes; /* by the flag, or by the free space if that allows less */
@@ -149,8 +150,9 @@ struct page_supervisor {
     uint32_t overridden;
     uint32_t node_managed;
     uint64_t shutting_down;
-    uint64_t lets_go; /* it stops a sequencer that may have left its last block: see status_answers_leader() */
-    uint32_t leader;  /* as the control loop sees it */
+    uint64_t lets_go;      /* it stops a sequencer that may have left its last block: see status_answers_leader() */
+    uint64_t ends_refused; /* op-node would gossip a refused block: rpcd has it killed before it answers */
+    uint32_t leader;       /* as the control loop sees it */
     uint32_t healthy;
     uint32_t active;               /* enum node_tristate */
     uint32_t ready_reason;         /* enum ready_reason of this node */

@@ -86,6 +86,7 @@ static void run(struct conductor *c)
     tell_clock(c);
     facts_update_place(&c->facts);
     operator_on_time(c);
+    end_node_on_time(c);
     sequencer_on_time(&c->sequencer);
     events_record_changes(c);
     carry_out_decisions(c);
@@ -148,6 +149,9 @@ int conductor_on_message(struct conductor *c, uint64_t now_ns, struct chan_msg *
     case MSG_ADMIN:
         operator_on_message(c, msg);
         break;
+    case MSG_END_NODE:
+        end_node_on_refusal(c, msg->request_id);
+        break;
     case MSG_NOTE:
         events_note_admin(c, msg->body);
         break;
@@ -196,6 +200,8 @@ void conductor_on_worker(struct conductor *c, uint64_t now_ns, enum proc_role ro
         on_healthd_worker(c, up);
     else if (role == ROLE_RPCD)
         rpcd_health_note(&c->facts.rpcd, up, now_ns);
+    if (role == ROLE_RPCD && !up) /* the next one counts its requests anew */
+        c->endings.count = 0;
     c->report.record_due_ns = now_ns;
     run(c);
 }
@@ -205,6 +211,7 @@ void conductor_on_node(struct conductor *c, uint64_t now_ns, bool up, uint32_t i
     take_time(c, now_ns);
     look(c);
     op_node_take_process(&c->facts.node, up, incarnation);
+    end_node_on_process(c, up);
     if (up)
         tenure_note_repair(&c->tenure);
     tell_process(c);

@@ -21,6 +21,15 @@ struct resumes {
     uint64_t asked_ns; /* when the first of them came */
 };
 
+#define ENDINGS_MAX 64
+
+/* Requests of rpcd that wait until the managed op-node has exited. */
+struct endings {
+    bool has_process;
+    unsigned count;
+    uint64_t ids[ENDINGS_MAX];
+};
+
 /* publish_state.c */
 struct report {
     struct page_supervisor last;   /* the last published status page */
@@ -38,6 +47,7 @@ struct conductor {
     struct sequencer sequencer;
 
     struct resumes resumes;
+    struct endings endings;
     struct msg_question question; /* the last one from consensus, for a new healthd */
     struct page_supervisor status;
     struct report report;
@@ -71,6 +81,12 @@ void carry_out_decisions(struct conductor *c);
 void carry_out_leaving(struct conductor *c, uint32_t asked_verb, uint64_t asked_id);
 /* All zero for NULL. */
 struct msg_transfer carry_out_target(const struct page_server *heir);
+
+/* ---- end_node.c ---- */
+void end_node_on_time(struct conductor *c);
+/* rpcd holds a refusal back until it gets the answer to this request. */
+void end_node_on_refusal(struct conductor *c, uint64_t request_id);
+void end_node_on_process(struct conductor *c, bool is_up);
 
 /* ---- publish_state.c ---- */
 /* Publishes the status page if anything changed. */

@@ -4,6 +4,7 @@
 #include "shared/base/log.h"
 #include "supervisor/conductor/decide/fitness.h"
 #include "supervisor/conductor/decide/readiness.h"
+#include "supervisor/conductor/decide/remedy.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -41,6 +42,7 @@ void report_page(struct conductor *c)
     s->node_managed = f->node.is_managed;
     s->shutting_down = f->orders.is_shutting_down;
     s->lets_go = sequencer_lets_go(&c->sequencer);
+    s->ends_refused = remedy_ends_refused(f);
     s->leader = cluster_is_led_here(&f->cluster);
     /* Like in the Go op-conductor, op-node counts as healthy before its first check, but not after it has exited. */
     s->healthy =

@@ -22,6 +22,20 @@ static int find_program(struct op_node *n, const char *name, char *error, size_t
     return rc;
 }
 
+/* The last of two flags counts. */
+static char **add_argument(char *const *argv, char *argument)
+{
+    size_t count = 0;
+    while (argv[count] != NULL)
+        count++;
+    char **longer = calloc(count + 2, sizeof *longer);
+    if (longer != NULL) {
+        memcpy(longer, argv, count * sizeof *longer);
+        longer[count] = argument;
+    }
+    return longer;
+}
+
 int op_node_init(struct op_node *n, const struct options *opts, const struct role_user *user, char *const envp[],
                  const char *rpc_url, char *error, size_t error_size)
 {
@@ -45,7 +59,9 @@ int op_node_init(struct op_node *n, const struct options *opts, const struct rol
         n->user.is_own = true;
     }
     n->envp = child_environment_build_node(envp, rpc_url, child_line_is_json(opts->log_format));
-    if (n->envp == NULL) {
+    static char own_head[] = CLIENT_SYNC_OWN_HEAD_ARGUMENT;
+    n->own_head_argv = add_argument(opts->node_argv, own_head);
+    if (n->envp == NULL || n->own_head_argv == NULL) {
         snprintf(error, error_size, "out of memory");
         return -ENOMEM;
     }
@@ -55,6 +71,7 @@ int op_node_init(struct op_node *n, const struct options *opts, const struct rol
 
 void op_node_free(struct op_node *n)
 {
+    free(n->own_head_argv);
     free(n->envp);
 }
 
@@ -65,7 +82,8 @@ int op_node_prepare(struct op_node *n, struct spawn_spec *spec, char *error, siz
     if (rc < 0)
         return rc;
     spec->path = n->path;
-    spec->argv = n->argv;
+    spec->argv = n->finds_own_head ? n->own_head_argv : n->argv;
+    n->finds_own_head = false;
     spec->envp = n->envp;
     spec->own_group = true;
     /* Stops op-node if the supervisor dies. The signal reaches neither op-node's own children nor a program that

@@ -9,7 +9,9 @@
 #include <limits.h>
 
 struct op_node {
-    char *const *argv; /* borrowed from the options; NULL: op-node is not managed */
+    char *const *argv;    /* borrowed from the options; NULL: op-node is not managed */
+    char **own_head_argv; /* with CLIENT_SYNC_OWN_HEAD_ARGUMENT at its end … */
+    bool finds_own_head;  /* … for the next start only */
     char **envp;
     const char *search_path; /* borrowed from the environment */
     struct role_user user;

@@ -78,6 +78,13 @@ static int on_node_restart(void *ctx)
     return 0;
 }
 
+static void on_node_kill(void *ctx, const char *why, bool finds_own_head)
+{
+    (void)why;
+    (void)finds_own_head;
+    (void)on_node_restart(ctx);
+}
+
 static int on_worker_restart(void *ctx, enum proc_role role)
 {
     (void)ctx;
@@ -110,6 +117,7 @@ void supervisor_start(struct host *h)
                                     .node_start = on_node_start,
                                     .node_stop = on_node_stop,
                                     .node_restart = on_node_restart,
+                                    .node_kill = on_node_kill,
                                     .worker_restart = on_worker_restart,
                                     .publish = on_publish,
                                     .stop_finished = on_stop_finished,

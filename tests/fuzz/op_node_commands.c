@@ -40,7 +40,10 @@ static void submit(struct commands *c, uint8_t how)
                                      .head_valid = (how & 16) == 0,
                                      .head = fake_block(HEAD),
                                      .deadline_mono_ns = now_ns + TIMEOUT_MS * MS_NS,
-                                     .record_count = has_blocks ? BLOCKS : 0};
+                                     .record_count = has_blocks ? BLOCKS : 0,
+                                     .client_kind = (uint32_t)(now_ns / MS_NS / 10 % CLIENT_KIND_COUNT),
+                                     .needs_blocks = (how & 32) != 0,
+                                     .may_go_back = (how & 32) != 0};
     commands_submit(c, ++submitted, &cmd, has_blocks ? blocks : -1, now_ns);
 }
 
@@ -48,7 +51,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     const struct commands_events events = {.result = on_result, .status = on_status};
     struct input in = {data, data + size};
-    struct commands *c = commands_new(NULL, "http://a", &events);
+    static const struct config_healthd config = {
+        .node_rpc = "http://a", .execution_rpc = "http://b", .engine_rpc = "http://c"};
+    struct commands *c = commands_new(NULL, &config, &events);
     now_ns = 1000 * MS_NS;
     submitted = answered = 0;
     for (unsigned steps = 0; in.at < in.end && steps < STEPS_MAX; steps++) {

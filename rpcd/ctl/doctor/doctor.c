@@ -107,6 +107,7 @@ int ctl_doctor(const struct ctl_request *req)
     if (r == NULL || code != CTL_OK)
         goto out;
     doctor_judge_node(r, status);
+    doctor_judge_client(r, status);
     doctor_judge_cluster(r, status);
     doctor_judge_l1(r, status);
     doctor_judge_evidence(r, status);

@@ -36,6 +36,8 @@ void doctor_judge_cluster(struct doctor_report *r, const cJSON *status);
 void doctor_judge_l1(struct doctor_report *r, const cJSON *status);
 /* Checks which op-nodes and L1 endpoints count as evidence, and whether a reorg of L1 can be proven. */
 void doctor_judge_evidence(struct doctor_report *r, const cJSON *status);
+/* Checks the kind of client, and whether it can be given the blocks that it lacks. */
+void doctor_judge_client(struct doctor_report *r, const cJSON *status);
 /* Checks how long the members' disks take for a write, against the election timeout. */
 void doctor_judge_disks(struct doctor_report *r, const cJSON *status);
 /* payload: the result of conductor_latestUnsafePayload, or NULL. */

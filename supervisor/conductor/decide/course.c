@@ -1,6 +1,6 @@
 #include "supervisor/conductor/decide/course.h"
 
-struct course course_choose(const struct course_input *in)
+static struct course choose_by_place(const struct course_input *in)
 {
     enum course_way astray = in->leads && !in->sequences ? WAY_OWN_HEAD : WAY_WAIT;
     enum course_way join = in->has_gone_back ? WAY_REJOIN : WAY_JOIN;
@@ -37,6 +37,32 @@ struct course course_choose(const struct course_input *in)
     return (struct course){.way = join};
 }
 
+/* Such a client leaves no block by itself, and its going back proves nothing. But it can be led anywhere. */
+static struct course lead_by_posts(const struct course_input *in)
+{
+    switch (in->placement) {
+    case PLACED_LEFT:
+        return (struct course){.way = WAY_WAIT};
+    case PLACED_DOOMED:
+        return (struct course){.way = WAY_WAIT, .may_go_back = in->leads, .must_stop = true};
+    case PLACED_DEAD:
+    case PLACED_ELSEWHERE:
+        return (struct course){.way = WAY_REJOIN, .reason = READY_OTHER_BRANCH, .may_go_back = true, .must_stop = true};
+    default:
+        return (struct course){.way = WAY_JOIN};
+    }
+}
+
+struct course course_choose(const struct course_input *in)
+{
+    struct course course = client_has(in->client_kind, HABIT_TAKES_ANY) ? lead_by_posts(in) : choose_by_place(in);
+    course.must_reset &= !client_has(in->client_kind, HABIT_RESET_HARMS);
+    /* On its own head, its commit is refused. */
+    if (course.way == WAY_OWN_HEAD && client_has(in->client_kind, HABIT_GOSSIPS_REFUSED | HABIT_REPEATS_REFUSED))
+        course.way = WAY_WAIT;
+    return course;
+}
+
 struct course course_of(const struct facts *f)
 {
     const struct msg_health *h = &f->node.health;
@@ -51,6 +77,7 @@ struct course course_of(const struct facts *f)
                          facts_head(f) != NULL && h->unsafe_head.number < facts_head(f)->number,
         .is_outdated = place_is_outdated(&f->place, h),
         .has_new_l1_head = !block_id_equal(&f->place.began_on, &h->facts.node_l1.head),
+        .client_kind = h->client.kind,
     };
     return course_choose(&in);
 }

@@ -26,12 +26,15 @@ struct course_input {
     bool has_gone_back;   /* it stands where it went back to */
     bool is_outdated;     /* see place_is_outdated */
     bool has_new_l1_head; /* since its sequencer was last started on its own head */
+    uint32_t client_kind;
 };
 
 struct course {
     enum course_way way;
     enum ready_reason reason; /* READY_OK, READY_COMPARING or READY_OTHER_BRANCH */
     bool must_reset;          /* L1 has no place for op-node's head */
+    bool may_go_back;         /* posts can take op-node off its blocks: to the last good one if they are doomed */
+    bool must_stop;           /* its sequencer would never leave them by itself */
 };
 
 struct course course_choose(const struct course_input *in);

@@ -58,6 +58,8 @@ static struct decide_output decide_staying(const struct decide_input *in)
     bool sequences = in->sequencer == SEQUENCER_RUNS || (in->sequencer > SEQUENCER_IDLE && in->permit == PERMIT_GIVEN);
     if (in->step != WAIT_NONE)
         return wait_for(in->step, DECIDE_NEVER);
+    if (in->must_stop && in->sequencer >= SEQUENCER_MAY_RUN && in->may_command && in->order != ORDER_PAUSE)
+        return act_after(in, &in->stop, DECIDE_STOP, "op-node builds on blocks that consensus does not take");
     /* A sequencer that an operator started gets its permit, too. */
     if (in->sequencer == SEQUENCER_RUNS && in->permit == PERMIT_EARNED)
         return act(DECIDE_PERMIT, "the sequencer runs on the consensus head");

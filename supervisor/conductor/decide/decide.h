@@ -47,6 +47,7 @@ struct decide_input {
     enum wait_reason step; /* see struct doing */
     bool may_command;
     enum course_way way;
+    bool must_stop; /* each further block of this leader's sequencer would do harm */
     enum decide_permit permit;
     struct wait start, stop;  /* what a start or an adoption must wait for, and a stop */
     struct wait block;        /* what a running sequencer waits for, and when that may change */

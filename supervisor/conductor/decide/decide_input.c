@@ -26,6 +26,16 @@ static enum course_way find_way(const struct situation *s)
     return way == WAY_OWN_HEAD && !block_id_equal(&f->cluster.view.placed_head, &h->unsafe_head) ? WAY_WAIT : way;
 }
 
+/* A client that keeps a refused block builds the next one on it. */
+static bool must_stop(const struct situation *s)
+{
+    const struct op_node *n = &s->facts->node;
+    bool has_kept = !op_node_has(n, HABIT_COMMITS_FIRST) && facts_is_ahead(s->facts) &&
+                    n->moved_ns > s->doing.unexplained_ns && s->facts->place.placement == PLACED_ON_CHAIN;
+    return course_of(s->facts).must_stop ||
+           (s->doing.gives_back && (op_node_has(n, HABIT_GOSSIPS_REFUSED) || has_kept));
+}
+
 /* Until when no permit is given, because the execution client has lost its head. */
 static uint64_t client_head_ns(const struct facts *f)
 {
@@ -51,7 +61,7 @@ static bool is_far_behind(const struct situation *s)
 {
     const struct facts *f = s->facts;
     /* op-node's head is reported late. */
-    uint64_t next = limit_longer(f->node.health.unsafe_head.number + 1, s->doing.next_number);
+    uint64_t next = limit_longer(op_node_reach(&f->node) + 1, s->doing.next_number);
     return facts_head(f) != NULL && facts_head(f)->number >= next + EXPORT_BLOCKS_MAX && facts_can_catch_up(f);
 }
 
@@ -253,6 +263,7 @@ struct decide_input decide_gather_input(const struct situation *s)
     if (in.standing != STANDING_LEADER)
         return in;
     in.way = find_way(s);
+    in.must_stop = must_stop(s);
     in.permit = find_permit(s);
     in.start = find_start_wait(s);
     in.block = find_block_wait(s);

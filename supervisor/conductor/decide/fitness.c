@@ -34,7 +34,8 @@ bool fitness_is_out(const struct situation *s)
 {
     const struct op_node *n = &s->facts->node;
     return is_ruled_out(s) || n->sequencer == SEQUENCER_DOWN ||
-           (has_verdict(s->facts) && (!op_node_answers(n) || op_node_fails(n, HEALTH_EL_GONE)));
+           (has_verdict(s->facts) &&
+            (!op_node_answers(n) || op_node_fails(n, HEALTH_EL_GONE) || op_node_fails(n, HEALTH_WEDGED)));
 }
 
 enum ability fitness_looks(const struct situation *s)
@@ -46,14 +47,14 @@ enum ability fitness_looks(const struct situation *s)
         return ABILITY_NONE;
     if (!has_verdict(f) || !rpcd_health_serves(&f->rpcd, f->now_ns))
         return ABILITY_MAYBE;
-    if (n->health.el_syncing == NODE_YES)
+    if (n->health.el_syncing == NODE_YES && !op_node_needs_blocks(n))
         return ABILITY_NONE;
     /* Only a leader's sequencer soon notices that its blocks must go. */
     bool is_doomed = placement == PLACED_DOOMED && !cluster_is_led_here(&f->cluster);
     /* No transfer could wait for it. A leader's disk shows in its blocks. */
     bool disk_hangs = own_disk_ms(f) > LIMIT_TRANSFER_MS && !cluster_is_led_here(&f->cluster);
     if (resets(f) || is_doomed || disk_hangs || course_of(f).reason != READY_OK || op_node_fails(n, HEALTH_EL_LOST) ||
-        (!facts_is_near(f) && placement != PLACED_LEFT))
+        (op_node_needs_blocks(n) && facts_head(f) != NULL) || (!facts_is_near(f) && placement != PLACED_LEFT))
         return ABILITY_MAYBE;
     return ABILITY_FULL;
 }

@@ -8,6 +8,7 @@ void facts_init(struct facts *f, const struct options *opts, uint64_t now_ns)
     f->cluster.self_id = opts->server_id;
     f->node.is_managed = opts->node_argv != NULL;
     f->node.sequencer = f->node.is_managed || opts->raft_witness ? SEQUENCER_DOWN : SEQUENCER_UNKNOWN;
+    f->node.health.client.kind = opts->node_kind;
     f->node.was_idle = f->node.is_managed; /* a managed op-node starts with its sequencer stopped */
 }
 
@@ -106,7 +107,8 @@ bool facts_is_ahead(const struct facts *f)
 
 static uint64_t count_lacking(const struct facts *f)
 {
-    return facts_head(f) != NULL && !facts_is_ahead(f) ? facts_head(f)->number - f->node.health.unsafe_head.number : 0;
+    return facts_head(f) != NULL ? facts_head(f)->number - limit_shorter(op_node_reach(&f->node), facts_head(f)->number)
+                                 : 0;
 }
 
 bool facts_is_near(const struct facts *f)

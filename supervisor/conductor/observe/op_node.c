@@ -104,7 +104,10 @@ struct op_node_news op_node_take_health(struct op_node *n, const struct msg_heal
     if (h->unsafe_head.number > n->health.unsafe_head.number)
         n->moved_ns = now_ns;
     const struct chain_facts known = n->health.facts;
+    const uint32_t kind = n->health.client.kind;
     n->health = *h;
+    if (h->client.kind == CLIENT_AUTO)
+        n->health.client.kind = kind;
     if (h->is_identified == 0) { /* until healthd has asked again */
         n->health.facts.chain = known.chain;
         n->health.facts.node_id = known.node_id;

@@ -2,6 +2,7 @@
 #ifndef OC_SUPERVISOR_CONDUCTOR_OBSERVE_OP_NODE_H
 #define OC_SUPERVISOR_CONDUCTOR_OBSERVE_OP_NODE_H
 
+#include "shared/proto/client_kinds.h"
 #include "shared/proto/message_bodies.h"
 #include "supervisor/conductor/observe/block_time.h"
 
@@ -76,6 +77,23 @@ void op_node_learn(struct op_node *n, enum sequencer_news news);
 static inline bool op_node_answers(const struct op_node *n)
 {
     return !n->is_checked || n->health.node_reachable != 0;
+}
+
+static inline bool op_node_has(const struct op_node *n, enum client_habit habit)
+{
+    return client_has(n->health.client.kind, habit);
+}
+
+/* Whether it has no head, or one that its execution client lacks, and blocks would help. */
+static inline bool op_node_needs_blocks(const struct op_node *n)
+{
+    return n->health.client.needs_from != 0;
+}
+
+/* The number of the newest block that op-node could build on. */
+static inline uint64_t op_node_reach(const struct op_node *n)
+{
+    return op_node_needs_blocks(n) ? n->health.client.needs_from - 1 : n->health.unsafe_head.number;
 }
 
 static inline bool op_node_fails(const struct op_node *n, enum health_reason check)

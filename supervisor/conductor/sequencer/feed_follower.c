@@ -1,7 +1,9 @@
 /* Gives a follower's op-node the blocks that gossip does not bring, so that its node can lead at any time.
  *
  * op-node gets only blocks that the leader has acknowledged, as it would by gossip. A block that is merely committed
- * may still be replaced, and op-node would not leave it again. */
+ * may still be replaced, and op-node would not leave it again.
+ *
+ * A leader's op-node that cannot leave doomed blocks by itself gets the last good one in the same way. */
 #include "supervisor/conductor/sequencer/sequencer_internal.h"
 
 #include "shared/base/log.h"
@@ -13,8 +15,8 @@ static bool can_take_blocks(const struct sequencer *q)
     const struct msg_health *h = &f->node.health;
     bool has_head = !block_id_equal(&h->unsafe_head, &(struct block_id){0}); /* it may be the genesis block */
     return f->node.sequencer == SEQUENCER_IDLE && q->step == WORK_NONE && f->node.is_checked &&
-           op_node_answers(&f->node) && facts_ownership(f).reason == READY_OK && facts_may_command(f) && has_head &&
-           h->el_syncing != NODE_YES && facts_can_catch_up(f);
+           op_node_answers(&f->node) && facts_ownership(f).reason == READY_OK && facts_may_command(f) &&
+           (op_node_needs_blocks(&f->node) || (has_head && h->el_syncing != NODE_YES)) && facts_can_catch_up(f);
 }
 
 /* The newest block that op-node may get now; all zero: none. */
@@ -23,9 +25,12 @@ static struct block_id find_newest(const struct sequencer *q)
     const struct facts *f = q->facts;
     const struct page_server *leader = cluster_find_member(&f->cluster, f->cluster.last.leader_id);
     bool is_left_alone = facts_is_left_alone(f) || f->orders.is_shutting_down;
-    if (is_left_alone || !cluster_is_led_elsewhere(&f->cluster) || leader == NULL ||
-        leader->record_age_ms > RECORD_MAX_AGE_MS || !can_take_blocks(q) || !course_gives_blocks(course_of(f).way) ||
-        leader->record.reason == READY_COMPARING)
+    if (is_left_alone || !can_take_blocks(q))
+        return (struct block_id){0};
+    if (sequencer_leads(q) && course_of(f).may_go_back)
+        return f->cluster.view.last_good;
+    if (!cluster_is_led_elsewhere(&f->cluster) || leader == NULL || leader->record_age_ms > RECORD_MAX_AGE_MS ||
+        !course_gives_blocks(course_of(f).way) || leader->record.reason == READY_COMPARING)
         return (struct block_id){0};
     return leader->record.acknowledged;
 }
@@ -34,6 +39,8 @@ static bool has_gossip_failed(const struct sequencer *q)
 {
     const struct facts *f = q->facts;
     const struct feed *feed = &q->feed;
+    if (bring_is_needed(q)) /* gossip cannot mend that */
+        return true;
     if (feed->try_gossip_ns == 0) /* op-node's known head may be a second old, so only a later check counts */
         return f->node.health.checked_mono_ns >= feed->awaited_ns + LIMIT_GOSSIP_MS * MS_NS;
     return f->now_ns < feed->try_gossip_ns || f->now_ns >= feed->awaited_ns + LIMIT_GOSSIP_MS * MS_NS;
@@ -46,16 +53,17 @@ void feed_on_time(struct sequencer *q)
     const struct block_id *has = &f->node.health.unsafe_head, newest = find_newest(q);
     if (!block_id_equal(&feed->posted_above, has)) /* op-node has moved on */
         feed->posted_above = (struct block_id){0};
-    if (feed->awaited.number != 0 && has->number >= feed->awaited.number)
+    bool has_awaited = !bring_is_needed(q) && has->number >= feed->awaited.number;
+    if (feed->awaited.number != 0 && has_awaited)
         feed->failures = 0;
-    if (has->number >= feed->awaited.number || newest.number < feed->awaited.number) {
+    if (has_awaited || bring_is_needed(q) || newest.number < feed->awaited.number) {
         feed->awaited = newest;
         feed->awaited_ns = f->now_ns;
     }
-    if (has->number >= feed->awaited.number || f->cluster.view.head.number < feed->awaited.number ||
-        f->now_ns < feed->not_before_ns || !has_gossip_failed(q))
+    if (feed->awaited.number == 0 || (!bring_is_needed(q) && has->number >= feed->awaited.number) ||
+        f->cluster.view.head.number < feed->awaited.number || f->now_ns < feed->not_before_ns || !has_gossip_failed(q))
         return;
-    const struct msg_export body = {.above_number = has->number,
+    const struct msg_export body = {.above_number = bring_above(q, feed->awaited.number, feed->failures),
                                     .up_to = feed->awaited,
                                     .deadline_mono_ns = sequencer_after(q, PACE_ANSWER_MS),
                                     .is_local = 1};
@@ -69,12 +77,10 @@ bool feed_on_export_result(struct sequencer *q, const struct chan_msg *msg)
     const struct facts *f = q->facts;
     struct feed *feed = &q->feed;
     const struct msg_export_result *res = msg->body;
-    const struct msg_node_cmd cmd = {.verb = NODE_CMD_FOLLOW,
-                                     .head_valid = res->head_valid,
-                                     .head = res->head,
-                                     .deadline_mono_ns = sequencer_after(q, LIMIT_FOLLOW_MS),
-                                     .record_count = res->record_count,
-                                     .left_count = f->node.health.left_count};
+    struct msg_node_cmd cmd = bring_command(q, NODE_CMD_FOLLOW, LIMIT_FOLLOW_MS);
+    cmd.head_valid = res->head_valid;
+    cmd.head = res->head;
+    cmd.record_count = res->record_count;
     if (feed->request_id == 0 || msg->request_id != feed->request_id)
         return false;
     if (res->rc != 0 || msg->fd < 0 || find_newest(q).number < res->head.number) {
@@ -96,7 +102,7 @@ void feed_on_result(struct sequencer *q, const struct msg_node_result *res)
 {
     struct feed *feed = &q->feed;
     bool has_moved = res->head.number > feed->posted_from; /* a client may need longer for many blocks */
-    if (has_moved && res->rc != NODE_BAD_HASH)
+    if (has_moved && res->rc != NODE_BAD_HASH && !bring_is_needed(q))
         feed->failures = 0;
     if (res->rc != NODE_TIMEOUT) /* it took them, or did not even look at them */
         feed->posted_above = (struct block_id){0};
@@ -104,7 +110,8 @@ void feed_on_result(struct sequencer *q, const struct msg_node_result *res)
         feed->not_before_ns = sequencer_after(q, limit_backoff_ms(++feed->failures, LIMIT_RETRY_MS, LIMIT_FOLLOW_MS));
         return;
     }
-    feed->not_before_ns = 0;
+    /* Until healthd and consensus have looked again, the need seems to remain. */
+    feed->not_before_ns = bring_is_needed(q) ? sequencer_after(q, PACE_REPORT_MS) : 0;
     if (res->posted_count == 0 || res->rc == NODE_AHEAD) {
         feed->try_gossip_ns = 0;
     } else if (q->facts->now_ns >= feed->try_gossip_ns) {

@@ -13,8 +13,8 @@ void leave_on_time(struct sequencer *q)
 {
     const struct facts *f = q->facts;
     const struct msg_health *h = &f->node.health;
-    const struct msg_node_cmd cmd = {
-        .verb = NODE_CMD_RESET, .head = h->unsafe_origin, .deadline_mono_ns = sequencer_after(q, LIMIT_START_MS)};
+    struct msg_node_cmd cmd = bring_command(q, NODE_CMD_RESET, LIMIT_START_MS);
+    cmd.head = h->unsafe_origin;
     if (!course_of(f).must_reset) {
         q->reset_from_l1 = q->resets = 0;
         return;

@@ -46,6 +46,14 @@ void work_report(struct sequencer *q, enum outcome_kind kind, const struct msg_n
 void work_log_begin(const struct sequencer *q, const char *what);
 void work_log_failure(const struct sequencer *q, const char *what, const char *err);
 
+/* ---- bring_blocks.c ---- */
+/* Whether op-node's head, whatever its number, is not one to build on. */
+bool bring_is_needed(const struct sequencer *q);
+/* For msg_export.above_number, if op-node is to reach `target`. failures: of earlier tries. */
+uint64_t bring_above(const struct sequencer *q, uint64_t target, unsigned failures);
+/* A command to healthd, with all that it must know about the client. */
+struct msg_node_cmd bring_command(const struct sequencer *q, enum node_verb verb, uint64_t timeout_ms);
+
 /* ---- start_sequencer.c ---- */
 void start_request_export(struct sequencer *q);
 void start_request_own_head(struct sequencer *q);

@@ -16,6 +16,8 @@ void start_request_export(struct sequencer *q)
     /* If op-node has another block at the height of the head, it needs the payload of the head, too. */
     if (f->node.is_checked && f->node.health.node_reachable)
         body.above_number = is_forked && node->number > 0 ? node->number - 1 : node->number;
+    if (head != NULL && bring_is_needed(q))
+        body.above_number = bring_above(q, head->number, q->start.failures);
     /* op-node needs the blocks that it left, even if its last known head is above them. */
     if (q->permit.state == PERMIT_GIVING_BACK && q->permit.left_number <= body.above_number)
         body.above_number = q->permit.left_number > 0 ? q->permit.left_number - 1 : 0;
@@ -27,10 +29,9 @@ void start_request_export(struct sequencer *q)
 void start_request_own_head(struct sequencer *q)
 {
     const struct facts *f = q->facts;
-    const struct msg_node_cmd cmd = {.verb = NODE_CMD_RESTART,
-                                     .head_valid = 1,
-                                     .head = f->node.health.unsafe_head,
-                                     .deadline_mono_ns = sequencer_after(q, LIMIT_START_MS)};
+    struct msg_node_cmd cmd = bring_command(q, NODE_CMD_RESTART, LIMIT_START_MS);
+    cmd.head_valid = 1;
+    cmd.head = f->node.health.unsafe_head;
     q->work.l1_head = f->node.health.facts.node_l1.head;
     LOG_INFO("starting the sequencer where op-node stands, so that it looks at L1. Its blocks are refused there",
              LOG_U("number", cmd.head.number), LOG_U("consensus", f->cluster.last.head.number));
@@ -52,20 +53,18 @@ void start_on_export_result(struct sequencer *q, const struct chan_msg *msg)
     const struct msg_export_result *res = msg->body;
     uint64_t payloads = limit_shorter(res->record_count, WINDOW_PAYLOADS_MAX);
     int rc = res->rc == 0 && res->term != f->cluster.last.term ? OC_ESTALE : res->rc;
-    const struct work_result r = {
+    enum node_verb verb = q->work.is_adoption ? NODE_CMD_ADOPT : NODE_CMD_TAKEOVER;
+    struct work_result r = {
         .rc = rc,
         .text = err_text(rc),
         .is_excused = rc == OC_ENOTLEADER || rc == OC_ETRANSFER || rc == OC_ESTALE,
-        .start = {.verb = res->is_partial != 0  ? NODE_CMD_FOLLOW
-                          : q->work.is_adoption ? NODE_CMD_ADOPT
-                                                : NODE_CMD_TAKEOVER,
-                  .head_valid = res->head_valid,
-                  .head = res->head,
-                  .deadline_mono_ns = sequencer_after(q, LIMIT_START_MS + payloads * LIMIT_POST_MS),
-                  .record_count = msg->fd >= 0 ? res->record_count : 0,
-                  .left_count = f->node.health.left_count},
+        .start =
+            bring_command(q, res->is_partial != 0 ? NODE_CMD_FOLLOW : verb, LIMIT_START_MS + payloads * LIMIT_POST_MS),
         .start_fd = msg->fd,
     };
+    r.start.head_valid = res->head_valid;
+    r.start.head = res->head;
+    r.start.record_count = msg->fd >= 0 ? res->record_count : 0;
     if (!work_is_waiting(q, WORK_EXPORT, msg->request_id))
         return;
     q->work.is_partial = res->is_partial != 0;

@@ -75,7 +75,7 @@ static uint64_t stop_timeout_ms(const struct sequencer *q)
 void handover_request_stop(struct sequencer *q)
 {
     const struct facts *f = q->facts;
-    const struct msg_node_cmd cmd = {.verb = NODE_CMD_STOP, .deadline_mono_ns = sequencer_after(q, stop_timeout_ms(q))};
+    const struct msg_node_cmd cmd = bring_command(q, NODE_CMD_STOP, stop_timeout_ms(q));
     /* If op-node does not answer, its sequencer is stopped later, when it answers again. While the conductor is paused,
      * the operator controls the sequencer. */
     bool must_stop = f->node.sequencer >= SEQUENCER_MAY_RUN && op_node_answers(&f->node) && facts_may_command(f) &&

@@ -30,9 +30,9 @@ static void only_the_very_head_is_good_enough(void **state)
     };
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        const struct node_status status = {.unsafe_head = rows[i].own};
+        const struct msg_node_cmd cmd = {.verb = NODE_CMD_FOLLOW, .head_valid = 1, .head = head};
         struct catch_up_step step;
-        catch_up_decide(&status, &head, NULL, &step);
+        catch_up_decide(&(struct catch_up_case){.cmd = &cmd, .own = rows[i].own}, &step);
         if (step.act != rows[i].act || (step.act == CATCH_UP_FAIL && step.rc != rows[i].rc))
             fail_msg("%s: act %d, code %d (%s)", rows[i].what, (int)step.act, (int)step.rc, step.text);
     }
@@ -40,10 +40,10 @@ static void only_the_very_head_is_good_enough(void **state)
 
 static void without_a_consensus_head_its_own_will_do(void **state)
 {
-    const struct node_status status = {.unsafe_head = block(7, 1)};
+    const struct msg_node_cmd cmd = {.verb = NODE_CMD_FOLLOW};
     struct catch_up_step step;
     (void)state;
-    catch_up_decide(&status, NULL, NULL, &step);
+    catch_up_decide(&(struct catch_up_case){.cmd = &cmd, .own = block(7, 1)}, &step);
     assert_int_equal(step.act, CATCH_UP_ADOPTED);
 }
 

@@ -30,7 +30,10 @@ int bench_open(void **state)
     b->node = fake_node_new(100);
     fake_node_url(b->node, b->url, sizeof b->url);
     b->http = http_new();
-    b->commands = commands_new(b->http, b->url, &events);
+    memcpy(b->config.node_rpc, b->url, sizeof b->url);
+    memcpy(b->config.execution_rpc, b->url, sizeof b->url);
+    b->kind = CLIENT_OP_NODE;
+    b->commands = commands_new(b->http, &b->config, &events);
     assert_non_null(b->commands);
     *state = b;
     return 0;
@@ -64,7 +67,8 @@ void run_until(struct bench *b, size_t results)
 void submit(struct bench *b, uint64_t id, enum node_verb verb, const struct block_id *head, int fd, uint64_t records,
             uint64_t timeout_ms)
 {
-    struct msg_node_cmd cmd = {.verb = verb, .record_count = records, .left_count = b->left_count};
+    struct msg_node_cmd cmd = {
+        .verb = verb, .record_count = records, .left_count = b->left_count, .client_kind = b->kind};
     uint64_t now_ns = clock_mono_ns();
     cmd.deadline_mono_ns = now_ns + timeout_ms * MS_NS;
     if (head != NULL) {

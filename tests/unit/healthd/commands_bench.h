@@ -14,6 +14,8 @@ struct outcome {
 
 struct bench {
     struct fake_node *node;
+    struct config_healthd config;
+    enum client_kind kind;
     struct http *http;
     struct commands *commands;
     char url[64];

@@ -1,0 +1,11 @@
+/* Tells the caller that its commit has failed. Some clients gossip the block as soon as they hear that. If op-node is
+ * one of them and managed, the supervisor kills it first. */
+#ifndef OC_RPCD_METHODS_REFUSE_COMMIT_H
+#define OC_RPCD_METHODS_REFUSE_COMMIT_H
+
+#include "rpcd/rpc/calls.h"
+
+/* Answers the call, now or later. */
+void refuse_commit(struct rpc_call *call, int rc, const char *text);
+
+#endif

@@ -1,0 +1,28 @@
+#include "supervisor/conductor/decide/remedy.h"
+
+struct remedy remedy_for_trouble(const struct facts *f)
+{
+    const struct op_node *n = &f->node;
+    if (!n->is_managed || n->sequencer == SEQUENCER_DOWN || n->health.node_incarnation != n->incarnation ||
+        facts_is_left_alone(f) || f->orders.is_shutting_down)
+        return (struct remedy){0};
+    switch (n->health.client.trouble) {
+    case TROUBLE_WEDGED:
+        return (struct remedy){.why = "it holds on to a refused block"};
+    case TROUBLE_UNAWARE:
+        return (struct remedy){"only a new process sees the large block that its execution client has got",
+                               f->opts->node_needs_block};
+    case TROUBLE_NO_HEAD:
+        if (f->opts->node_needs_block && cluster_is_led_here(&f->cluster))
+            return (struct remedy){"it waits for a block to get its head, and there is none to give", true};
+        return (struct remedy){0};
+    default:
+        return (struct remedy){0};
+    }
+}
+
+/* After an override, an operator wants blocks although no commit can succeed. */
+bool remedy_ends_refused(const struct facts *f)
+{
+    return f->node.is_managed && op_node_has(&f->node, HABIT_GOSSIPS_REFUSED) && !f->orders.overridden;
+}

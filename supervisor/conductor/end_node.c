@@ -1,0 +1,45 @@
+/* Kills the managed op-node when decide/remedy.h says so. */
+#include "supervisor/conductor/conductor_internal.h"
+
+#include "shared/base/err.h"
+#include "shared/base/log.h"
+#include "supervisor/conductor/decide/remedy.h"
+
+static void kill_node(struct conductor *c, const struct remedy *remedy)
+{
+    LOG_WARN("Killing op-node, so that it starts anew", LOG_S("reason", remedy->why));
+    c->io.node_kill(c->io.ctx, remedy->why, remedy->finds_own_head);
+    news_learn(c, NEWS_NODE_DOWN); /* the real exit is reported later */
+}
+
+void end_node_on_time(struct conductor *c)
+{
+    const struct remedy remedy = remedy_for_trouble(&c->facts);
+    if (remedy.why != NULL)
+        kill_node(c, &remedy);
+}
+
+static void reply(struct conductor *c, uint64_t request_id, int rc)
+{
+    (void)conductor_send(c, ROLE_RPCD, MSG_ADMIN_RESULT, request_id, &(struct msg_admin_result){.rc = rc}, -1);
+}
+
+void end_node_on_refusal(struct conductor *c, uint64_t request_id)
+{
+    static const struct remedy remedy = {.why = "a commit has failed, and it would gossip that block"};
+    struct endings *e = &c->endings;
+    if (!e->has_process || !remedy_ends_refused(&c->facts) || e->count == ENDINGS_MAX) {
+        reply(c, request_id, e->count == ENDINGS_MAX ? OC_EFULL : 0);
+        return;
+    }
+    e->ids[e->count++] = request_id;
+    if (e->count == 1)
+        kill_node(c, &remedy);
+}
+
+void end_node_on_process(struct conductor *c, bool is_up)
+{
+    for (unsigned i = 0; i < c->endings.count; i++)
+        reply(c, c->endings.ids[i], 0);
+    c->endings = (struct endings){.has_process = is_up};
+}

@@ -1,0 +1,35 @@
+/* Which blocks op-node needs. A leader's start and a follower's feed ask the same. */
+#include "supervisor/conductor/sequencer/sequencer_internal.h"
+
+#include "supervisor/conductor/decide/course.h"
+
+/* Nothing shows where a branch began. So after each failure, twice as many older blocks come along. */
+#define OLDER_DOUBLINGS_MAX 5
+
+bool bring_is_needed(const struct sequencer *q)
+{
+    return op_node_needs_blocks(&q->facts->node) || course_of(q->facts).may_go_back;
+}
+
+uint64_t bring_above(const struct sequencer *q, uint64_t target, unsigned failures)
+{
+    const struct facts *f = q->facts;
+    const uint64_t reach = op_node_reach(&f->node), head = f->cluster.view.head.number;
+    if (!bring_is_needed(q) || target == 0)
+        return reach;
+    uint64_t above = limit_shorter(reach, target - 1), oldest = head - limit_shorter(f->cluster.view.kept_count, head);
+    if (op_node_has(&f->node, HABIT_TAKES_ANY) && above > oldest)
+        above -= limit_shorter(UINT64_C(1) << limit_shorter(failures, OLDER_DOUBLINGS_MAX), above - oldest);
+    return above;
+}
+
+struct msg_node_cmd bring_command(const struct sequencer *q, enum node_verb verb, uint64_t timeout_ms)
+{
+    const struct facts *f = q->facts;
+    return (struct msg_node_cmd){.verb = verb,
+                                 .deadline_mono_ns = sequencer_after(q, timeout_ms),
+                                 .left_count = f->node.health.left_count,
+                                 .client_kind = f->node.health.client.kind,
+                                 .needs_blocks = op_node_needs_blocks(&f->node),
+                                 .may_go_back = course_of(f).may_go_back};
+}
