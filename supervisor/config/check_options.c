@@ -149,6 +149,15 @@ static int check_url(const struct check *c, const char *flag, const char *what, 
     return 0;
 }
 
+/* For JSON-RPC, which also works over WebSocket and IPC. */
+static int check_endpoint(const struct check *c, const char *flag, const char *what, char *url, bool required)
+{
+    if (*url == '\0' || strncmp(url, "http://", 7) == 0 || strncmp(url, "https://", 8) == 0)
+        return check_url(c, flag, what, url, required);
+    const char *problem = options_check_endpoint(url);
+    return problem != NULL ? FAIL_CONFIG(c, "%s: \"%.200s\" of --%s %s", what, url, flag, problem) : 0;
+}
+
 static int check_identity(const struct check *c)
 {
     const char *id = c->opts->server_id;
@@ -219,6 +228,10 @@ static int check_boost(const struct check *c)
     if (o->boost_enabled && o->boost_next_enabled)
         return FAIL_CONFIG(c, "only one of rollup-boost or rollup-boost next healthchecks can be enabled: drop "
                               "--rollup-boost.enabled or --rollup-boost.next-enabled");
+    if (o->boost_enabled && url_is_ipc(o->execution_rpc))
+        return FAIL_CONFIG(c, "--rollup-boost.enabled asks /healthz at --execution.rpc, which an IPC socket does not "
+                              "have: give rollup-boost's http:// URL there, or use --rollup-boost.next-enabled and "
+                              "--rollup-boost.next-healthcheck-url");
     if (o->boost_next_enabled)
         return check_url(c, "rollup-boost.next-healthcheck-url", "missing rollup-boost next healthcheck URL",
                          o->boost_next_url, true);
@@ -244,8 +257,8 @@ static int check_health(const struct check *c)
                               "--healthcheck.execution-p2p-min-peer-count to at least 1");
     if (*o->el_p2p_rpc == '\0')
         memcpy(o->el_p2p_rpc, o->execution_rpc, sizeof o->el_p2p_rpc);
-    if (check_url(c, "healthcheck.execution-p2p-rpc-url", "invalid health check config: missing el p2p rpc",
-                  o->el_p2p_rpc, o->el_p2p_enabled) != 0)
+    if (check_endpoint(c, "healthcheck.execution-p2p-rpc-url", "invalid health check config: missing el p2p rpc",
+                       o->el_p2p_rpc, o->el_p2p_enabled) != 0)
         return OC_ESYNTAX;
     if ((o->boost_tolerance_limit == 0) != (o->boost_tolerance_interval_ms == 0))
         return FAIL_CONFIG(c, "invalid health check config: only one of RollupBoostPartialHealthinessToleranceLimit or "
@@ -438,9 +451,9 @@ int options_check(struct options *opts, const struct given *given, char *err, si
     if (check_required(&c) != 0 || check_files(&c) != 0 || options_read_members(opts, given, err, err_size) != 0 ||
         check_host(&c, "consensus.addr", "missing consensus address", opts->consensus_host) != 0 ||
         check_advertised(&c) != 0 || check_tls(&c) != 0 || check_identity(&c) != 0 ||
-        check_url(&c, "node.rpc", "missing node RPC", opts->node_rpc, node) != 0 ||
-        check_url(&c, "execution.rpc", "missing geth RPC", opts->execution_rpc, node) != 0 ||
-        check_url(&c, "supervisor.rpc", "invalid supervisor RPC", opts->supervisor_rpc, false) != 0 ||
+        check_endpoint(&c, "node.rpc", "missing node RPC", opts->node_rpc, node) != 0 ||
+        check_endpoint(&c, "execution.rpc", "missing geth RPC", opts->execution_rpc, node) != 0 ||
+        check_endpoint(&c, "supervisor.rpc", "invalid supervisor RPC", opts->supervisor_rpc, false) != 0 ||
         check_engine(&c) != 0 || check_boost(&c) != 0 || check_health(&c) != 0 || check_raft(&c) != 0 ||
         check_rpc(&c) != 0 || check_relay(&c) != 0 || check_command(&c) != 0 ||
         options_read_l1(opts, given, err, err_size) != 0)

@@ -12,6 +12,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define OVERRIDE_PREFIX "override."
+
 void options_warn(struct options *opts, const char *env_var, const char *format, ...)
 {
     va_list args;
@@ -71,6 +73,9 @@ static int line_take_flag(struct line *line, int rest, char *const argv[])
         return 1;
     }
     index = flag_find(name, len);
+    /* Each fork brings new ones, of types that we cannot know. No other argument may follow a boolean. */
+    if (index < 0 && len > strlen(OVERRIDE_PREFIX) && strncmp(name, OVERRIDE_PREFIX, strlen(OVERRIDE_PREFIX)) == 0)
+        return value == NULL && rest > 1 && argv[1][0] != '-' ? 2 : 1;
     if (index < 0) {
         snprintf(line->err, sizeof line->err, "flag provided but not defined: -%.*s", (int)(len < 200 ? len : 200),
                  name);

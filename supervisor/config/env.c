@@ -33,6 +33,8 @@ bool env_is_unknown(const char *entry)
     char name[ENV_NAME_SIZE];
     if (strncmp(entry, ENV_PREFIX, sizeof ENV_PREFIX - 1) != 0)
         return false;
+    if (strncmp(entry, ENV_PREFIX "_OVERRIDE_", strlen(ENV_PREFIX "_OVERRIDE_")) == 0) /* any --override.* is a flag */
+        return false;
     for (unsigned i = 0; i < flag_count; i++) {
         env_name_from_flag(flag_table[i].name, name);
         if (strlen(name) == len && memcmp(name, entry, len) == 0)

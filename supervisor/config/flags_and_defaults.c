@@ -73,9 +73,9 @@ const struct flag flag_table[] = {
      FIELD(max_level)},
     /* ---- the node ---- */
     {"node.rpc", FLAG_STRING, GROUP_NODE, NEED_UNLESS_WITNESS, "URL", "",
-     "URL of op-node's RPC, which must include the admin API.", FIELD(node_rpc)},
+     "URL (http, ws) or IPC path of op-node's RPC, which must include the admin API.", FIELD(node_rpc)},
     {"execution.rpc", FLAG_STRING, GROUP_NODE, NEED_UNLESS_WITNESS, "URL", "",
-     "URL of the execution client's RPC.", FIELD(execution_rpc)},
+     "URL (http, ws) or IPC path of the execution client's RPC.", FIELD(execution_rpc)},
     {"node.kind", FLAG_CLIENT, GROUP_NODE, NEED_NO, "KIND", "auto",
      "Which client answers at node.rpc: " CLIENT_KINDS_TEXT ".", FIELD(node_kind)},
     {"engine.rpc", FLAG_STRING, GROUP_NODE, NEED_NO, "URL", "",

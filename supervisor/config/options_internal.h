@@ -31,6 +31,10 @@ int options_read_members(struct options *opts, const struct given *given, char *
 /* Reads --rpc.allowed-origins. Returns like options_check. */
 int options_read_origins(struct options *opts, const struct given *given, char *err, size_t err_size);
 
+/* Checks an endpoint that is not http:// or https://, and makes a relative path absolute. Returns what is wrong with
+ * it, or NULL. */
+const char *options_check_endpoint(char endpoint[CONFIG_URL_SIZE]);
+
 /* Reads --l1.rpc, or takes the L1 URL from node_argv and the environment. Returns like options_check. */
 int options_read_l1(struct options *opts, const struct given *given, char *err, size_t err_size);
 

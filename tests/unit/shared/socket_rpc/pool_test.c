@@ -16,6 +16,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/un.h>
 #include <unistd.h>
 
@@ -372,6 +373,20 @@ static void only_on_websocket(void **state)
     expect_end(fd);
 }
 
+static void a_socket_of_another_user(void **state)
+{
+    struct outcome o;
+    const uid_t own = geteuid();
+    (void)state;
+    assert_int_equal(chmod(url, 0), 0);
+    assert_int_equal(seteuid(own == 0 ? 65534 : own), 0);
+    ask(&o, REQUEST, PATIENCE_MS);
+    STEP_UNTIL(o.is_done);
+    assert_int_equal(seteuid(own), 0);
+    assert_int_equal(o.rc, -EIO); /* the server is not gone */
+    assert_non_null(strstr(o.text, "may not connect to /tmp/"));
+}
+
 #define OVER_WEBSOCKET(test)                                                                                           \
     {                                                                                                                  \
 #test " (WebSocket)", test, set_up, tear_down, url                                                             \
@@ -392,6 +407,7 @@ int main(void)
         OVER_BOTH(further_calls_wait_for_a_connection),
         OVER_BOTH(garbage),
         OVER_WEBSOCKET(only_on_websocket),
+        cmocka_unit_test_setup_teardown(a_socket_of_another_user, set_up, tear_down),
     };
     (void)signal(SIGPIPE, SIG_IGN);
     return cmocka_run_group_tests(tests, NULL, NULL);

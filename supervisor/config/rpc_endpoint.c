@@ -1,0 +1,45 @@
+/* Checks the address of a JSON-RPC server. It takes what geth's rpc.Dial takes: HTTP, WebSocket or a Unix socket. */
+#include "supervisor/config/options_internal.h"
+
+#include "shared/base/url.h"
+
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+/* geth takes any text without a scheme for a path. But "op-node" or "localhost:8545" is rather a mistake. */
+static bool is_path(const char *text)
+{
+    const size_t len = strlen(text);
+    if (url_is_ipc(text))
+        return true;
+    return strchr(text, ':') == NULL && (text[0] == '.' || (len > 4 && strcmp(text + len - 4, ".ipc") == 0));
+}
+
+/* Workers do not run in our directory. */
+static const char *make_absolute(char path[CONFIG_URL_SIZE])
+{
+    char directory[PATH_MAX] = "";
+    struct sockaddr_un address;
+    if (!url_is_ipc(path) && getcwd(directory, sizeof directory) == NULL)
+        return "is relative to a directory that is gone; give the whole path";
+    const int len = snprintf(address.sun_path, sizeof address.sun_path, "%s%s%s", directory,
+                             strlen(directory) > 1 ? "/" : "", path);
+    if (len < 0 || (size_t)len >= sizeof address.sun_path)
+        return "is too long for a Unix socket, whose whole path has at most 107 bytes";
+    memcpy(path, address.sun_path, (size_t)len + 1);
+    return NULL;
+}
+
+const char *options_check_endpoint(char endpoint[CONFIG_URL_SIZE])
+{
+    if (is_path(endpoint))
+        return make_absolute(endpoint);
+    if (!url_has_websocket_scheme(endpoint))
+        return "must start with http:// or https://, ws:// or wss://, or be the path of an IPC socket";
+    if (!url_is_websocket(endpoint))
+        return "has no valid host and port, or contains a blank (in a password, write %40 for @ and %2F for /)";
+    return NULL;
+}

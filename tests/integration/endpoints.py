@@ -1,0 +1,125 @@
+"""Clients behind WebSocket, IPC and TLS, reached from inside the sandbox."""
+import contextlib
+import json
+import os
+import shutil
+import socket
+import ssl
+import subprocess
+import sys
+import tempfile
+import threading
+import types
+import urllib.request
+
+from support import cl, run_cases, show_logs
+import certificates
+import web_socket as ws
+
+
+class Front:
+    """Serves one kind of URL, and passes the calls on to a port that speaks HTTP."""
+
+    def __init__(self, scheme, port, directory, authority):
+        self.port, self.scheme, self.tls, self.methods = port, scheme, None, set()
+        if scheme == "ipc":
+            self.url = str(directory / f"{port}.ipc")
+            self.listener = socket.create_server(self.url, family=socket.AF_UNIX)
+            os.chmod(self.url, 0o666)
+        else:
+            self.listener = socket.create_server(("127.0.0.1", 0))
+            self.url = f"{scheme}://localhost:{self.listener.getsockname()[1]}"
+        if scheme in ("https", "wss"):
+            self.tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+            self.tls.load_cert_chain(*authority.issue("localhost"))
+        threading.Thread(target=self.accept, daemon=True).start()
+
+    def accept(self):
+        while True:
+            threading.Thread(target=self.serve, args=(self.listener.accept()[0],), daemon=True).start()
+
+    def ask(self, body):
+        self.methods.add(json.loads(body)["method"])
+        request = urllib.request.Request(f"http://127.0.0.1:{self.port}", body, {"Content-Type": "application/json"})
+        with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=10) as answer:
+            return answer.read()
+
+    def serve(self, sock):
+        with contextlib.suppress(OSError), self.tls.wrap_socket(sock, server_side=True) if self.tls else sock as sock:
+            if self.scheme == "ipc":
+                for line in sock.makefile("rb"):
+                    sock.sendall(self.ask(line))
+                return
+            c = ws.Connection(sock)
+            while self.scheme == "https":
+                answer = self.ask(c.read(int(c.read_head().split("Content-Length: ")[1].split()[0])))
+                sock.sendall(b"HTTP/1.1 200 OK\r\nContent-Length: %d\r\n\r\n" % len(answer) + answer)
+            c.answer_handshake()
+            while True:
+                c.send(self.ask(c.receive()[1]))
+
+
+@contextlib.contextmanager
+def unstarted_cluster(bin_dir, nodes):
+    with tempfile.TemporaryDirectory(prefix="op-conductor-test-") as name, \
+            cl.Cluster(name, nodes=nodes, bin_dir=bin_dir, block_time_ms=250, payload_bytes=1000) as c:
+        c.dir.chmod(0o755)  # workers may have users of their own
+        try:
+            yield c
+        except Exception:
+            show_logs(c)
+            raise
+
+
+def transports(bin_dir):
+    """Each node gets other kinds of URL, and then has to sequence and to proxy."""
+    with unstarted_cluster(bin_dir, 3) as c:
+        ours, fronts = certificates.Authority(c.dir / "ours"), {}
+        rows = (("ipc", "ipc", {}), ("ws", "https", {"SSL_CERT_FILE": str(ours.cert)}),
+                ("wss", "ws", {"SSL_CERT_FILE": f"{c.dir}/missing", "SSL_CERT_DIR": str(ours.dir)}))
+        for n, (node_scheme, el_scheme, env) in zip(c.nodes, rows):
+            node, el = Front(node_scheme, n.node_port, c.dir, ours), Front(el_scheme, n.el_port, c.dir, ours)
+            fronts[n] = node, el
+            n.preloaded = types.SimpleNamespace(bin_dir=c.bin_dir, env=env)
+            n.start(bootstrap=n.index == 0, extra=[f"--node.rpc={node.url}", f"--execution.rpc={el.url}"])
+        c.form()
+        for n, (node, el) in fronts.items():
+            n.ctl("wait-ready")
+            if (lead := c.wait_sequencer()) is not n:
+                lead.call("conductor_transferLeaderToServer", n.name, n.consensus_addr)
+            cl.wait_for(n.sequencing, 20, f"{n.name} to sequence")
+            c.wait_blocks(2, 20)
+            assert n.call("optimism_syncStatus")["unsafe_l2"]["number"] > 0
+            assert n.call("eth_getBlockByNumber", "0x1", False)["number"] == "0x1"
+            assert "admin_startSequencer" in node.methods and "eth_syncing" in el.methods
+        assert f"cannot use {c.dir}/missing from SSL_CERT_FILE: No such file" in c.nodes[2].log_text()
+
+
+def authorities(bin_dir):
+    """With conductorctl, because it starts fast. The workers have the same code."""
+    with unstarted_cluster(bin_dir, 1) as c:
+        directory = c.dir
+        c.start()
+        c.nodes[0].wait_rpc()
+        ours, foreign = (certificates.Authority(directory / name, name) for name in ("ours", "foreign"))
+        front = Front("https", c.nodes[0].rpc_port, directory, ours)
+        mixed = directory / "mixed"
+        (mixed / "folder").mkdir(parents=True)
+        (mixed / "broken").write_text("-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n")
+        os.mkfifo(mixed / "pipe")
+        shutil.copy(ours.cert, mixed / "any name")
+        for file, folders, error in (
+                (ours.cert, "", None), ("", mixed, None), (foreign.cert, f"{foreign.dir}::{mixed}", None),
+                (ours.cert, foreign.dir, None), (directory / "missing", mixed, None),
+                ("", "", "SSL certificate problem"), (foreign.cert, foreign.dir, "SSL certificate problem"),
+                (directory / "missing", "", f"cannot use {directory}/missing from SSL_CERT_FILE: No such file"),
+                (ours.key, mixed / "folder", "from SSL_CERT_FILE: it has no certificate"),
+                ("", ours.cert, "from SSL_CERT_DIR: Not a directory")):
+            env = {"SSL_CERT_FILE": str(file), "SSL_CERT_DIR": str(folders)}
+            out = subprocess.run([bin_dir / "conductorctl", "--rpc", front.url, "status"], capture_output=True,
+                                 text=True, env=env, timeout=30, check=False)
+            assert (error in out.stderr and out.returncode != 0) if error else out.returncode == 0, (file, folders, out)
+
+
+if __name__ == "__main__":
+    sys.exit(run_cases({"transports": transports, "authorities": authorities}, sys.argv))
