@@ -90,7 +90,8 @@ class Commands:
         return self.geth(f"builder-{n}", "l2-genesis.json", rpc, engine, f"127.0.0.1:{p2p}") + f" --networkid={L2_ID}"
 
     def boost(self, n):
-        line = f"""{self.program("rollup-boost")} --l2-url={url("engine", n)} --l2-jwt-path=jwt
+        # Its own limit of 1 s is too short for a large block when all parts share a machine.
+        line = f"""{self.program("rollup-boost")} --l2-url={url("engine", n)} --l2-jwt-path=jwt --l2-timeout=10000
             --builder-url={url("builder_engine", n)} --builder-jwt-path=jwt --rpc-host=127.0.0.1
             --rpc-port={port("boost", n)} --debug-server-port={port("boost_debug", n)}
             --health-check-interval={self.s.boost_poll}"""

@@ -133,7 +133,11 @@ class Stack:
             self.processes.start("builder", n)
         self.start_clients(nodes)
         for n in boosted:
-            need("a builder", lambda: ask("builder", n, "admin_addPeer", call("el", n, "admin_nodeInfo")["enode"]))
+            need("a builder", lambda: block("builder", n))
+            # Not only its own client: op-geth drops a peer that lacks a block, and dials again only after 35 s.
+            for info in filter(None, (ask("el", other, "admin_nodeInfo") for other in self.nodes
+                                      if other == n or self.settings.el_peers)):
+                ask("builder", n, "admin_addPeer", info["enode"])
             self.processes.start("boost", n)
             need("rollup-boost", lambda: block("boost", n))
         for n in nodes:
