@@ -49,7 +49,7 @@ static void on_lost(void *ctx)
 static int set_up(void **state)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
-    uint16_t port;
+    uint16_t port = 0;
     open_fds = count_open_fds();
     is_websocket = *state != NULL;
     if (is_websocket) {
