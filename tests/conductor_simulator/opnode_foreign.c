@@ -37,6 +37,8 @@ void opnode_answer_as_foreign(struct opnode *o, uint64_t id, const char *method)
         answer_rollup_config(w, id, L2_CHAIN_ID + 1, ref_of_elsewhere(0, 0).id.hash);
     } else if (request_is(method, "opp2p_self")) {
         answer_self(w, id, HOSTS_MAX + o->host->index);
+    } else if (request_is(method, "optimism_version")) {
+        health_answer(w, id, "\"result\":\"v1.0.0-sim\"");
     } else if (request_is(method, "opp2p_peerStats")) {
         answer_peers(w, id, 3);
     } else if (request_is(method, "admin_sequencerActive")) {

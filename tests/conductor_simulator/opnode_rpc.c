@@ -129,6 +129,8 @@ void opnode_request(struct opnode *o, uint64_t id, const char *body)
         answer_peers(w, id, opnode_count_peers(o));
     else if (request_is(method, "opp2p_self"))
         answer_self(w, id, o->host->index);
+    else if (request_is(method, "optimism_version"))
+        health_answer(w, id, "\"result\":\"v1.0.0-sim\"");
     else if (request_is(method, "optimism_rollupConfig"))
         answer_rollup_config(w, id, L2_CHAIN_ID, w->blocks[0].id.hash);
     else
