@@ -3,9 +3,10 @@
 #include "healthd/monitor_round.h"
 #include "healthd/node_facts.h"
 #include "shared/base/log.h"
+#include "shared/proto/client_kinds.h"
 #include "tests/fuzz/op_node_http.h"
 
-enum { ROUNDS_MAX = 4, ASKS_L1 = 16 };
+enum { ROUNDS_MAX = 4, ASKS_L1 = 16, KNOCKS = 32 };
 
 /* The origins 1 to 8. The hash of each is its number in every byte. */
 static struct node_facts known;
@@ -51,6 +52,8 @@ static void on_done(void *ctx, enum round_kind kind, const struct round_facts *f
     check_evaluate(ctx, &check, &tolerance, &verdict);
     if (strnlen(verdict.text, sizeof verdict.text) == sizeof verdict.text)
         fail("the verdict has no end", verdict.reason, 0);
+    if (client_kind_detect(facts->user_agent, facts->version) == CLIENT_AUTO)
+        fail("a client that was asked has no kind", 0, 0);
     if (facts->check.sync.ok)
         node_facts_take_status(&known, &facts->status, &health);
     check_view(&health.facts.node_l1);
@@ -58,6 +61,7 @@ static void on_done(void *ctx, enum round_kind kind, const struct round_facts *f
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
+    static const enum round_kind KINDS[] = {ROUND_PROBE, ROUND_LIGHT, ROUND_PULSE, ROUND_FULL};
     struct input in = {data, data + size};
     const uint8_t how = take_byte(&in);
     struct config_healthd config = {.supervisor_rpc = "http://s",
@@ -78,7 +82,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if ((how & ASKS_L1) != 0)
         ask_l1(&in);
     for (unsigned i = 0; i < ROUNDS_MAX && in.at < in.end; i++) {
-        struct round *round = round_start(NULL, &config, (enum round_kind)(how & 3), 1000, on_done, &config);
+        struct round *round =
+            round_start(NULL, &config, (how & KNOCKS) != 0 ? ROUND_KNOCK : KINDS[how & 3], 1000, on_done, &config);
         if (round == NULL)
             abort();
         round_ask_identity(round, 1000);

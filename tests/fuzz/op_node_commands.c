@@ -62,6 +62,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
             submit(c, what);
         else if (what < 0xc0)
             (void)op_node_answer(&in);
+        else if (what == 0xfc)
+            commands_note_inactive(c);
         else if (what == 0xfd)
             commands_cancel_posts(c, now_ns);
         else if (what < 0xfe)

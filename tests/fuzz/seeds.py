@@ -69,7 +69,8 @@ def make_answers():
         return {"number": hex(number), "hash": l1_hash(number, fork), "parentHash": l1_hash(number - 1, fork)}
 
     yield bytes([ASKS_L1]) + parts("0x1", *(header(number, 6) for number in (9, 8, 4, 6)))
-    identity = ({"l1_chain_id": 1, "l2_chain_id": 10, "genesis": {"l2": fakenode.l2_block(0)}}, {"peerID": "16U"})
+    identity = ({"l1_chain_id": 1, "l2_chain_id": 10, "genesis": {"l2": fakenode.l2_block(0)}},
+                {"peerID": "16U", "userAgent": "kona"}, "0.1.0")
     statuses = ({**fakenode.sync_status(), "head_l1": {**header(number, 6), "number": number}} for number in (5, 6, 9))
     yield b"\0" + b"".join(parts(status, *identity, header(5, 9)) for status in statuses)
 
@@ -86,6 +87,17 @@ def make_commands():
     for command in range(32):  # its verb and its options: see op_node_commands.c
         answers = [status_at(9), done, done, done, status_at(12), done, done, status_at(12), done]
         yield bytes([command]) + b"".join(WAIT_20_MS + ANSWER + part(a) for a in answers)
+
+    def block_at(number):
+        block = json.loads(status_at(number))["result"]["unsafe_l2"]
+        return json.dumps({"result": {"number": hex(number), "hash": block["hash"]}})
+
+    # Its execution client lacks them. The time of the command decides the kind of client.
+    valid = '{"result":{"status":"VALID"}}'
+    answers = [status_at(12), block_at(9), *6 * [valid], status_at(12), block_at(12), done]
+    for wait in range(0xc0, 0xc5):
+        for command in range(40, 48):
+            yield bytes([wait, command]) + b"".join(WAIT_20_MS + ANSWER + part(a) for a in answers)
 
 
 def make_authorizations():

@@ -171,7 +171,11 @@ static void test_an_execution_client_that_lost_blocks(void **state)
     } looks[] = {
         {"equal", 100, 100, false},
         {"a block is being inserted", 102, 100, false},
-        {"this takes long", 102, 100, false},
+        {"the next one, too", 103, 101, false},
+        {"one may take long", 102, 101, false},
+        {"very long", 102, 101, false},
+        {"two blocks are missing", 103, 101, false},
+        {"and stay missing", 103, 101, true},
         {"inserted", 102, 102, false},
         {"a first look at the loss", 102, 90, false},
         {"a second look", 102, 90, true},

@@ -28,10 +28,9 @@ int bench_open(void **state)
     const struct commands_events events = {.ctx = b, .result = on_result, .status = on_status};
     assert_non_null(b);
     b->node = fake_node_new(100);
-    fake_node_url(b->node, b->url, sizeof b->url);
     b->http = http_new();
-    memcpy(b->config.node_rpc, b->url, sizeof b->url);
-    memcpy(b->config.execution_rpc, b->url, sizeof b->url);
+    fake_node_url(b->node, b->config.node_rpc, sizeof b->config.node_rpc);
+    fake_node_url(b->node, b->config.execution_rpc, sizeof b->config.execution_rpc);
     b->kind = CLIENT_OP_NODE;
     b->commands = commands_new(b->http, &b->config, &events);
     assert_non_null(b->commands);

@@ -18,7 +18,6 @@ struct bench {
     enum client_kind kind;
     struct http *http;
     struct commands *commands;
-    char url[64];
     struct outcome outcomes[RESULTS_MAX];
     size_t count;
     unsigned statuses;

@@ -36,6 +36,11 @@ uint64_t clock_mono_ns(void)
     return __atomic_load_n(&b.now_ns, __ATOMIC_RELAXED);
 }
 
+uint64_t clock_mono_ms(void)
+{
+    return clock_mono_ns() / MS;
+}
+
 uint64_t clock_wall_ns(void)
 {
     return clock_mono_ns();

@@ -61,13 +61,14 @@ static void test_nothing_is_done_to_an_op_node_that_has_moved(void **state)
 static void test_a_restart(void **state)
 {
     struct bench *b = *state;
-    for (unsigned starts = 1; starts <= 2; starts++) { /* first it is idle, then it runs */
+    for (unsigned starts = 1; starts <= 3; starts++) {           /* first it is idle, then it runs */
+        b->kind = starts == 3 ? CLIENT_UNKNOWN : CLIENT_OP_NODE; /* which must also refuse a second stop */
         assert_int_equal(command(b, NODE_CMD_RESTART, 100), NODE_OK);
         assert_int_equal(last(b)->sequencer_active, NODE_YES);
         assert_true(fake_node_is_active(b->node) && commands_may_be_active(b->commands));
         assert_int_equal(fake_node_calls(b->node, FAKE_START), starts);
     }
-    assert_int_equal(fake_node_calls(b->node, FAKE_STOP), 3);
+    assert_int_equal(fake_node_calls(b->node, FAKE_STOP), 4);
     assert_int_equal(fake_node_calls(b->node, FAKE_RESET) + fake_node_calls(b->node, FAKE_POST), 0);
 }
 
@@ -75,6 +76,7 @@ static void test_a_restart(void **state)
 static void test_no_restart_of_a_client_that_stops_twice(void **state)
 {
     struct bench *b = *state;
+    b->kind = CLIENT_UNKNOWN;
     fake_node_set_mood(b->node, FAKE_STOP, FAKE_RESULT, "null");
     assert_int_equal(command(b, NODE_CMD_RESTART, 100), NODE_REFUSED);
     assert_int_equal(last(b)->sequencer_active, NODE_NO);

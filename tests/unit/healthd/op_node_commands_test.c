@@ -284,7 +284,7 @@ static void test_nobody_listens(void **state)
 {
     struct bench *b = *state;
     struct block_id head = fake_block(100);
-    snprintf(b->url, sizeof b->url, "http://127.0.0.1:1");
+    snprintf(b->config.node_rpc, sizeof b->config.node_rpc, "http://127.0.0.1:1");
     submit(b, 1, NODE_CMD_TAKEOVER, &head, -1, 0, 20000);
     submit(b, 2, NODE_CMD_START, &head, -1, 0, 20000);
     run_until(b, 2);

@@ -64,10 +64,10 @@ void leader_view_take(const struct node *n, struct leader_view *ret)
     ret->members.count = 0;
 }
 
-void move_head_on_refused(struct node *n, const struct leader_view *v, const struct rebuilt_block *block,
-                          uint64_t received_ns)
+void move_head_on_refused(struct node *n, const struct leader_view *v, const struct block_id *refused,
+                          const struct rebuilt_block *block, uint64_t received_ns)
 {
-    (void)n, (void)v, (void)block, (void)received_ns;
+    (void)n, (void)v, (void)refused, (void)block, (void)received_ns;
 }
 
 void channels_send_supervisor(struct channels *l, enum msg_type type, uint64_t request_id, const void *body, int fd)

@@ -128,6 +128,12 @@ static unsigned look(uint64_t passed_ms)
     return played.proposals;
 }
 
+static void refuse_child(const struct rebuilt_block *block, uint64_t received_ns)
+{
+    const struct block_id refused = make_block(block->parent.number + 1, 2);
+    move_head_on_refused(&node, &view, &refused, block, received_ns);
+}
+
 static void apply_pending(void)
 {
     chain_record_apply(record, &played.proposal);
@@ -221,10 +227,10 @@ static void a_block_from_before_op_node_went_back_is_no_evidence(void **state)
     member_goes_back(SELF, 111);
     SELF->facts.l1_broke_at = L1_HEAD;
     take_view();
-    move_head_on_refused(&node, &view, &block, 1000); /* nobody knows on which branch of L1 it was built */
+    refuse_child(&block, 1000); /* nobody knows on which branch of L1 it was built */
     node.head_watch.went_back_ns = 2000;
     assert_int_equal(look(0), 0);
-    move_head_on_refused(&node, &view, &block, 3000);
+    refuse_child(&block, 3000);
     assert_int_equal(played.proposals, 1);
     assert_int_equal(played.proposal.evidence.kind, EVIDENCE_NEW_ORIGIN);
 }
@@ -239,7 +245,7 @@ static void a_refused_block_keeps_the_supervisors_word_on_a_repeat(void **state)
         take_view();
         node.head_watch.went_back_ns = 2000;
         node.head_watch.rebuilt.is_repeated = is_repeated;
-        move_head_on_refused(&node, &view, &block, 3000);
+        refuse_child(&block, 3000);
         assert_int_equal(played.proposals, is_repeated);
     }
 }
@@ -518,7 +524,7 @@ static void a_block_from_an_earlier_reorg_does_not_speak_against_the_next(void *
     SELF->facts.node_l1 = make_blind_view(L1_HEAD, 2);
     member_goes_back(SELF, 111);
     take_view();
-    move_head_on_refused(&node, &view, &block, 1000);
+    refuse_child(&block, 1000);
     assert_int_equal(node.head_watch.placement, PLACED_ON_CHAIN);
     move_head_take_own_report(&node, &(struct msg_self_record){.unsafe_head = make_block(112, 1)}, played.start_ms);
     assert_int_equal(look(0), 0); /* it has gone back again */

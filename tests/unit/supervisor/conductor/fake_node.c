@@ -57,6 +57,14 @@ static int on_node_restart(void *ctx)
     return 0;
 }
 
+static void on_node_kill(void *ctx, const char *why, bool finds_own_head)
+{
+    struct fake_node *f = ctx;
+    assert_non_null(why);
+    f->node_kills++;
+    f->finds_own_head = finds_own_head;
+}
+
 static int on_worker_restart(void *ctx, enum proc_role role)
 {
     (void)role;
@@ -90,14 +98,23 @@ static void on_record(void *ctx, uint64_t now_ns, struct event_record *record)
 
 void fake_open(struct fake_node *f, const char *id, bool managed)
 {
-    struct conductor_io io = {
-        f,          on_send,          on_node_start, on_node_stop, on_node_restart, on_worker_restart,
-        on_publish, on_stop_finished, on_wall_ms,    on_record};
+    struct conductor_io io = {.ctx = f,
+                              .send = on_send,
+                              .node_start = on_node_start,
+                              .node_stop = on_node_stop,
+                              .node_restart = on_node_restart,
+                              .node_kill = on_node_kill,
+                              .worker_restart = on_worker_restart,
+                              .publish = on_publish,
+                              .stop_finished = on_stop_finished,
+                              .wall_ms = on_wall_ms,
+                              .record = on_record};
     memset(f, 0, sizeof *f);
     log_set_level(LOG_LEVEL_COUNT);
     f->now_ns = 1000 * MS;
     f->more.is_identified = 1;
     snprintf(f->opts.server_id, sizeof f->opts.server_id, "%s", id);
+    f->opts.node_kind = CLIENT_OP_NODE; /* until a report says otherwise */
     f->opts.health_interval_ms = 1000;
     f->opts.election_timeout_ms = 300;
     f->opts.window_payloads = 64;
