@@ -89,9 +89,13 @@ struct block_id catch_up_own_head(const struct catch_up_case *c)
 /* Whether op-node's head is a block that its execution client could not execute. */
 static bool lacks_blocks(const struct catch_up_case *c)
 {
+    const struct block_id *latest = &c->el.latest;
+    if (!hash_is_known(latest->hash) || !hash_is_known(c->own.hash))
+        return false;
+    if (has(c, HABIT_TAKES_ANY))
+        return latest->number <= c->own.number && !block_id_equal(latest, &c->own);
     /* op-node may show a block a moment before its client does. One that lacks a parent is at least two ahead. */
-    uint64_t slack = has(c, HABIT_TAKES_ANY) ? 0 : 1;
-    return hash_is_known(c->el.latest.hash) && c->el.latest.number + slack < c->own.number;
+    return latest->number + 1 < c->own.number;
 }
 
 static bool must_look(const struct catch_up_case *c)
@@ -122,11 +126,12 @@ static void lead(const struct catch_up_case *c, const struct block_id *own, stru
     const struct block_id *head = &c->cmd->head;
     const struct block_id *at = hash_is_known(c->el.lower.hash) ? &c->el.lower : lacks_blocks(c) ? &c->el.latest : own;
     size_t index;
-    if (c->cmd->verb == NODE_CMD_ADOPT && own->number < head->number)
-        fail(s, NODE_MISMATCH, "op-node sequences below the consensus head %" PRIu64, head->number);
-    else if (c->cmd->may_go_back == 0 && (!lacks_blocks(c) || c->cmd->verb == NODE_CMD_ADOPT))
+    if (c->cmd->verb == NODE_CMD_ADOPT && own->number <= head->number)
+        fail(s, NODE_MISMATCH, "op-node sequences, but not on the consensus head %" PRIu64, head->number);
+    else if (c->cmd->verb == NODE_CMD_ADOPT || (c->cmd->may_go_back == 0 && !lacks_blocks(c)))
         go_forwards(c, CATCH_UP_POST, own, s);
-    else if (c->cmd->may_go_back == 0 && (at->number > head->number || block_id_equal(at, head)))
+    else if (c->cmd->may_go_back == 0 && own->number > head->number &&
+             (at->number > head->number || block_id_equal(at, head)))
         go_forwards(c, CATCH_UP_POST, own, s); /* gossip is ahead, and the next command brings more */
     else if (at->number > head->number)
         *s = (struct catch_up_step){.act = CATCH_UP_LOOK, .number = head->number};
@@ -140,11 +145,13 @@ static void lead(const struct catch_up_case *c, const struct block_id *own, stru
 
 static void give_large(const struct catch_up_case *c, struct catch_up_step *s)
 {
+    const struct block_id *latest = &c->el.latest;
     if (!c->has_engine)
         fail(s, NODE_TOO_LARGE, "block %" PRIu64 " is too large for op-node's RPC, and there is no --engine.rpc",
              c->too_large);
-    else if (c->el.latest.number < c->cmd->head.number)
-        bring(c, CATCH_UP_GIVE, limit_longer(c->el.latest.number + 1, c->too_large), s);
+    else if (!c->has_given && !block_id_equal(latest, &c->cmd->head))
+        bring(c, CATCH_UP_GIVE, is_parent(c, latest) ? limit_longer(latest->number + 1, c->too_large) : c->too_large,
+              s);
     else
         fail(s, NODE_UNAWARE, "the execution client has got the large block %" PRIu64 ", and op-node has yet to see it",
              c->too_large);
@@ -153,7 +160,7 @@ static void give_large(const struct catch_up_case *c, struct catch_up_step *s)
 static void fill_client(const struct catch_up_case *c, struct catch_up_step *s)
 {
     if (!c->has_engine || !c->cmd->head_valid)
-        fail(s, NODE_REFUSED, "op-node's unsafe head is %" PRIu64 ", but its execution client has only block %" PRIu64,
+        fail(s, NODE_GAP, "op-node's unsafe head is %" PRIu64 ", but its execution client has only block %" PRIu64,
              c->own.number, c->el.latest.number);
     else
         go_forwards(c, CATCH_UP_GIVE, c->el.latest.number < c->cmd->head.number ? &c->el.latest : &c->own, s);

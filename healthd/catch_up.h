@@ -20,6 +20,7 @@ struct catch_up_case {
     struct block_id own;           /* op-node's unsafe head; all zero: it has none */
     struct el_look el;
     bool has_engine;
+    bool has_given;     /* the Engine API has taken all blocks up to the head */
     uint64_t too_large; /* op-node cannot be given this block; 0: none is known */
 };
 

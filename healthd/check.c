@@ -110,8 +110,9 @@ static void check_builder(const struct config_healthd *config, const struct chec
 bool check_lost_blocks(struct check_el_head *head, uint64_t node_number, uint64_t el_number)
 {
     bool is_lower = el_number < head->number && el_number < node_number;
-    bool is_behind = el_number != UINT64_MAX && el_number + 1 < node_number;
-    bool stays_behind = is_behind && head->is_behind && el_number + 1 < head->node_number;
+    uint64_t slack = head->is_exact ? 0 : 1;
+    bool is_behind = el_number != UINT64_MAX && el_number + slack < node_number;
+    bool stays_behind = is_behind && head->is_behind && el_number + slack < head->node_number;
     if (el_number != UINT64_MAX && !is_lower)
         head->number = el_number;
     if (stays_behind || (is_lower && head->lost_count > 0))

@@ -48,6 +48,7 @@ struct check_verdict {
 /* What the last looks at the execution client's head found. Starts zeroed. */
 struct check_el_head {
     uint64_t number;      /* the highest, unless op-node stepped back with it */
+    bool is_exact;        /* op-node shows no block before its client has it; the caller sets this */
     uint64_t node_number; /* op-node's at the last look */
     bool is_behind;      /* far enough to lack the parent of op-node's head, unless the two were asked at other times */
     unsigned lost_count; /* looks in a row that found it lower than that, and lower than op-node's */

@@ -32,7 +32,9 @@ void client_watch_take_status(struct client_watch *w, const struct node_status *
         r->needs_from = 0;
     w->has_had_head |= !is_blank;
     w->blank_ns = w->has_had_head ? 0 : w->blank_ns != 0 ? w->blank_ns : now_ns;
-    if (!is_blank && r->trouble != TROUBLE_WEDGED && s->unsafe_head.number >= r->block.number)
+    bool is_past = r->trouble == TROUBLE_STUCK ? !block_id_equal(&s->unsafe_head, &r->block)
+                                               : s->unsafe_head.number >= r->block.number;
+    if (!is_blank && r->trouble != TROUBLE_WEDGED && is_past)
         r->trouble = TROUBLE_NONE;
 }
 
@@ -47,8 +49,10 @@ void client_watch_take_el(const struct client_watch *w, uint64_t el_number, bool
 
 void client_watch_take_result(const struct msg_node_result *result, struct client_report *r)
 {
-    static const enum client_trouble troubles[NODE_RC_COUNT] = {
-        [NODE_NO_HEAD] = TROUBLE_NO_HEAD, [NODE_TOO_LARGE] = TROUBLE_TOO_LARGE, [NODE_UNAWARE] = TROUBLE_UNAWARE};
+    static const enum client_trouble troubles[NODE_RC_COUNT] = {[NODE_NO_HEAD] = TROUBLE_NO_HEAD,
+                                                                [NODE_TOO_LARGE] = TROUBLE_TOO_LARGE,
+                                                                [NODE_UNAWARE] = TROUBLE_UNAWARE,
+                                                                [NODE_STUCK] = TROUBLE_STUCK};
     bool has_helped = result->rc == NODE_OK && (result->verb == NODE_CMD_FOLLOW || result->verb == NODE_CMD_TAKEOVER);
     if (r->trouble == TROUBLE_WEDGED || (troubles[result->rc] == TROUBLE_NONE && !has_helped))
         return;

@@ -36,7 +36,7 @@ static const char *rc_text(uint32_t rc)
 {
     static const char *const names[NODE_RC_COUNT] = {"ok",      "already",   "unreachable", "refused",  "mismatch",
                                                      "ahead",   "gap",       "timeout",     "bad hash", "left blocks",
-                                                     "no head", "too large", "unaware"};
+                                                     "no head", "too large", "unaware",     "stuck"};
     return rc < NODE_RC_COUNT ? names[rc] : "unknown";
 }
 

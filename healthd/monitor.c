@@ -204,6 +204,7 @@ static bool el_is_gone(struct monitor *m, const struct round_facts *f, uint64_t 
 
 static bool el_has_lost_blocks(struct monitor *m, const struct round_facts *f)
 {
+    m->el_head.is_exact = client_has(m->page.last.client.kind, HABIT_TAKES_ANY);
     if (f->node_answered && !f->check.sync.ok) /* a knock */
         (void)check_lost_blocks(&m->el_head, m->page.last.unsafe_head.number, f->el_number);
     else if (!f->check.sync.ok || !node_status_is_blank(&f->status)) /* else op-node resets, perhaps because of that */
@@ -216,7 +217,7 @@ static void take_identity(struct monitor *m, const struct round_facts *f, uint64
 {
     if (f->identity_answers < ROUND_IDENTITY_CALLS || !f->check.sync.ok)
         return;
-    if (m->config->node_kind == CLIENT_AUTO)
+    if (m->config->node_kind == CLIENT_AUTO && (!f->is_kind_open || m->page.last.client.kind == CLIENT_AUTO))
         m->page.last.client.kind = client_kind_detect(f->user_agent, f->version);
     m->page.last.is_identified = 1;
     m->page.last.facts.chain = f->chain;
@@ -467,8 +468,8 @@ void monitor_note_invalid(struct monitor *m, const struct block_id *block)
 void monitor_note_result(struct monitor *m, const struct msg_node_result *result)
 {
     client_watch_take_result(result, &m->page.last.client);
-    /* Only a full check shows whether the execution client has what it lacked. */
-    m->full_wanted |= result->verb != NODE_CMD_STOP && result->posted_count > 0 && m->page.last.client.needs_from != 0;
+    /* Only a full check shows which blocks the execution client lacks. */
+    m->full_wanted |= m->page.last.client.needs_from != 0 ? result->posted_count > 0 : result->rc == NODE_GAP;
 }
 
 void monitor_set_wedged(struct monitor *m, bool is_wedged)

@@ -103,7 +103,14 @@ void command_finish(struct commands *c, enum node_rc rc, enum node_tristate acti
         r.large = c->large;
         r.large_bytes = c->large_bytes;
     }
-    if (c->stage == STAGE_STOP && rc == NODE_TIMEOUT && !client_has(job.cmd.client_kind, HABIT_DROPS_REFUSED))
+    if (rc == NODE_TIMEOUT && c->posted_count > 0 && c->stage < STAGE_START && !c->has_moved &&
+        client_has(job.cmd.client_kind, HABIT_STICKS)) {
+        r.rc = NODE_STUCK;
+        r.large = c->head;
+    }
+    /* Some servers close the connection of a call that takes long. */
+    bool is_unanswered = c->stage == STAGE_STOP && (rc == NODE_TIMEOUT || rc == NODE_UNREACHABLE);
+    if (is_unanswered && !client_has(job.cmd.client_kind, HABIT_DROPS_REFUSED))
         commands_doubt_stop(c);
     snprintf(r.text, sizeof r.text, "%s", text);
     rpc_cancel(c->call);

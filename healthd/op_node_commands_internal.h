@@ -60,9 +60,11 @@ struct commands {
     enum client_error refused_for; /* … and what its error said */
     size_t next_post, post_end;    /* the records to post */
     bool has_read;                 /* `head` is from this job */
+    bool has_moved;                /* op-node's head has changed since the first post */
     bool has_stopped;              /* RESTART: op-node has answered a stop with success */
     uint64_t progress_ns;          /* time of the last post or change of the head */
     unsigned failures;             /* in a row */
+    unsigned start_failures;
     uint32_t posted_count;
     char text[TEXT_SIZE]; /* of the last failure */
 };

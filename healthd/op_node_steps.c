@@ -142,7 +142,7 @@ static void decide(struct commands *c, uint64_t now_ns)
     c->post_end = step.needed_end;
     if (c->next_post < step.first_needed || now_ns - c->progress_ns >= REPOST_NS)
         c->next_post = step.first_needed;
-    if (c->seen.too_large != 0 && c->next_post < c->post_end && next_block(c).number >= c->seen.too_large)
+    if (c->seen.too_large != 0 && c->next_post < c->post_end && next_block(c).number == c->seen.too_large)
         read_later(c, now_ns); /* until op-node has the blocks before it */
     else
         post_next(c, now_ns);
@@ -163,6 +163,9 @@ static void on_read(struct commands *c, const struct rpc_answer *a, uint64_t now
     c->failures = 0;
     if (status.unsafe_head.number != c->seen.own.number)
         c->progress_ns = now_ns;
+    c->has_moved |= c->posted_count > 0 && !block_id_equal(&status.unsafe_head, &c->seen.own);
+    if (c->has_moved) /* it has left the blocks that it had to leave */
+        c->job.cmd.may_go_back = 0;
     bool is_known = !node_status_is_blank(&status);
     bool went_back = c->has_read && (!is_known || status.unsafe_head.number < c->head.number);
     c->head = c->seen.own = status.unsafe_head;
@@ -239,7 +242,8 @@ static void on_engine(struct commands *c, const struct rpc_answer *a, uint64_t n
         call_now(c, STAGE_CHOOSE, now_ns);
     } else {
         note_posted(c, now_ns);
-        if (c->next_post < c->post_end)
+        c->seen.has_given = c->next_post == c->post_end;
+        if (!c->seen.has_given)
             call_now(c, STAGE_EXECUTE, now_ns);
         else
             read_later(c, now_ns);
@@ -288,6 +292,13 @@ static bool starts_blindly(const struct commands *c)
     return c->job.cmd.verb == NODE_CMD_START && c->job.cmd.head_valid && has(c, HABIT_CHECKS_START);
 }
 
+/* A client that does not check the head itself may have moved by the next try. */
+static void retry_start(struct commands *c, const char *text, uint64_t now_ns)
+{
+    c->failures = c->start_failures++;
+    retry_or_fail(c, NODE_REFUSED, text, has(c, HABIT_CHECKS_START) ? STAGE_START : STAGE_READ, now_ns);
+}
+
 static void on_start(struct commands *c, const struct rpc_answer *a, uint64_t now_ns)
 {
     enum client_error error = rpc_read_error(a);
@@ -303,7 +314,7 @@ static void on_start(struct commands *c, const struct rpc_answer *a, uint64_t no
         snprintf(c->text, sizeof c->text, "%s", a->text);
         call_later(c, starts_blindly(c) ? STAGE_START : STAGE_READ, now_ns + POLL_LAST_NS);
     } else if (error == CLIENT_SAYS_NOT_LEADER) {
-        retry_or_fail(c, NODE_REFUSED, a->text, STAGE_START, now_ns);
+        retry_start(c, a->text, now_ns);
     } else {
         ask_active(c, a, now_ns);
     }
@@ -353,7 +364,7 @@ static void on_active(struct commands *c, const struct rpc_answer *a, uint64_t n
     if (is_told && is_active == was_start)
         command_finish(c, NODE_ALREADY, active, text, now_ns);
     else if (was_start && c->refused_for == CLIENT_SAYS_NO_REASON) /* it may only have come a moment too early */
-        retry_or_fail(c, NODE_REFUSED, text, STAGE_START, now_ns);
+        retry_start(c, text, now_ns);
     else
         command_finish(c, NODE_REFUSED, active, text, now_ns);
 }
@@ -381,7 +392,8 @@ void command_begin(struct commands *c, const struct job *job, uint64_t now_ns)
     c->failures = 0;
     c->posted_count = 0;
     c->text[0] = '\0';
-    c->has_read = c->has_stopped = false;
+    c->has_read = c->has_stopped = c->has_moved = false;
+    c->start_failures = 0;
     c->seen = (struct catch_up_case){
         .cmd = &c->job.cmd, .records = job->records, .own = c->head, .has_engine = c->config->engine_rpc[0] != '\0'};
     if (job->cmd.verb == NODE_CMD_STOP || job->cmd.verb == NODE_CMD_RESTART)

@@ -120,7 +120,7 @@ static void answer(struct commit *c, int rc, const char *text)
     if (call != NULL && rc == 0)
         rpc_reply_null(call);
     else if (call != NULL)
-        refuse_commit(call, rc, text);
+        refuse_commit(call, rc, "failed to apply payload envelope: ", text);
     else if (rc == 0)
         http_respond(binary, 200, NULL, NULL, 0);
     else
@@ -351,9 +351,10 @@ static bool read_call(struct rpc_call *call, struct json_span payload, bool is_g
         read_commit(call->app->commits, rpc_call_request(call), payload.at, payload.len, false, &c, text, sizeof text);
     if (rc == OC_ESYNTAX && is_guess)
         return false;
-    if (rc < 0) {
-        rpc_reply_error(call, rc == OC_ESYNTAX || rc == OC_ERANGE ? JSONRPC_INVALID_PARAMS : JSONRPC_SERVER, "%s",
-                        text);
+    if (rc == OC_ESYNTAX) { /* not from a client */
+        rpc_reply_error(call, JSONRPC_INVALID_PARAMS, "%s", text);
+    } else if (rc < 0) {
+        refuse_commit(call, rc, "", text);
     } else {
         c->call = call;
         start(c);

@@ -13,13 +13,9 @@
 
 struct held_refusal {
     struct rpc_call *call;
-    char text[TEXT_SIZE];
+    int code;
+    char text[600];
 };
-
-static void reply(struct rpc_call *call, const char *text)
-{
-    rpc_reply_error(call, JSONRPC_SERVER, "failed to apply payload envelope: %s", text);
-}
 
 static void on_ended(void *ctx, int rc, const void *body, int *fd)
 {
@@ -27,7 +23,7 @@ static void on_ended(void *ctx, int rc, const void *body, int *fd)
     (void)rc;
     (void)body;
     (void)fd;
-    reply(r->call, r->text);
+    rpc_reply_error(r->call, r->code, "%s", r->text);
     free(r);
 }
 
@@ -41,16 +37,18 @@ static bool must_end_node(struct rpc_call *call, int rc)
     return !status_read_supervisor(&call->app->status, &supervisor) || supervisor.ends_refused != 0;
 }
 
-void refuse_commit(struct rpc_call *call, int rc, const char *text)
+void refuse_commit(struct rpc_call *call, int rc, const char *prefix, const char *text)
 {
+    const int code = rc == OC_ERANGE && *prefix == '\0' ? JSONRPC_INVALID_PARAMS : JSONRPC_SERVER;
     struct held_refusal *r = must_end_node(call, rc) ? malloc(sizeof *r) : NULL;
     if (r != NULL) {
         r->call = call;
-        snprintf(r->text, sizeof r->text, "%s", text);
+        snprintf(r->text, sizeof r->text, "%s%s", prefix, text);
+        r->code = code;
         if (channels_request(call->app->channels, ROLE_SUPERVISOR, MSG_END_NODE, &(struct msg_empty){0}, -1,
                              clock_mono_ns() + END_TIMEOUT_MS * MS_NS, on_ended, r) == 0)
             return;
     }
     free(r);
-    reply(call, text);
+    rpc_reply_error(call, code, "%s%s", prefix, text);
 }

@@ -5,7 +5,7 @@
 
 #include "rpcd/rpc/calls.h"
 
-/* Answers the call, now or later. */
-void refuse_commit(struct rpc_call *call, int rc, const char *text);
+/* Answers the call, now or later. `prefix` is a literal; "": the payload has not been read. */
+void refuse_commit(struct rpc_call *call, int rc, const char *prefix, const char *text);
 
 #endif

@@ -2,14 +2,8 @@
 
 #include <string.h>
 
-#define OVERRIDE_BY_CALL "conductorctl override, then admin_overrideLeader and admin_startSequencer"
-
 static const struct client clients[CLIENT_KIND_COUNT] = {
-    [CLIENT_UNKNOWN] = {.name = "unknown",
-                        .aliases = "",
-                        .request_max_bytes = (size_t)5 << 20,
-                        .caveat = "",
-                        .override = OVERRIDE_BY_CALL},
+    [CLIENT_UNKNOWN] = {.name = "unknown", .aliases = "", .request_max_bytes = (size_t)5 << 20, .caveat = ""},
     /* Its modes show in what it does, so their names only mean op-node. */
     [CLIENT_OP_NODE] = {.name = "op-node",
                         .aliases = " opnode follow elsync ",
@@ -17,7 +11,6 @@ static const struct client clients[CLIENT_KIND_COUNT] = {
                         .habits = HABIT_COMMITS_FIRST | HABIT_DROPS_REFUSED | HABIT_CHECKS_START,
                         .request_max_bytes = (size_t)5 << 20,
                         .caveat = "",
-                        .override = OVERRIDE_BY_CALL,
                         .stopped_variable = "OP_NODE_SEQUENCER_STOPPED",
                         .enabled_variable = "OP_NODE_CONDUCTOR_ENABLED",
                         .conductor_variable = "OP_NODE_CONDUCTOR_RPC",
@@ -27,10 +20,9 @@ static const struct client clients[CLIENT_KIND_COUNT] = {
                      .aliases = " kona ",
                      .user_agent = "kona",
                      .habits = HABIT_GOSSIPS_REFUSED | HABIT_TAKES_ANY | HABIT_HIDES_HEAD | HABIT_RESET_HARMS |
-                               HABIT_SLOW_STATUS,
+                               HABIT_STICKS | HABIT_SLOW_STATUS,
                      .request_max_bytes = (size_t)10 << 20,
                      .caveat = "it gossips a block even if its commit has failed",
-                     .override = "start it by hand without --conductor.rpc",
                      .stopped_variable = "KONA_NODE_SEQUENCER_STOPPED",
                      .conductor_variable = "KONA_NODE_CONDUCTOR_RPC",
                      .l1_variable = "KONA_NODE_L1_ETH_RPC"},
@@ -40,7 +32,6 @@ static const struct client clients[CLIENT_KIND_COUNT] = {
                      .habits = HABIT_COMMITS_FIRST | HABIT_CHECKS_START | HABIT_REPEATS_REFUSED | HABIT_SLOW_STATUS,
                      .request_max_bytes = (size_t)10 << 20,
                      .caveat = "after a refused commit, it builds nothing until it is restarted",
-                     .override = "start it by hand without --conductor.rpc",
                      .stopped_variable = "BASE_NODE_SEQUENCER_STOPPED",
                      .conductor_variable = "BASE_NODE_CONDUCTOR_RPC",
                      .l1_variable = "BASE_NODE_L1_ETH_RPC"},

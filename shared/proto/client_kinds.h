@@ -22,6 +22,7 @@ enum client_habit {
     HABIT_HIDES_HEAD = 1 << 6,      /* after its start it is on its execution client's head, but reports none */
     HABIT_RESET_HARMS = 1 << 7,
     HABIT_SLOW_STATUS = 1 << 8, /* each status asks L1 */
+    HABIT_STICKS = 1 << 9,      /* it tries a block that fails again and again, and takes no other until its restart */
 };
 
 struct client {
@@ -30,8 +31,7 @@ struct client {
     const char *user_agent; /* in opp2p_self */
     uint32_t habits;        /* enum client_habit */
     size_t request_max_bytes;
-    const char *caveat;   /* the guarantee that cannot hold with it, for people; "": all hold */
-    const char *override; /* how it sequences while the cluster has no majority */
+    const char *caveat; /* the guarantee that cannot hold with it, for people; "": all hold */
     /* Its variables. NULL: it has none. */
     const char *stopped_variable, *enabled_variable, *conductor_variable, *log_format_variable, *l1_variable;
 };

@@ -308,6 +308,7 @@ enum client_trouble {
     TROUBLE_NO_HEAD,   /* it has no head, and consensus has no block that would give it one */
     TROUBLE_TOO_LARGE, /* it lacks a block that does not fit into a request */
     TROUBLE_UNAWARE,   /* its execution client has got that block by the Engine API, but op-node does not look there */
+    TROUBLE_STUCK,     /* it has got blocks, and has not moved: see HABIT_STICKS */
     TROUBLE_COUNT
 };
 
@@ -409,6 +410,7 @@ enum node_rc {
     NODE_NO_HEAD,
     NODE_TOO_LARGE,
     NODE_UNAWARE,
+    NODE_STUCK, /* also a timeout */
     NODE_RC_COUNT
 };
 
@@ -419,7 +421,7 @@ struct msg_node_result {
     uint32_t posted_count;
     struct block_id head;  /* op-node's unsafe head after the call; STOP: op-node's answer; BAD_HASH: the bad block */
     struct block_id taken; /* LEFT_BLOCKS: the first block that was posted, if op-node has reset right after that */
-    struct block_id large; /* TOO_LARGE, UNAWARE: that block, and its size */
+    struct block_id large; /* TOO_LARGE, UNAWARE: that block, and its size. STUCK: op-node's head */
     uint64_t large_bytes;
     uint64_t duration_us;
     char text[TEXT_SIZE];

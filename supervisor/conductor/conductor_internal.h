@@ -8,6 +8,7 @@
 
 #include "supervisor/conductor/conductor.h"
 #include "supervisor/conductor/decide/decide.h"
+#include "supervisor/conductor/decide/remedy.h"
 #include "supervisor/conductor/observe/member_contact.h"
 #include "supervisor/conductor/record_events.h"
 #include "supervisor/conductor/sequencer/sequencer.h"
@@ -48,6 +49,7 @@ struct conductor {
 
     struct resumes resumes;
     struct endings endings;
+    struct remedy_tried remedy_tried;
     struct msg_question question; /* the last one from consensus, for a new healthd */
     struct page_supervisor status;
     struct report report;

@@ -14,9 +14,12 @@ static void kill_node(struct conductor *c, const struct remedy *remedy)
 
 void end_node_on_time(struct conductor *c)
 {
-    const struct remedy remedy = remedy_for_trouble(&c->facts);
-    if (remedy.why != NULL)
-        kill_node(c, &remedy);
+    const struct remedy remedy = remedy_for_trouble(&c->facts, &c->remedy_tried);
+    const struct client_report *client = &c->facts.node.health.client;
+    if (remedy.why == NULL)
+        return;
+    c->remedy_tried = (struct remedy_tried){client->trouble, client->block, c->facts.now_ns};
+    kill_node(c, &remedy);
 }
 
 static void reply(struct conductor *c, uint64_t request_id, int rc)

@@ -43,7 +43,10 @@ static void judge_size(struct doctor_report *r, const cJSON *client, enum client
              "op-node's RPC cannot take a block of more than %.1f MB. If the leader fails before it has gossiped one, "
              "the chain waits for you",
              (double)max_bytes / 1e6);
-    doctor_advise(r, "large_blocks", SET_ENGINE ", or keep blocks smaller", text);
+    if (gas_limit != 0)
+        doctor_add(r, DOCTOR_WARNING, "large_blocks", SET_ENGINE, "%s", text);
+    else
+        doctor_advise(r, "large_blocks", "if the gas limit allows such blocks, " SET_ENGINE, text);
 }
 
 static void judge_too_large(struct doctor_report *r, const cJSON *status, const cJSON *client)
@@ -70,6 +73,8 @@ static void judge_trouble(struct doctor_report *r, const cJSON *status, const cJ
         judge_too_large(r, status, client);
     else if (strcmp(trouble, "wedged") == 0)
         doctor_add(r, DOCTOR_ERROR, "client", restart, "op-node holds on to a refused block, and builds no other");
+    else if (strcmp(trouble, "stuck") == 0)
+        doctor_add(r, DOCTOR_ERROR, "client", restart, "op-node has got the next block, and does not take it");
     else if (strcmp(trouble, "unaware") == 0)
         doctor_add(r, DOCTOR_WARNING, "large_blocks",
                    is_managed ? restart : "wait for the next L1 block, then restart op-node",

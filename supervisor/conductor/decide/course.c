@@ -44,7 +44,8 @@ static struct course lead_by_posts(const struct course_input *in)
     case PLACED_LEFT:
         return (struct course){.way = WAY_WAIT};
     case PLACED_DOOMED:
-        return (struct course){.way = WAY_WAIT, .may_go_back = in->leads, .must_stop = true};
+        return (struct course){
+            .way = WAY_WAIT, .reason = choose_by_place(in).reason, .may_go_back = in->leads, .must_stop = true};
     case PLACED_DEAD:
     case PLACED_ELSEWHERE:
         return (struct course){.way = WAY_REJOIN, .reason = READY_OTHER_BRANCH, .may_go_back = true, .must_stop = true};

@@ -30,10 +30,10 @@ static enum course_way find_way(const struct situation *s)
 static bool must_stop(const struct situation *s)
 {
     const struct op_node *n = &s->facts->node;
-    bool has_kept = !op_node_has(n, HABIT_COMMITS_FIRST) && facts_is_ahead(s->facts) &&
-                    n->moved_ns > s->doing.unexplained_ns && s->facts->place.placement == PLACED_ON_CHAIN;
+    bool may_have_kept = !op_node_has(n, HABIT_COMMITS_FIRST) && facts_is_ahead(s->facts) &&
+                         s->facts->place.placement == PLACED_ON_CHAIN;
     return course_of(s->facts).must_stop ||
-           (s->doing.gives_back && (op_node_has(n, HABIT_GOSSIPS_REFUSED) || has_kept));
+           (s->doing.gives_back && (op_node_has(n, HABIT_GOSSIPS_REFUSED) || may_have_kept));
 }
 
 /* Until when no permit is given, because the execution client has lost its head. */
@@ -215,7 +215,8 @@ static struct wait find_kept(const struct situation *s)
     const struct facts *f = s->facts;
     const struct known_cluster *k = &f->cluster;
     uint64_t late_ns = fitness_due_from_ns(s) + facts_late_ns(f), started_ns = k->since_ns + LIMIT_START_MS * MS_NS;
-    bool is_chosen = k->last.asked != 0 && !s->doing.is_start_refused; /* by an operator */
+    bool is_chosen = k->last.asked != 0 && !s->doing.is_start_refused &&
+                     !op_node_fails(&f->node, HEALTH_EL_LOST); /* by an operator */
     const struct wait waits[] = {
         {WAIT_BLOCK, is_chosen ? limit_shorter(started_ns, s->tenure->has_started ? late_ns : started_ns) : 0},
         {WAIT_HEALTH_CHECK, facts_is_left_alone(f) ? 0 : first_check_ns(f)},

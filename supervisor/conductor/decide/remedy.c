@@ -1,14 +1,20 @@
 #include "supervisor/conductor/decide/remedy.h"
 
-struct remedy remedy_for_trouble(const struct facts *f)
+struct remedy remedy_for_trouble(const struct facts *f, const struct remedy_tried *tried)
 {
     const struct op_node *n = &f->node;
+    const struct client_report *client = &n->health.client;
+    bool is_same = client->trouble == tried->trouble && block_id_equal(&client->block, &tried->block);
+    if (is_same && client->trouble != TROUBLE_WEDGED && f->now_ns < tried->at_ns + LIMIT_TRIED_MAX_MS * MS_NS)
+        return (struct remedy){0};
     if (!n->is_managed || n->sequencer == SEQUENCER_DOWN || n->health.node_incarnation != n->incarnation ||
         facts_is_left_alone(f) || f->orders.is_shutting_down)
         return (struct remedy){0};
-    switch (n->health.client.trouble) {
+    switch (client->trouble) {
     case TROUBLE_WEDGED:
         return (struct remedy){.why = "it holds on to a refused block"};
+    case TROUBLE_STUCK:
+        return (struct remedy){.why = "it takes no more blocks"};
     case TROUBLE_UNAWARE:
         return (struct remedy){"only a new process sees the large block that its execution client has got",
                                f->opts->node_needs_block};

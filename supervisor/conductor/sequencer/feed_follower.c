@@ -104,7 +104,7 @@ void feed_on_result(struct sequencer *q, const struct msg_node_result *res)
     bool has_moved = res->head.number > feed->posted_from; /* a client may need longer for many blocks */
     if (has_moved && res->rc != NODE_BAD_HASH && !bring_is_needed(q))
         feed->failures = 0;
-    if (res->rc != NODE_TIMEOUT) /* it took them, or did not even look at them */
+    if (res->rc != NODE_TIMEOUT && res->rc != NODE_STUCK) /* it took them, or did not even look at them */
         feed->posted_above = (struct block_id){0};
     if (res->rc != NODE_OK && res->rc != NODE_AHEAD) {
         feed->not_before_ns = sequencer_after(q, limit_backoff_ms(++feed->failures, LIMIT_RETRY_MS, LIMIT_FOLLOW_MS));
