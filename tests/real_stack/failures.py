@@ -37,6 +37,15 @@ def goes_on(outcome, nodes, blocks=2):
     return outcome.wait("goes_on", lambda: max(map(head, nodes)) >= top + blocks, time.time(), "no new blocks")
 
 
+def takes_over(stack, outcome, n):
+    """Returns whether the chain goes on. Blocks from before its start say nothing about that node."""
+    has_started = until(lambda: stack.active() == [n], FAILOVER_MAX_S)
+    if not goes_on(outcome, [n]):
+        return False
+    outcome.require(has_started and stack.active() == [n], f"seq-{n} did not take over, or gave up again")
+    return True
+
+
 def judge(stack, outcome, limit_s):
     """When the fault is over. The part that returns must also have had the time to do harm."""
     over = time.time()
@@ -93,9 +102,8 @@ def transfers(stack, outcome):
         heir = (stack.leader() + 1) % len(SEQUENCERS)
         error = stack.transfer()
         outcome.require(error is None, f"a transfer failed: {error}")
-        if not goes_on(outcome, [heir]):
+        if not takes_over(stack, outcome, heir):
             return
-        outcome.require(stack.active() == [heir], f"seq-{heir} did not take over")
     judge(stack, outcome, HANDOVER_MAX_S)
     if stack.flashblocks and goes_on(outcome, SEQUENCERS):  # the figures leave the newest blocks out
         outcome.require(stack.flashblocks.figures(outcome.begin, time.time())["void"] == 0, "flashblocks were void")
@@ -115,8 +123,7 @@ def follower_returns(stack, outcome, n):
     outcome.require(stack.leaders() == outcome.first_leaders, "a follower's fault moved leadership")
     # The leader learns a moment later that it is ready.
     outcome.require(until(lambda: stack.transfer() is None, 10), "no transfer to the follower was accepted")
-    if goes_on(outcome, [n]):
-        outcome.require(stack.active() == [n], "the follower did not take over")
+    if takes_over(stack, outcome, n):
         judge(stack, outcome, FAILOVER_MAX_S)
 
 
