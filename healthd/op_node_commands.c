@@ -200,6 +200,7 @@ void commands_node_down(struct commands *c, uint64_t now_ns)
     for (size_t i = 0; i < count; i++)
         refuse_job(c, &waiting[i], NODE_UNREACHABLE, "op-node has exited", now_ns);
     memset(&c->head, 0, sizeof c->head);
+    c->large = (struct block_id){0};
     rpc_cancel(c->second_stop);
     c->second_stop = NULL;
     c->stop_state = STOP_ANSWERED;

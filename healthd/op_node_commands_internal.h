@@ -54,7 +54,7 @@ struct commands {
     struct block_id first_posted;
     struct catch_up_case seen;
     uint64_t look_number;
-    struct block_id large; /* see msg_node_result */
+    struct block_id large; /* the last block that op-node has found too large, in any job */
     uint64_t large_bytes;
     enum stage refused_stage;      /* in STAGE_ASK_ACTIVE: the start or the stop … */
     enum client_error refused_for; /* … and what its error said */

@@ -66,7 +66,11 @@ static struct block_id next_block(const struct commands *c)
 
 static void post_next(struct commands *c, uint64_t now_ns)
 {
-    if (c->next_post < c->post_end)
+    const struct block_id next = c->next_post < c->post_end ? next_block(c) : (struct block_id){0};
+    bool is_too_large = hash_is_known(next.hash) && block_id_equal(&next, &c->large);
+    if (is_too_large) /* the next decision finds another way, when op-node has the blocks before it */
+        c->seen.too_large = next.number;
+    if (c->next_post < c->post_end && !is_too_large)
         call_now(c, STAGE_POST, now_ns);
     else
         read_later(c, now_ns);
@@ -142,10 +146,7 @@ static void decide(struct commands *c, uint64_t now_ns)
     c->post_end = step.needed_end;
     if (c->next_post < step.first_needed || now_ns - c->progress_ns >= REPOST_NS)
         c->next_post = step.first_needed;
-    if (c->seen.too_large != 0 && c->next_post < c->post_end && next_block(c).number == c->seen.too_large)
-        read_later(c, now_ns); /* until op-node has the blocks before it */
-    else
-        post_next(c, now_ns);
+    post_next(c, now_ns);
 }
 
 static void on_read(struct commands *c, const struct rpc_answer *a, uint64_t now_ns)
@@ -226,8 +227,7 @@ static void on_post(struct commands *c, const struct rpc_answer *a, uint64_t now
     } else if (is_too_large(c, a)) {
         c->large = next_block(c);
         c->large_bytes = payloads_get(c->job.records, c->next_post)->header.ssz_bytes;
-        c->seen.too_large = c->large.number;
-        call_now(c, STAGE_READ, now_ns);
+        post_next(c, now_ns);
     } else {
         retry_or_fail(c, a->rc == NODE_REFUSED ? NODE_REFUSED : NODE_UNREACHABLE, a->text, STAGE_POST, now_ns);
     }

@@ -120,6 +120,9 @@ def follower_returns(stack, outcome, n):
     stack.start_machines([n])
     if not outcome.wait("back", stack.in_step, time.time(), "the follower is not back"):
         return
+    # With execution-layer sync, op-node shows its first head and then resets once.
+    if not goes_on(outcome, [n]) or not outcome.wait("steady", stack.in_step, time.time(), "the follower left again"):
+        return
     outcome.require(stack.leaders() == outcome.first_leaders, "a follower's fault moved leadership")
     # The leader learns a moment later that it is ready.
     outcome.require(until(lambda: stack.transfer() is None, 10), "no transfer to the follower was accepted")

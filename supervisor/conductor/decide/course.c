@@ -50,7 +50,7 @@ static struct course lead_by_posts(const struct course_input *in)
     case PLACED_ELSEWHERE:
         return (struct course){.way = WAY_REJOIN, .reason = READY_OTHER_BRANCH, .may_go_back = true, .must_stop = true};
     default:
-        return (struct course){.way = WAY_JOIN};
+        return (struct course){.way = WAY_JOIN, .may_go_back = in->leads && in->is_alone_ahead};
     }
 }
 
@@ -62,6 +62,18 @@ struct course course_choose(const struct course_input *in)
     if (course.way == WAY_OWN_HEAD && client_has(in->client_kind, HABIT_GOSSIPS_REFUSED | HABIT_REPEATS_REFUSED))
         course.way = WAY_WAIT;
     return course;
+}
+
+/* Only of a managed client is it known that it has not gossiped such a block. */
+static bool is_alone_ahead(const struct facts *f)
+{
+    const struct op_node *n = &f->node;
+    bool is_alone = facts_head(f) != NULL && n->health.unsafe_head.number == facts_head(f)->number + 1 &&
+                    n->is_managed && n->sequencer == SEQUENCER_IDLE &&
+                    f->now_ns >= n->moved_ns + LIMIT_LAST_GOSSIP_MS * MS_NS;
+    for (const struct page_server *s = NULL; is_alone && (s = cluster_next_other(&f->cluster, s)) != NULL;)
+        is_alone = !block_id_equal(&s->record.unsafe_head, &n->health.unsafe_head);
+    return is_alone;
 }
 
 struct course course_of(const struct facts *f)
@@ -78,6 +90,7 @@ struct course course_of(const struct facts *f)
                          facts_head(f) != NULL && h->unsafe_head.number < facts_head(f)->number,
         .is_outdated = place_is_outdated(&f->place, h),
         .has_new_l1_head = !block_id_equal(&f->place.began_on, &h->facts.node_l1.head),
+        .is_alone_ahead = is_alone_ahead(f),
         .client_kind = h->client.kind,
     };
     return course_choose(&in);

@@ -26,6 +26,7 @@ struct course_input {
     bool has_gone_back;   /* it stands where it went back to */
     bool is_outdated;     /* see place_is_outdated */
     bool has_new_l1_head; /* since its sequencer was last started on its own head */
+    bool is_alone_ahead;  /* with one block whose commit has not succeeded, and that gossip has brought to nobody */
     uint32_t client_kind;
 };
 
