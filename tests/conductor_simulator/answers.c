@@ -116,7 +116,10 @@ static char *put_ref(char *at, const char *before, const struct block_ref *b, bo
 void answer_error(struct world *w, uint64_t id, const char *text)
 {
     char json[ANSWER_SIZE];
-    stpcpy(stpcpy(stpcpy(json, "\"error\":{\"code\":-32000,\"message\":\""), text), "\"}");
+    if (w->like->hides_reasons)
+        stpcpy(json, "\"error\":{\"code\":-32603,\"message\":\"Internal error\"}");
+    else
+        stpcpy(stpcpy(stpcpy(json, "\"error\":{\"code\":-32000,\"message\":\""), text), "\"}");
     health_answer(w, id, json);
 }
 
@@ -168,8 +171,15 @@ void answer_rollup_config(struct world *w, uint64_t id, uint64_t l2_id, const ui
 
 void answer_self(struct world *w, uint64_t id, unsigned peer)
 {
+    char json[ANSWER_SIZE], *at = put_number(json, "\"result\":{\"peerID\":\"16Uiu2HAm", peer);
+    stpcpy(stpcpy(stpcpy(at, "\",\"userAgent\":\""), w->like->user_agent), "\"}");
+    health_answer(w, id, json);
+}
+
+void answer_version(struct world *w, uint64_t id)
+{
     char json[ANSWER_SIZE];
-    stpcpy(put_number(json, "\"result\":{\"peerID\":\"16Uiu2HAm", peer), "\"}");
+    stpcpy(stpcpy(stpcpy(json, "\"result\":\""), w->like->version), "\"");
     health_answer(w, id, json);
 }
 

@@ -39,6 +39,7 @@ void answer_block(struct world *w, uint64_t id, const struct block_ref *b);
 void answer_status(struct world *w, uint64_t id, const struct sync_status *s);
 void answer_rollup_config(struct world *w, uint64_t id, uint64_t l2_id, const uint8_t genesis[HASH_SIZE]);
 void answer_self(struct world *w, uint64_t id, unsigned peer);
+void answer_version(struct world *w, uint64_t id);
 void answer_peers(struct world *w, uint64_t id, unsigned count);
 
 #endif

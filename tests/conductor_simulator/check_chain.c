@@ -1,6 +1,7 @@
 /* The invariants about the chain, and about what a conductor does to op-node. They go by the canonical L1 and by what
  * op-node really has, never by the product's evidence. */
 #include "consensus/head/proposal.h"
+#include "shared/base/err.h"
 #include "tests/conductor_simulator/world.h"
 
 #include <inttypes.h>
@@ -130,13 +131,23 @@ static bool is_known_to_have(const struct opnode *o, uint64_t number)
     return false;
 }
 
+static bool is_beyond_doubt(const struct world *w, uint32_t block);
+
+/* A client that takes any block needs an old one to leave a branch, or if its execution client lacks blocks. */
+static bool may_need_old_block(const struct opnode *o)
+{
+    const struct world *w = o->host->world;
+    return w->like->takes == TAKES_ANY &&
+           (!is_beyond_doubt(w, o->head) || !opnode_is_executed(o) || o->astray_ms + KNOWN_MS > w->now_ms);
+}
+
 void check_posted(struct opnode *o, uint32_t block)
 {
     struct host *h = o->host;
     struct world *w = h->world;
     uint64_t number = w->blocks[block].id.number;
     world_log(w, h, "op-node is given block %" PRIu64 " (%u)", number, block);
-    if (number <= w->blocks[o->client_head].id.number && is_known_to_have(o, number))
+    if (number <= w->blocks[o->client_head].id.number && is_known_to_have(o, number) && !may_need_old_block(o))
         world_fail(w, "%s posts block %" PRIu64 ", and knows that op-node's head is not below it", h->options.server_id,
                    number);
     if (h->last_verb != NODE_CMD_FOLLOW)
@@ -161,8 +172,18 @@ void check_reset(struct opnode *o)
 {
     struct world *w = o->host->world;
     world_log(w, o->host, "op-node is asked to reset");
+    if (w->like->keeps_lost_origins)
+        world_fail(w, "%s resets a client that a reset can ruin", o->host->options.server_id);
     if (is_beyond_doubt(w, o->head) && o->astray_ms + KNOWN_MS <= w->now_ms)
         world_fail(w, "%s resets an op-node whose head is good and in the chain", o->host->options.server_id);
+}
+
+/* It would gossip that block. After a gap, the block before it is out already. */
+void check_refused(struct opnode *o, int rc)
+{
+    struct host *h = o->host;
+    if (h->world->like->after_failed_commit == FAILED_GOES_ON && h->managed && o->kill_ms == 0 && rc != OC_EGAP)
+        world_fail(h->world, "%s lets its managed client gossip a refused block", h->options.server_id);
 }
 
 static bool is_deposed(const struct host *h)
@@ -194,9 +215,11 @@ void check_started(struct opnode *o)
 {
     struct host *h = o->host;
     struct world *w = h->world;
+    o->is_started_astray = false;
+    if (!h->cons.up) /* only a client that asks nobody starts then */
+        return;
     const struct block_id *head = window_head(h->node->window);
     check_one_cluster(h);
-    o->is_started_astray = false;
     if (is_deposed(h) || !node_view(h->node).leader_ready || head == NULL ||
         block_id_equal(head, &w->blocks[o->head].id))
         return;

@@ -19,6 +19,8 @@
 /* A candidate and its voters write term and vote, and the leader an entry before its first block. Elections that are
  * too short for this back off, which takes as long again. */
 #define WRITES_PER_TRY 12
+/* One before the missing blocks are posted, and one after it. Each may have to wait for that of a health check. */
+#define STATUSES_PER_START 4
 
 uint64_t progress_late_ms(const struct world *w)
 {
@@ -26,10 +28,10 @@ uint64_t progress_late_ms(const struct world *w)
 }
 
 /* One block is missed, the next one is overdue, and another node takes over. That is 1 s at 200 ms blocks, and 2.6 s at
- * 1 s blocks. What op-node needs to fill a block comes on top. */
+ * 1 s blocks. What op-node needs to fill a block comes on top, and so does the wait for a slow status. */
 static uint64_t single_fault_ms(const struct world *w)
 {
-    return 2 * w->block_time_ms + FAILOVER_MS + w->fill_ms;
+    return 2 * w->block_time_ms + FAILOVER_MS + w->fill_ms + STATUSES_PER_START * w->status_ms;
 }
 
 /* The cluster was settled, one fault has hit one node, and `able` had no part in it. */

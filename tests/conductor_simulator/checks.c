@@ -182,7 +182,11 @@ const char *check_settled(struct world *w)
         active += h->opnode.active;
         if (h->opnode.active && !v.leader_ready)
             return "a node sequences and does not lead";
-        if (w->blocks[h->opnode.head].id.number + 3 < chain)
+        if (opnode_holds_refused(&h->opnode))
+            return "an op-node holds on to a refused block";
+        if (opnode_awaits_block(&h->opnode))
+            return "an op-node has no head";
+        if (earlier(w->blocks[h->opnode.head].id.number, w->blocks[h->opnode.client_head].id.number) + 3 < chain)
             return "an op-node is behind";
         if (!block_is_ancestor(w, h->opnode.head, w->last_acked) &&
             !block_is_ancestor(w, w->last_acked, h->opnode.head))

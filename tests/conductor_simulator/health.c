@@ -25,6 +25,7 @@ struct http_call {
     void *ctx;
     char *body;
     uint64_t arrive_ms, deadline_ms, reply_ms; /* reply_ms NEVER: not yet */
+    uint64_t delayed_ms;                       /* 0: op-node answers at once */
     bool is_arrived;
     bool is_to_l1; /* only --l1.rpc has a URL here, and rollup-boost a path */
     long http_status;
@@ -103,13 +104,20 @@ bool health_waits_for(const struct world *w, uint64_t id)
     return find_request(w, id) != NULL;
 }
 
+void health_delay(struct world *w, uint64_t id, uint64_t until_ms)
+{
+    struct http_call *r = find_request(w, id);
+    if (r != NULL)
+        r->delayed_ms = until_ms;
+}
+
 void health_answer(struct world *w, uint64_t id, const char *json)
 {
     static const char BEGIN[] = "{\"jsonrpc\":\"2.0\",\"id\":1,";
     struct http_call *r = find_request(w, id);
     if (r == NULL)
         return;
-    r->reply_ms = w->now_ms + dice_below(&w->dice, r->is_to_l1 ? 80 : 2);
+    r->reply_ms = later(w->now_ms, r->delayed_ms) + dice_below(&w->dice, r->is_to_l1 ? 80 : 2);
     r->http->host->due_ms = 0;
     if (json == NULL)
         return;
@@ -171,6 +179,13 @@ void health_drop_connections(struct opnode *o)
     for (struct host *h = w->hosts; h < w->hosts + w->host_count; h++) {
         if (h->healthd == NULL || h->asks != o)
             continue;
+        for (struct http_call *r = h->healthd->http.list; r != NULL; r = r->next) {
+            if (r->delayed_ms <= w->now_ms)
+                continue;
+            free(r->reply);
+            r->reply = NULL;
+            r->reply_ms = w->now_ms;
+        }
         h->healthd->http.is_lost = true;
         h->healthd->wake_ns = h->due_ms = 0;
     }
@@ -185,8 +200,7 @@ static void send_message(void *ctx, enum msg_type type, uint64_t request_id, con
 
 static void publish(void *ctx, const struct page_health *page)
 {
-    (void)ctx; /* nobody reads it */
-    (void)page;
+    ((struct host *)ctx)->trouble = page->last.client.trouble;
 }
 
 void health_start(struct host *h)

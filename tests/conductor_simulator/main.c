@@ -14,9 +14,10 @@
 #include <string.h>
 
 static const char USAGE[] =
-    "usage: conductor_sim [--seeds N] [--from M] [--jobs N] [--keep-going] [--stable-l1] [--verbose]\n"
+    "usage: conductor_sim [--seeds N] [--from M] [--jobs N] [--keep-going] [--like KIND] [--stable-l1] [--verbose]\n"
     "  --jobs        runs so many processes\n"
     "  --keep-going  goes on after a failure, and lists the failed seeds by message\n"
+    "  --like        the kind of all clients: " HABITS_NAMES ". op-node, the default, mixes in follow\n"
     "  --stable-l1   L1 has no reorgs or forks\n";
 
 /* The product's log lines, with the simulated time. */
@@ -40,6 +41,8 @@ static bool parse(int argc, char **argv, struct run_options *o)
             o->from = strtoull(argv[++i], NULL, 10);
         else if (strcmp(argv[i], "--jobs") == 0 && i + 1 < argc)
             o->jobs = strtoull(argv[++i], NULL, 10);
+        else if (strcmp(argv[i], "--like") == 0 && i + 1 < argc)
+            o->like = habits_find(argv[++i]);
         else if (strcmp(argv[i], "--keep-going") == 0)
             o->keep_going = true;
         else if (strcmp(argv[i], "--stable-l1") == 0)
@@ -49,12 +52,12 @@ static bool parse(int argc, char **argv, struct run_options *o)
         else
             return false;
     }
-    return o->jobs >= 1 && o->jobs <= JOBS_MAX;
+    return o->like != NULL && o->jobs >= 1 && o->jobs <= JOBS_MAX;
 }
 
 int main(int argc, char **argv)
 {
-    struct run_options options = {.seeds = 100, .from = 1, .jobs = 1};
+    struct run_options options = {.seeds = 100, .from = 1, .jobs = 1, .like = habits_find("op-node")};
     if (!parse(argc, argv, &options)) {
         fputs(USAGE, stderr);
         return 2;

@@ -1,6 +1,8 @@
 /* The model of op-node: how it starts and ends, and what it does when. */
 #include "tests/conductor_simulator/opnode_internal.h"
 
+#define RESTART_MS 50
+
 static uint64_t now_ms(const struct opnode *o)
 {
     return o->host->world->now_ms;
@@ -23,17 +25,43 @@ void opnode_wake(struct opnode *o)
     o->due_ms = o->host->due_ms = 0;
 }
 
-void opnode_adopt(struct opnode *o, uint32_t block)
+bool opnode_is_executed(const struct opnode *o)
+{
+    return block_is_ancestor(o->host->world, o->head, o->client_head);
+}
+
+bool opnode_awaits_block(const struct opnode *o)
+{
+    return o->sight == SIGHT_AWAITS_BLOCK || o->sight == SIGHT_FIRST_SYNC;
+}
+
+void opnode_note_work(struct opnode *o)
+{
+    if (o->sight == SIGHT_HIDDEN)
+        o->sight = SIGHT_SHOWN;
+}
+
+void opnode_set_head(struct opnode *o, uint32_t block)
 {
     const struct world *w = o->host->world;
     if (w->blocks[block].parent != o->head)
         check_leaving(o);
-    o->head = o->client_head = block;
-    if (!block_is_ancestor(w, block, o->client_kept))
-        o->client_kept = block;
+    o->head = block;
     o->adopt_ms = o->pending_count > 0 ? w->now_ms + 2 : NEVER; /* a block that waits may fit now */
     opnode_schedule(o);
     opnode_note_forkchoice(o);
+}
+
+void opnode_adopt(struct opnode *o, uint32_t block)
+{
+    const struct world *w = o->host->world;
+    o->client_head = block;
+    if (!block_is_ancestor(w, block, o->client_kept)) {
+        if (!block_is_ancestor(w, o->client_kept, block))
+            o->client_side = o->client_kept;
+        o->client_kept = block;
+    }
+    opnode_set_head(o, block);
 }
 
 /* ---- life ---- */
@@ -62,6 +90,11 @@ void opnode_start(struct opnode *o)
     o->hang_until_ms = 0;
     o->committed = 0;
     o->pending_count = o->heard_count = o->told_count = 0;
+    o->status_free_ms = 0;
+    o->sight = w->like->first_head == FIRST_HEAD_AFTER_WORK                           ? SIGHT_HIDDEN
+               : w->like->first_head == FIRST_HEAD_FROM_PAYLOAD && !o->finds_own_head ? SIGHT_AWAITS_BLOCK
+                                                                                      : SIGHT_SHOWN;
+    o->finds_own_head = false;
     opnode_reset_at_start(o);
     world_log(w, o->host, "op-node starts on block %u", (unsigned)opnode_head(o)->id.number);
     supervisor_tell_node(o->host, true);
@@ -72,12 +105,15 @@ void opnode_kill(struct opnode *o, uint64_t down_ms, unsigned behind)
     struct world *w = o->host->world;
     if (!o->up)
         return;
+    if (behind > 0)
+        o->client_side = 0;
     for (; behind > 0; behind--)
         o->client_head = o->client_kept = w->blocks[o->client_head].parent;
     world_log(w, o->host, "op-node ends, its client has block %u", (unsigned)w->blocks[o->client_head].id.number);
     truth_note_flaw(o->host, FLAW_GONE);
     o->up = o->active = false;
     o->up_at_ms = now_ms(o) + down_ms;
+    o->kill_ms = 0;
     o->state = OPNODE_IDLE;
     o->slow_until_ms = earlier(o->slow_until_ms, now_ms(o));
     rpc_drop_callers(o->host);
@@ -86,6 +122,8 @@ void opnode_kill(struct opnode *o, uint64_t down_ms, unsigned behind)
         health_answer(w, o->stops[o->stop_count - 1].id, NULL);
     for (; o->post_count > 0; o->post_count--)
         health_answer(w, o->posts[o->post_count - 1], NULL);
+    for (; o->call_count > 0; o->call_count--)
+        health_answer(w, o->calls[o->call_count - 1].id, NULL);
     if (o->start.id != 0)
         health_answer(w, o->start.id, NULL);
     o->start.id = 0;
@@ -100,7 +138,9 @@ void opnode_lose_blocks(struct opnode *o, unsigned count, bool still_finds)
         o->client_head = w->blocks[o->client_head].parent;
     if (!still_finds)
         o->client_kept = o->client_head;
-    o->reset_ms = now_ms(o) + 200 + dice_below(&w->dice, 5000);
+    o->client_side = 0;
+    if (w->like->takes != TAKES_ANY) /* such a client takes that for a sync, and waits */
+        o->reset_ms = now_ms(o) + 200 + dice_below(&w->dice, 5000);
     opnode_wake(o);
     world_log(w, o->host, "its client has only %u blocks left%s", (unsigned)w->blocks[o->client_head].id.number,
               still_finds ? ", and finds the others by hash" : "");
@@ -117,11 +157,16 @@ static void work(struct opnode *o)
     if (o->poll_ms <= now)
         opnode_poll_l1(o);
     bool client_works = o->client_hang_until_ms <= now;
-    if (client_works && !opnode_is_committing(o))
+    bool is_free = client_works && (!opnode_is_committing(o) || opnode_has_actor(o));
+    if (is_free && !opnode_awaits_block(o))
         opnode_step_derivation(o);
-    bool is_ready = client_works && o->client_head == o->head && !opnode_is_resetting(o);
-    if (is_ready && !opnode_is_committing(o) && o->deaf_until_ms <= now)
-        opnode_step_following(o);
+    if (is_free && !opnode_is_resetting(o) && o->deaf_until_ms <= now) {
+        if (o->host->world->like->takes != TAKES_NEXT)
+            opnode_step_inserting(o);
+        else if (opnode_is_executed(o))
+            opnode_step_following(o);
+    }
+    bool is_ready = client_works && opnode_is_executed(o) && !opnode_is_resetting(o);
     if (o->start.id != 0 && o->start.at_ms <= now)
         opnode_start_as_leader(o);
     if (o->state != OPNODE_IDLE && o->wake_ms <= now && (is_ready || opnode_is_committing(o)))
@@ -146,6 +191,12 @@ static uint64_t find_due_ms(const struct opnode *o)
 
 void opnode_step(struct opnode *o)
 {
+    if (o->kill_ms > now_ms(o)) {
+        o->due_ms = o->kill_ms;
+        return;
+    }
+    if (o->kill_ms != 0)
+        opnode_kill(o, RESTART_MS, 0);
     if (!o->up && o->up_at_ms <= now_ms(o))
         opnode_start(o);
     if (!o->up || o->foreign.is_on) {
@@ -154,5 +205,5 @@ void opnode_step(struct opnode *o)
     }
     enum opnode_state before = o->state;
     work(o);
-    o->due_ms = o->state != before ? now_ms(o) + 1 : find_due_ms(o);
+    o->due_ms = !o->up ? o->up_at_ms : o->state != before ? now_ms(o) + 1 : find_due_ms(o);
 }

@@ -1,6 +1,6 @@
 /* A model of op-node with its execution client, after op-node's source (rollup/sequencing, driver, sync, engine and
  * status): it builds blocks, commits each with two tries in one second, gossips what was acknowledged, adopts what it
- * hears, follows L1 or another node, and fails in many ways. */
+ * hears, follows L1 or another node, and fails in many ways. With the world's habits, it is like another client. */
 #ifndef OC_TESTS_SIMULATION_OPNODE_H
 #define OC_TESTS_SIMULATION_OPNODE_H
 
@@ -12,6 +12,7 @@
 #define OPNODE_STOPS_MAX 8
 #define OPNODE_POSTS_MAX 8
 #define OPNODE_TOLD_MAX 64
+#define OPNODE_CALLS_MAX 64
 
 struct host;
 
@@ -32,6 +33,20 @@ enum opnode_gaps {
     GAPS_COUNT
 };
 
+/* Whether its status shows its heads. */
+enum opnode_sight {
+    SIGHT_SHOWN,
+    SIGHT_AWAITS_BLOCK, /* with execution-layer sync, it has none until it gets a block … */
+    SIGHT_FIRST_SYNC,   /* … and its execution client has executed that */
+    SIGHT_HIDDEN,       /* it has them, and shows them when its engine has done something */
+};
+
+struct admin_call {
+    enum { CALL_IS_ACTIVE, CALL_IS_ENABLED, CALL_START, CALL_STOP } what;
+    uint64_t id; /* NEVER: not from healthd */
+    uint32_t block;
+};
+
 struct opnode {
     struct host *host;
     uint64_t due_ms;
@@ -46,6 +61,10 @@ struct opnode {
     bool up;
     uint32_t incarnation;
     uint64_t up_at_ms;
+    uint64_t kill_ms;    /* when its supervisor learns that a kill has ended it; 0: there is none */
+    bool finds_own_head; /* its next start is without execution-layer sync */
+    enum opnode_sight sight;
+    uint64_t status_free_ms; /* until then, earlier callers wait for their status */
     uint64_t blank_until_ms, hang_until_ms, refuse_until_ms, stop_hangs_until_ms, syncing_until_ms, deaf_until_ms;
     uint64_t client_hang_until_ms;
     uint64_t idle_until_ms;         /* its sequencer builds nothing, and nothing shows that */
@@ -53,8 +72,9 @@ struct opnode {
     uint64_t blind_until_ms;        /* it has no L1 */
     uint64_t lonely_until_ms;       /* it has no peers */
     uint32_t head, safe, finalized; /* blocks */
-    uint32_t client_head;           /* of its execution client; another one only when that lost blocks */
+    uint32_t client_head;           /* of its execution client; see opnode_is_executed */
     uint32_t client_kept;           /* the newest block that its client has, perhaps on a branch that op-node left */
+    uint32_t client_side;           /* the end of the branch before that */
     uint32_t l1_head;               /* the last one that it was told */
     uint64_t l1_cached;             /* from this number up to l1_head, it does not ask its source */
     uint32_t l1_current;            /* how far it has read L1 */
@@ -77,6 +97,7 @@ struct opnode {
     uint32_t committed;  /* the last block whose commit succeeded; 0: none */
     uint64_t commit_deadline_ms;
     unsigned tries;
+    bool is_refused; /* a try has failed */
     uint64_t caller; /* number of the try under way */
     uint32_t pending[OPNODE_PENDING_MAX];
     unsigned pending_count;
@@ -99,8 +120,11 @@ struct opnode {
         uint64_t id;
         uint32_t hash_block;
         uint64_t at_ms;
-    } start; /* waits for conductor_leader; id 0: none */
+    } start;                                   /* waits for conductor_leader; id 0: none */
+    struct admin_call calls[OPNODE_CALLS_MAX]; /* wait for the end of a commit */
+    unsigned call_count;
     /* for the checks */
+    uint64_t inserted_ms; /* when a block from outside last became its head without any check */
     uint64_t start_count;
     bool is_started_astray;
     uint64_t astray_ms; /* when it last left a head that was not good, or not in the chain */
@@ -130,6 +154,12 @@ void opnode_commit_answer(struct opnode *o, uint64_t caller, int rc);
 void opnode_receive(struct opnode *o, uint32_t block);
 /* Its execution client loses its newest blocks. It may still find them by their hashes. */
 void opnode_lose_blocks(struct opnode *o, unsigned count, bool still_finds);
+/* Its execution client has its head. That may have lost blocks, or lack the parent of a block that op-node took. */
+bool opnode_is_executed(const struct opnode *o);
+/* It has no head until it gets a block. */
+bool opnode_awaits_block(const struct opnode *o);
+/* It sends a block again and again whose commit has failed. */
+bool opnode_holds_refused(const struct opnode *o);
 /* Answers, is not blank, builds. */
 bool opnode_is_able(const struct opnode *o);
 unsigned opnode_count_peers(const struct opnode *o);

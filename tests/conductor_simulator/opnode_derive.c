@@ -76,7 +76,7 @@ static uint32_t find_head_to_keep(struct opnode *o)
 {
     const struct world *w = o->host->world;
     uint32_t keep = o->client_head;
-    for (uint32_t block = keep; block != 0;) {
+    for (uint32_t block = keep; block != 0 && !w->like->keeps_lost_origins;) {
         uint32_t origin = w->blocks[block].origin, there = opnode_l1_block(o, l1_block(o, origin)->number);
         if (there == origin)
             break;
@@ -105,7 +105,7 @@ void opnode_begin_reset(struct opnode *o, const char *why)
     world_log(w, o->host, "op-node resets until %" PRIu64 ": %s", o->reset_end_ms, why);
 }
 
-/* The sequencer goes on a block time later. */
+/* op-node's sequencer goes on a block time later. */
 static void restart_from(struct opnode *o, uint32_t head)
 {
     struct world *w = o->host->world;
@@ -114,7 +114,8 @@ static void restart_from(struct opnode *o, uint32_t head)
                   w->blocks[head].id.number);
     o->origin = L1_NONE;
     opnode_adopt(o, head);
-    o->wake_ms = w->now_ms + w->block_time_ms;
+    if (!opnode_has_actor(o))
+        o->wake_ms = w->now_ms + w->block_time_ms;
 }
 
 static void finish_reset(struct opnode *o)
@@ -139,7 +140,7 @@ void opnode_reset_at_start(struct opnode *o)
     o->reset_asked = false;
     o->l1_head = 0;
     opnode_poll_l1(o);
-    o->reset_head = find_head_to_keep(o);
+    o->reset_head = opnode_awaits_block(o) ? o->client_head : find_head_to_keep(o);
     finish_reset(o);
 }
 
@@ -166,10 +167,12 @@ static void derive(struct opnode *o)
     if (l1_block(o, next)->batched == o->safe)
         return;
     set_safe(o, l1_block(o, next)->batched);
-    if (block_is_ancestor(w, o->safe, o->head)) {
+    opnode_note_work(o);
+    if (block_is_ancestor(w, o->safe, o->head) && block_is_ancestor(w, o->safe, o->client_head)) {
         opnode_note_forkchoice(o);
         return;
     }
+    /* A real kona-node may crash here, again after each start. No conductor can help it then. */
     world_log(w, o->host, "op-node takes block %" PRIu64 " from L1, its head was %" PRIu64,
               w->blocks[o->safe].id.number, opnode_head(o)->id.number);
     opnode_adopt(o, o->safe);
@@ -211,6 +214,6 @@ void opnode_step_derivation(struct opnode *o)
         return;
     else if (o->reset_ms <= now)
         opnode_begin_reset(o, "its client has lost blocks");
-    else if (o->derive_ms <= now && o->client_head == o->head && o->deaf_until_ms <= now)
+    else if (o->derive_ms <= now && (opnode_is_executed(o) || o->reset_ms == NEVER) && o->deaf_until_ms <= now)
         (o->follows_source ? follow : derive)(o);
 }

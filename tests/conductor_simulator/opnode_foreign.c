@@ -38,7 +38,7 @@ void opnode_answer_as_foreign(struct opnode *o, uint64_t id, const char *method)
     } else if (request_is(method, "opp2p_self")) {
         answer_self(w, id, HOSTS_MAX + o->host->index);
     } else if (request_is(method, "optimism_version")) {
-        health_answer(w, id, "\"result\":\"v1.0.0-sim\"");
+        answer_version(w, id);
     } else if (request_is(method, "opp2p_peerStats")) {
         answer_peers(w, id, 3);
     } else if (request_is(method, "admin_sequencerActive")) {

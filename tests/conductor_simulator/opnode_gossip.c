@@ -61,6 +61,12 @@ void opnode_receive(struct opnode *o, uint32_t block)
 {
     if (!o->up)
         return;
+    if (o->host->world->like->takes != TAKES_NEXT) { /* see opnode_insert.c */
+        if (o->pending_count < OPNODE_PENDING_MAX)
+            o->pending[o->pending_count++] = block;
+        o->adopt_ms = earlier(o->adopt_ms, o->host->world->now_ms + 2);
+        return;
+    }
     if (number_of(o, block) <= number_of(o, o->head) && !opnode_is_resetting(o)) {
         opnode_note_forkchoice(o);
         return;
@@ -96,8 +102,7 @@ static void adopt_pending(struct opnode *o)
     }
 }
 
-/* Another op-node that serves the chain up to that block. */
-static bool is_served(const struct opnode *o, unsigned other, uint32_t block)
+bool opnode_is_served(const struct opnode *o, unsigned other, uint32_t block)
 {
     const struct world *w = o->host->world;
     const struct opnode *from = &w->hosts[other].opnode;
@@ -118,7 +123,7 @@ static void fill_gap(struct opnode *o)
     if (o->gaps == GAPS_STAY || first == 0 || number_of(o, first) <= number_of(o, o->head) + 1)
         return;
     for (unsigned i = 0; i < w->host_count; i++) {
-        if (!is_served(o, i, w->blocks[first].parent))
+        if (!opnode_is_served(o, i, w->blocks[first].parent))
             continue;
         /* The client refuses a forkchoice whose safe block is on another branch, and op-node keeps its head
          * (insertUnsafePayload in rollup/engine, forkchoiceUpdated in op-geth). */

@@ -4,14 +4,28 @@
 
 #include "tests/conductor_simulator/world.h"
 
+/* Its sequencer is an actor of its own. op-node has one event loop for everything. */
+static inline bool opnode_has_actor(const struct opnode *o)
+{
+    return o->host->world->like->admin_in_commit != ADMIN_IS_ANSWERED;
+}
+
 /* opnode.c */
 const struct sim_block *opnode_head(const struct opnode *o);
 /* The block becomes this node's head, whatever the head was before. */
 void opnode_adopt(struct opnode *o, uint32_t block);
+/* The same, but its execution client stays where it is. */
+void opnode_set_head(struct opnode *o, uint32_t block);
+/* Its engine has built, inserted or derived a block. */
+void opnode_note_work(struct opnode *o);
 
 /* opnode_sequencer.c */
-/* Its event loop waits for the conductor. */
+/* Its sequencer waits for the conductor. */
 bool opnode_is_committing(const struct opnode *o);
+/* Gives the try under way up, and makes another one. */
+void opnode_repeat_commit(struct opnode *o);
+/* Answers that request for a start with success. */
+void opnode_activate(struct opnode *o, uint64_t id);
 /* Forgets the block that it builds, and plans the next one if it is active. */
 void opnode_schedule(struct opnode *o);
 /* op-node's ForkchoiceUpdateEvent, which also comes when the head stays. */
@@ -22,12 +36,22 @@ void opnode_ask_start(struct opnode *o, uint64_t id, uint32_t block);
 void opnode_start_as_leader(struct opnode *o);
 void opnode_ask_stop(struct opnode *o, uint64_t id);
 
+/* opnode_actor.c */
+void opnode_call_actor(struct opnode *o, struct admin_call call);
+/* A commit has ended. */
+void opnode_resume_actor(struct opnode *o);
+
+/* opnode_insert.c */
+void opnode_step_inserting(struct opnode *o);
+
 /* opnode_foreign.c */
 void opnode_answer_as_foreign(struct opnode *o, uint64_t id, const char *method);
 
 /* opnode_gossip.c */
 /* Blocks can go from one to the other, unless the link is cut. */
 bool opnode_are_peers(const struct opnode *a, const struct opnode *b);
+/* The op-node of that host serves the chain up to that block. */
+bool opnode_is_served(const struct opnode *o, unsigned other, uint32_t block);
 void opnode_hear(struct opnode *o, uint32_t block, uint64_t at_ms);
 void opnode_take_heard(struct opnode *o);
 void opnode_step_following(struct opnode *o);

@@ -49,24 +49,37 @@ static void ask_client(struct opnode *o, uint64_t id, const char *method)
 
 /* ---- op-node ---- */
 
-/* A reset empties these fields until it is done (rollup/status/status.go). */
+/* The heads of L2 are those of the moment at which the request came. */
+static void ask_l1_for_status(struct opnode *o, uint64_t id, struct sync_status *s)
+{
+    struct world *w = o->host->world;
+    s->head_l1 = ref_of_l1(w, l1_source_head(w, &o->host->node_l1));
+    s->current_l1 = ref_of_l1(w, o->l1_head);
+    o->status_free_ms = later(w->now_ms, w->like->status_takes_turns ? o->status_free_ms : 0) + w->status_ms;
+    health_delay(w, id, o->status_free_ms);
+}
+
+/* op-node's reset empties these fields until it is done (rollup/status/status.go). */
 static void tell_status(struct opnode *o, uint64_t id)
 {
     struct world *w = o->host->world;
     struct sync_status s = {.head_l1 = ref_of_l1(w, o->l1_head)};
-    if (o->blank_until_ms <= w->now_ms)
+    bool has_heads = o->blank_until_ms <= w->now_ms && o->sight == SIGHT_SHOWN;
+    if (has_heads)
         s.finalized = ref_of_l2(w, o->finalized);
-    if (o->blank_until_ms <= w->now_ms && !opnode_is_resetting(o)) {
+    if (has_heads && (!opnode_is_resetting(o) || w->like->resets_at_once)) {
         s.current_l1 = ref_of_l1(w, o->l1_current);
         s.unsafe = ref_of_l2(w, o->head);
         s.safe = ref_of_l2(w, o->safe);
     }
+    if (w->status_ms > 0)
+        ask_l1_for_status(o, id, &s);
     o->told[o->told_count % OPNODE_TOLD_MAX].at_ms = w->now_ms;
     o->told[o->told_count++ % OPNODE_TOLD_MAX].number = s.unsafe.id.number;
     answer_status(w, id, &s);
 }
 
-/* A reset holds the engine's lock, so the answer waits for its end. */
+/* op-node's reset holds the engine's lock, so the answer waits for its end. */
 static void take_post(struct opnode *o, uint64_t id, const char *body)
 {
     struct world *w = o->host->world;
@@ -75,10 +88,41 @@ static void take_post(struct opnode *o, uint64_t id, const char *body)
         world_fail(w, "a payload is posted that was never sealed");
     check_posted(o, block);
     opnode_receive(o, block);
-    if (!opnode_is_resetting(o))
+    if (!opnode_is_resetting(o) || opnode_has_actor(o))
         health_answer(w, id, "\"result\":null");
     else if (o->post_count < OPNODE_POSTS_MAX)
         o->posts[o->post_count++] = id;
+}
+
+static void take_reset(struct opnode *o, uint64_t id)
+{
+    struct world *w = o->host->world;
+    check_reset(o);
+    if (!w->like->resets_at_once) {
+        o->reset_asked = !o->follows_source; /* the next step of the derivation does it */
+        health_answer(w, id, "\"result\":null");
+        return;
+    }
+    if (!opnode_is_resetting(o))
+        opnode_begin_reset(o, "it was asked to");
+    if (o->post_count < OPNODE_POSTS_MAX)
+        o->posts[o->post_count++] = id;
+}
+
+/* False: the request is for another part. */
+static bool ask_actor(struct opnode *o, uint64_t id, const char *method)
+{
+    static const char *const METHODS[] = {[CALL_IS_ACTIVE] = "admin_sequencerActive",
+                                          [CALL_IS_ENABLED] = "admin_conductorEnabled",
+                                          [CALL_START] = "admin_startSequencer",
+                                          [CALL_STOP] = "admin_stopSequencer"};
+    for (unsigned what = 0; what < sizeof METHODS / sizeof *METHODS; what++) {
+        if (!request_is(method, METHODS[what]))
+            continue;
+        opnode_call_actor(o, (struct admin_call){.what = what, .id = id, .block = find_block(o, method, "[\"0x")});
+        return true;
+    }
+    return false;
 }
 
 static void take_command(struct opnode *o, uint64_t id, const char *method)
@@ -86,10 +130,9 @@ static void take_command(struct opnode *o, uint64_t id, const char *method)
     struct world *w = o->host->world;
     opnode_wake(o);
     if (request_is(method, "admin_resetDerivationPipeline")) {
-        check_reset(o);
-        o->reset_asked = !o->follows_source; /* the next step of the derivation does it */
-        health_answer(w, id, "\"result\":null");
-    } else if (o->blank_until_ms > w->now_ms) {
+        take_reset(o, id);
+    } else if (!opnode_has_actor(o) && (o->blank_until_ms > w->now_ms ||
+                                        (opnode_awaits_block(o) && !request_is(method, "admin_postUnsafePayload")))) {
         answer_error(w, id,
                      request_is(method, "admin_stopSequencer")
                          ? "sequencer not running"
@@ -111,7 +154,7 @@ void opnode_request(struct opnode *o, uint64_t id, const char *body)
 {
     struct world *w = o->host->world;
     const char *method = request_method(body);
-    if (!o->up)
+    if (!o->up || o->kill_ms != 0)
         health_answer(w, id, NULL);
     else if (o->hang_until_ms > w->now_ms)
         return;
@@ -121,6 +164,8 @@ void opnode_request(struct opnode *o, uint64_t id, const char *body)
         ask_client(o, id, method);
     else if (request_is(method, "optimism_syncStatus"))
         tell_status(o, id);
+    else if (opnode_has_actor(o) && ask_actor(o, id, method))
+        return;
     else if (request_is(method, "admin_sequencerActive"))
         answer_bool(w, id, o->active);
     else if (request_is(method, "admin_conductorEnabled"))
@@ -130,7 +175,7 @@ void opnode_request(struct opnode *o, uint64_t id, const char *body)
     else if (request_is(method, "opp2p_self"))
         answer_self(w, id, o->host->index);
     else if (request_is(method, "optimism_version"))
-        health_answer(w, id, "\"result\":\"v1.0.0-sim\"");
+        answer_version(w, id);
     else if (request_is(method, "optimism_rollupConfig"))
         answer_rollup_config(w, id, L2_CHAIN_ID, w->blocks[0].id.hash);
     else

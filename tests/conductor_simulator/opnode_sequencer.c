@@ -9,6 +9,9 @@
 #define COMMIT_TRIES 2
 #define TRY_GAP_MS 50
 #define BACKOFF_MS 1000
+/* A client that repeats a commit makes no pause. After some tries, rpcd holds each one back. */
+#define REPEATS_FREE 8
+#define REPEAT_PAUSE_MS 250
 #define BUILD_MS 5
 #define LOOK_AGAIN_MS 100
 #define SEALING_MS 50
@@ -34,6 +37,11 @@ bool opnode_is_committing(const struct opnode *o)
     return o->state == OPNODE_COMMIT || o->state == OPNODE_RETRY;
 }
 
+bool opnode_holds_refused(const struct opnode *o)
+{
+    return o->host->world->like->after_failed_commit == FAILED_REPEATS && opnode_is_committing(o) && o->is_refused;
+}
+
 /* ---- origins ---- */
 
 static void recall_origins(struct opnode *o)
@@ -53,6 +61,9 @@ void opnode_note_forkchoice(struct opnode *o)
     if (o->next_origin == L1_NONE &&
         (l->confirmations == 0 || number + l->confirmations <= l->blocks[o->l1_head].number))
         o->next_origin = opnode_l1_block(o, number);
+    if (o->host->world->like->keeps_lost_origins && o->next_origin != L1_NONE &&
+        l->blocks[o->next_origin].parent != o->origin)
+        o->next_origin = L1_NONE;
     try_stops(o, true);
 }
 
@@ -60,6 +71,8 @@ void opnode_note_forkchoice(struct opnode *o)
 
 void opnode_schedule(struct opnode *o)
 {
+    if (opnode_has_actor(o) && opnode_is_committing(o))
+        return;
     o->built = 0;
     o->state = o->active ? OPNODE_BEGIN : OPNODE_IDLE;
     if (o->active)
@@ -73,10 +86,11 @@ bool opnode_is_at_safe_lag(const struct opnode *o)
 }
 
 /* It stays active all the same. A start overrides the limit on the safe lag for one block. Without L1, only a sequencer
- * that already runs has an origin. */
+ * that already runs has an origin. A client that inserts first cannot seal a block that fits nowhere. */
 static bool builds_nothing(const struct opnode *o)
 {
-    return o->idle_until_ms > now_ms(o) ||
+    bool inserts_first = o->host->world->like->after_failed_commit == FAILED_GOES_ON;
+    return later(o->idle_until_ms, inserts_first ? o->spoiled_until_ms : 0) > now_ms(o) ||
            (o->is_just_started ? o->blind_until_ms > now_ms(o) : opnode_is_at_safe_lag(o));
 }
 
@@ -98,6 +112,7 @@ static void begin_block(struct opnode *o)
     o->job_origin = has_next && w->l1.blocks[o->next_origin].time_ms <= slot_ms ? o->next_origin : o->origin;
     o->job = builder_begin_block(o->host);
     o->is_just_started = false;
+    opnode_note_work(o);
     o->state = OPNODE_BUILD;
     o->wake_ms = later(when_wall_is(o, slot_ms - SEALING_MS), now_ms(o) + BUILD_MS + w->fill_ms);
     opnode_note_forkchoice(o);
@@ -114,12 +129,28 @@ static void gossip(struct opnode *o, uint32_t block)
             opnode_hear(&w->hosts[i].opnode, block, now_ms(o) + 2 + dice_below(&w->dice, 30));
 }
 
+/* Its engine has gone on meanwhile, and may have another head. */
+static void end_actors_commit(struct opnode *o)
+{
+    const struct world *w = o->host->world;
+    bool must_insert = w->like->after_failed_commit == FAILED_REPEATS && w->blocks[o->built].parent == o->head;
+    o->state = OPNODE_IDLE;
+    if (must_insert && opnode_is_executed(o))
+        opnode_adopt(o, o->built);
+    else
+        opnode_schedule(o);
+    opnode_resume_actor(o);
+}
+
 static void commit_done(struct opnode *o)
 {
     o->committed = o->built;
     o->is_started_astray = false;
-    gossip(o, o->built);
-    if (o->client_head == o->head)
+    if (o->host->powered || !opnode_has_actor(o))
+        gossip(o, o->built);
+    if (opnode_has_actor(o))
+        end_actors_commit(o);
+    else if (o->client_head == o->head)
         opnode_adopt(o, o->built);
     else
         opnode_schedule(o);
@@ -137,9 +168,11 @@ static void try_commit(struct opnode *o)
     o->tries++;
     o->state = OPNODE_COMMIT;
     o->caller += HOSTS_MAX;
+    if (opnode_has_actor(o))
+        o->commit_deadline_ms = w->like->waits_without_limit ? NEVER : now_ms(o) + COMMIT_TIMEOUT_MS;
     o->wake_ms = o->commit_deadline_ms;
     rpc_commit(o->host, o->caller, o->built, dice_below(&w->dice, 3));
-    if (w->late_duplicates && dice_chance(&w->dice, 5))
+    if (w->late_duplicates && w->like->after_failed_commit != FAILED_GOES_ON && dice_chance(&w->dice, 5))
         rpc_commit(o->host, 0, o->built, dice_below(&w->dice, 4000));
 }
 
@@ -165,20 +198,44 @@ static void seal(struct opnode *o)
         o->wake_ms = now_ms(o) + w->block_time_ms;
         return;
     }
-    if (o->built == 0 && o->spoiled_until_ms > w->now_ms && w->has_chain) {
+    bool inserts_first = w->like->after_failed_commit == FAILED_GOES_ON;
+    if (o->built == 0 && o->spoiled_until_ms > w->now_ms && w->has_chain && !inserts_first) {
         o->built = build_spoiled(o);
     } else if (o->built == 0) {
         o->built = block_new(w, o->head, opnode_head(o)->slot_ms + w->block_time_ms, o->job_origin);
         w->blocks[o->built].is_astray = o->is_started_astray;
         w->blocks[o->built].job = o->job;
     }
+    if (inserts_first) {
+        o->state = OPNODE_COMMIT;
+        opnode_adopt(o, o->built);
+    }
     o->tries = 0;
+    o->is_refused = false;
     o->commit_deadline_ms = now_ms(o) + COMMIT_TIMEOUT_MS;
     try_commit(o);
 }
 
+void opnode_repeat_commit(struct opnode *o)
+{
+    rpc_forget_caller(o->host, o->caller);
+    o->state = OPNODE_RETRY;
+    o->wake_ms = now_ms(o) + (o->is_refused && o->tries > REPEATS_FREE ? REPEAT_PAUSE_MS : 1);
+}
+
 static void commit_failed(struct opnode *o)
 {
+    o->is_refused = true;
+    switch (o->host->world->like->after_failed_commit) {
+    case FAILED_GOES_ON:
+        commit_done(o);
+        return;
+    case FAILED_REPEATS:
+        opnode_repeat_commit(o);
+        return;
+    case FAILED_SEALS_AGAIN:
+        break;
+    }
     rpc_forget_caller(o->host, o->caller);
     o->state = OPNODE_BACKOFF;
     o->wake_ms = now_ms(o) + BACKOFF_MS;
@@ -188,7 +245,7 @@ static void commit_failed(struct opnode *o)
 void opnode_commit_answer(struct opnode *o, uint64_t caller, int rc)
 {
     struct world *w = o->host->world;
-    if (!o->up || o->state != OPNODE_COMMIT || caller != o->caller)
+    if (!o->up || o->kill_ms != 0 || o->state != OPNODE_COMMIT || caller != o->caller)
         return;
     opnode_wake(o);
     if (rc == 0) {
@@ -198,7 +255,7 @@ void opnode_commit_answer(struct opnode *o, uint64_t caller, int rc)
     const struct sim_block *b = &w->blocks[o->built];
     world_log(w, o->host, "commit of %" PRIu64 " (%u) on origin %" PRIu64 " (%u) fails: %s", b->id.number, o->built,
               w->l1.blocks[b->origin].number, b->origin, err_text(rc));
-    if (o->tries < COMMIT_TRIES && now_ms(o) + TRY_GAP_MS < o->commit_deadline_ms) {
+    if (!opnode_has_actor(o) && o->tries < COMMIT_TRIES && now_ms(o) + TRY_GAP_MS < o->commit_deadline_ms) {
         o->state = OPNODE_RETRY;
         o->wake_ms = now_ms(o) + TRY_GAP_MS;
     } else {
@@ -245,6 +302,18 @@ void opnode_ask_start(struct opnode *o, uint64_t id, uint32_t block)
     o->start.at_ms = w->now_ms + dice_below(&w->dice, 4);
 }
 
+void opnode_activate(struct opnode *o, uint64_t id)
+{
+    struct world *w = o->host->world;
+    world_log(w, o->host, "sequencer starts on %u", (unsigned)opnode_head(o)->id.number);
+    check_started(o);
+    w->starts++;
+    o->start_count++;
+    o->active = o->is_just_started = true;
+    opnode_schedule(o);
+    health_answer(w, id, "\"result\":null");
+}
+
 void opnode_start_as_leader(struct opnode *o)
 {
     struct world *w = o->host->world;
@@ -260,13 +329,7 @@ void opnode_start_as_leader(struct opnode *o)
     } else if (o->start.hash_block != o->head) {
         answer_error(w, id, "block hash does not match: head H, received R");
     } else {
-        world_log(w, o->host, "sequencer starts on %u", (unsigned)opnode_head(o)->id.number);
-        check_started(o);
-        w->starts++;
-        o->start_count++;
-        o->active = o->is_just_started = true;
-        opnode_schedule(o);
-        health_answer(w, id, "\"result\":null");
+        opnode_activate(o, id);
     }
 }
 
@@ -279,6 +342,11 @@ static bool finish_stop(struct opnode *o, const struct opnode_stop *stop)
     struct world *w = o->host->world;
     if (stop->id == NEVER ? stop->give_up_ms <= w->now_ms : !health_waits_for(w, stop->id))
         return true;
+    if (opnode_has_actor(o)) { /* it has stopped already */
+        if (o->stop_hangs_until_ms <= w->now_ms)
+            answer_hash(w, stop->id, opnode_head(o)->id.hash);
+        return true;
+    }
     if (!o->active) {
         answer_error(w, stop->id, "sequencer not running");
         return true;
@@ -323,6 +391,9 @@ void opnode_stop_by_hand(struct opnode *o)
     if (!o->up || o->hang_until_ms > now_ms(o))
         return;
     truth_note_flaw(o->host, FLAW_HIDDEN);
-    opnode_ask_stop(o, NEVER);
+    if (opnode_has_actor(o))
+        opnode_call_actor(o, (struct admin_call){.what = CALL_STOP, .id = NEVER});
+    else
+        opnode_ask_stop(o, NEVER);
     opnode_wake(o);
 }

@@ -1,5 +1,5 @@
 /* A model of rpcd: it holds a commit while no leader is known, sends it to consensus and answers it, by the rules of
- * rpcd/methods/commit_calls.c. */
+ * rpcd/methods/commit_calls.c and refuse_commit.c. */
 #include "consensus/head/proposal.h"
 #include "shared/base/err.h"
 #include "tests/conductor_simulator/world.h"
@@ -24,11 +24,39 @@ static void release(struct host *h, struct rpc_commit *c)
     h->commit_count--;
 }
 
+static void tell(struct host *h, uint64_t caller, int rc)
+{
+    if (rc != 0 && h->rpc.up)
+        check_refused(&h->opnode, rc);
+    opnode_commit_answer(&h->opnode, caller, rc);
+}
+
+static void end_node_first(struct host *h, uint64_t caller, int rc)
+{
+    h->refusal.caller = caller;
+    h->refusal.rc = rc;
+    h->refusal.request_id = ++h->next_request_id;
+    world_log(h->world, h, "rpcd holds a refusal back: %s", err_text(rc));
+    channel_send(h, RPC_TO_SUP, MSG_END_NODE, h->refusal.request_id, &(struct msg_empty){0}, sizeof(struct msg_empty),
+                 -1);
+}
+
+static void end_refusal(struct host *h, int rc)
+{
+    uint64_t caller = h->refusal.caller;
+    h->refusal.caller = 0;
+    if (caller != 0)
+        tell(h, caller, rc);
+}
+
 static void answer(struct rpc_commit *c, struct host *h, int rc)
 {
-    if (!c->caller_gone && c->caller != 0)
-        opnode_commit_answer(&h->opnode, c->caller, rc);
+    bool is_awaited = !c->caller_gone && c->caller != 0;
     c->caller_gone = true;
+    if (is_awaited && rc != 0 && rc != OC_EGAP && h->rpc.up && h->sup_page.ends_refused != 0)
+        end_node_first(h, c->caller, rc);
+    else if (is_awaited)
+        tell(h, c->caller, rc);
 }
 
 void rpc_commit(struct host *h, uint64_t caller, uint32_t block, uint64_t delay_ms)
@@ -57,6 +85,7 @@ void rpc_drop_callers(struct host *h)
 {
     for (unsigned i = 0; i < COMMITS_MAX; i++)
         h->commits[i].caller_gone |= h->commits[i].caller != 0;
+    h->refusal.caller = 0;
 }
 
 void rpc_consensus_down(struct host *h)
@@ -86,6 +115,8 @@ void rpc_kill(struct host *h)
         release(h, c);
         answer(c, h, OC_ECLOSED);
     }
+    end_refusal(h, OC_ECLOSED);
+    channel_clear(&h->channels[SUP_TO_RPC]);
     channel_clear(&h->channels[RPC_TO_CONS]);
     channel_clear(&h->channels[CONS_TO_RPC]);
     if (h->cons.up)
@@ -190,7 +221,7 @@ static void take_result(struct host *h, uint64_t request_id, const struct msg_co
 
 uint64_t rpc_due_ms(const struct host *h)
 {
-    uint64_t due_ms = channel_due_ms(&h->channels[CONS_TO_RPC]);
+    uint64_t due_ms = earlier(channel_due_ms(&h->channels[CONS_TO_RPC]), channel_due_ms(&h->channels[SUP_TO_RPC]));
     for (unsigned i = 0; h->commit_count > 0 && i < COMMITS_MAX; i++) {
         const struct rpc_commit *c = &h->commits[i];
         if (c->in_use && !c->is_sent)
@@ -204,6 +235,9 @@ uint64_t rpc_due_ms(const struct host *h)
 void rpc_step(struct host *h)
 {
     struct letter *l;
+    for (; (l = channel_take(h->world, &h->channels[SUP_TO_RPC])) != NULL; letter_free(l))
+        if (l->request_id == h->refusal.request_id)
+            end_refusal(h, h->refusal.rc);
     while ((l = channel_take(h->world, &h->channels[CONS_TO_RPC])) != NULL) {
         if (l->type == MSG_COMMIT_RESULT)
             take_result(h, l->request_id, (const struct msg_commit_result *)(const void *)l->body);

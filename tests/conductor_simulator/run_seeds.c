@@ -49,8 +49,9 @@ void seed_failed(const char *message)
 {
     if (!is_quiet)
         printf("\nFAILED: seed %" PRIu64 " at %" PRIu64 " ms: %s\nreplay: conductor_sim --seeds 1 --from %" PRIu64
-               " --verbose%s\n",
-               world.seed, world.now_ms, message, world.seed, world.l1.is_stable ? " --stable-l1" : "");
+               " --like %s --verbose%s\n",
+               world.seed, world.now_ms, message, world.seed, world.like->name,
+               world.l1.is_stable ? " --stable-l1" : "");
     fflush(stdout);
     if (own_job == NULL)
         abort(); /* for a debugger */
@@ -80,7 +81,7 @@ static void add_totals(struct totals *t, const struct totals *more)
 static void run_seed(const struct run_options *options, uint64_t seed, struct totals *totals)
 {
     struct world *w = &world;
-    world_init(w, seed, options->verbose);
+    world_init(w, seed, options->like, options->verbose);
     uint64_t begin_ms = w->now_ms;
     w->l1.is_stable = options->stable_l1;
     scenarios_run(w);

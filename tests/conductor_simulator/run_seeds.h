@@ -2,6 +2,8 @@
 #ifndef OC_TESTS_SIMULATION_RUN_SEEDS_H
 #define OC_TESTS_SIMULATION_RUN_SEEDS_H
 
+#include "tests/op_node_simulator/habits.h"
+
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -9,6 +11,7 @@
 
 struct run_options {
     uint64_t seeds, from, jobs;
+    const struct habits *like;
     bool keep_going, stable_l1, verbose;
 };
 

@@ -444,10 +444,15 @@ static const struct scenario SCENARIOS[] = {
     {"many faults", scenario_many_faults, 100, false},
 };
 
+static bool can_play(const struct world *w, const struct scenario *s)
+{
+    return !(s->changes_l1 && w->l1.is_stable) && !(s->play == scenario_safe_lag && w->like->ignores_max_safe_lag);
+}
+
 static const struct scenario *choose_scenario(struct world *w)
 {
     const struct scenario *s = SCENARIOS;
-    for (uint64_t left = dice_below(&w->dice, 100); left >= s->percent || (s->changes_l1 && w->l1.is_stable); s++)
+    for (uint64_t left = dice_below(&w->dice, 100); left >= s->percent || !can_play(w, s); s++)
         left = left >= s->percent ? left - s->percent : 99;
     return s;
 }

@@ -47,6 +47,8 @@ static int on_send(void *ctx, enum proc_role to, enum msg_type type, uint64_t re
         world_fail(h->world, "%s starts its sequencer, and nobody has resumed an initial member", h->options.server_id);
     if (type == MSG_TRANSFER)
         check_handover(h, find_name(h->world, ((const struct msg_transfer *)body)->target_id));
+    if (type == MSG_ADMIN_RESULT && h->refusal.caller != 0 && request_id == h->refusal.request_id)
+        channel_send(h, SUP_TO_RPC, type, request_id, body, spec->body_bytes, -1);
     if (to != ROLE_RPCD)
         channel_send(h, to == ROLE_CONSENSUS ? SUP_TO_CONS : SUP_TO_HEALTH, type, request_id, body, spec->body_bytes,
                      fd);
@@ -80,9 +82,13 @@ static int on_node_restart(void *ctx)
 
 static void on_node_kill(void *ctx, const char *why, bool finds_own_head)
 {
-    (void)why;
-    (void)finds_own_head;
-    (void)on_node_restart(ctx);
+    struct host *h = ctx;
+    struct opnode *o = &h->opnode;
+    world_log(h->world, h, "kills op-node: %s", why);
+    o->finds_own_head |= finds_own_head;
+    if (o->up && o->kill_ms == 0)
+        o->kill_ms = h->world->now_ms + 1 + dice_below(&h->world->dice, 20);
+    opnode_wake(o);
 }
 
 static int on_worker_restart(void *ctx, enum proc_role role)
@@ -129,6 +135,7 @@ void supervisor_start(struct host *h)
     memset(&h->sup_page, 0, sizeof h->sup_page);
     h->node_argv[0] = (char *)"op-node";
     h->options.node_argv = h->managed ? h->node_argv : NULL;
+    h->options.node_needs_block = h->managed && h->world->like->first_head == FIRST_HEAD_FROM_PAYLOAD;
     h->conductor = conductor_new(&h->options, &io, clock_mono_ns());
     if (h->conductor == NULL)
         abort();
@@ -159,8 +166,10 @@ void supervisor_kill(struct host *h)
     h->cons.up_at_ms = h->health.up_at_ms = h->rpc.up_at_ms = NEVER;
     if (h->managed && h->opnode.up)
         opnode_kill(&h->opnode, 0, 0);
-    if (h->managed)
+    if (h->managed) {
         h->opnode.up_at_ms = NEVER;
+        h->opnode.finds_own_head = false;
+    }
     for (unsigned e = 0; e < EDGE_COUNT; e++)
         channel_clear(&h->channels[e]);
 }
@@ -259,6 +268,7 @@ static void start_workers(struct host *h)
 uint64_t supervisor_due_ms(const struct host *h)
 {
     uint64_t due_ms = earlier(channel_due_ms(&h->channels[CONS_TO_SUP]), channel_due_ms(&h->channels[HEALTH_TO_SUP]));
+    due_ms = earlier(due_ms, channel_due_ms(&h->channels[RPC_TO_SUP]));
     due_ms = earlier(due_ms, earlier(h->cons.up_at_ms, earlier(h->health.up_at_ms, h->rpc.up_at_ms)));
     return earlier(due_ms, ms_from_ns(h->sup_wake_ns));
 }
@@ -272,6 +282,8 @@ void supervisor_step(struct host *h)
     while ((l = channel_take(h->world, &h->channels[CONS_TO_SUP])) != NULL)
         take_letter(h, l);
     while ((l = channel_take(h->world, &h->channels[HEALTH_TO_SUP])) != NULL)
+        take_letter(h, l);
+    while ((l = channel_take(h->world, &h->channels[RPC_TO_SUP])) != NULL)
         take_letter(h, l);
     if (h->sup_wake_ns <= h->world->now_ms * 1000000)
         h->sup_wake_ns = conductor_tick(h->conductor, clock_mono_ns());

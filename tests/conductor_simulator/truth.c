@@ -74,7 +74,11 @@ static bool has_wrong_l1(const struct opnode *o)
 static unsigned find_place_flaws(const struct opnode *o)
 {
     const struct world *w = o->host->world;
-    if (o->head == w->chain_head || !w->has_chain)
+    if (opnode_awaits_block(o))
+        return FLAW(BEHIND);
+    /* A client that inserts first is ahead during each commit. */
+    bool is_ahead = opnode_is_committing(o) && o->built == o->head && opnode_head(o)->parent == w->chain_head;
+    if (o->head == w->chain_head || !w->has_chain || is_ahead)
         return 0;
     uint64_t number = opnode_head(o)->id.number;
     const struct sim_block *next = &w->blocks[block_at(w, w->chain_head, number + 1)];
@@ -114,10 +118,11 @@ static unsigned find_op_node_flaws(struct host *h)
     uint64_t client_ms = later(later(o->syncing_until_ms, o->client_hang_until_ms), o->blank_until_ms);
     uint64_t hidden_ms = later(later(o->refuse_until_ms, o->deaf_until_ms), o->stop_hangs_until_ms);
     hidden_ms = later(hidden_ms, later(o->idle_until_ms, o->spoiled_until_ms));
-    bool resets = opnode_is_resetting(o) || o->reset_asked || o->reset_ms != NEVER || o->client_head != o->head;
+    bool resets = opnode_is_resetting(o) || o->reset_asked || o->reset_ms != NEVER || !opnode_is_executed(o);
     return flaw_if(o->hang_until_ms > now, FLAW_GONE) | flaw_if(client_ms > now || is_shared(h), FLAW_CLIENT) |
-           flaw_if(hidden_ms > now, FLAW_HIDDEN) | flaw_if(resets, FLAW_RESET) | flaw_if(has_wrong_l1(o), FLAW_L1) |
-           flaw_if(opnode_is_at_safe_lag(o), FLAW_HELD) | find_place_flaws(o) | find_health_flaws(h);
+           flaw_if(hidden_ms > now || opnode_holds_refused(o), FLAW_HIDDEN) | flaw_if(resets, FLAW_RESET) |
+           flaw_if(has_wrong_l1(o), FLAW_L1) | flaw_if(opnode_is_at_safe_lag(o), FLAW_HELD) | find_place_flaws(o) |
+           find_health_flaws(h);
 }
 
 /* ---- the record ---- */

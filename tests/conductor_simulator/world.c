@@ -261,6 +261,10 @@ static void choose_endpoints(struct world *w)
     unsigned set_percent = SET_PERCENT[dice_below(&w->dice, sizeof SET_PERCENT / sizeof *SET_PERCENT)];
     unsigned wrong_percent = !dice_chance(&w->dice, 12) ? 0 : dice_chance(&w->dice, 30) ? 100 : 40;
     bool has_same_id = dice_chance(&w->dice, 30);
+    if (w->like->keeps_lost_origins) { /* only the endpoints can notice a reorg then, so such a client requires them */
+        set_percent = 100;
+        wrong_percent = 0;
+    }
     for (struct host *h = w->hosts; h < w->hosts + w->host_count; h++) {
         struct endpoint *e = &h->endpoint;
         if (!dice_chance(&w->dice, set_percent))
@@ -279,18 +283,39 @@ static void choose_modes(struct world *w)
     static const unsigned FOLLOW_PERCENT[] = {0, 0, 0, 100, 100, 50};
     unsigned follow_percent = FOLLOW_PERCENT[dice_below(&w->dice, sizeof FOLLOW_PERCENT / sizeof *FOLLOW_PERCENT)];
     enum opnode_gaps gaps = (enum opnode_gaps)dice_below(&w->dice, GAPS_COUNT);
+    if (w->like != habits_find("op-node"))
+        follow_percent = w->like->follows ? 100 : 0;
+    if (w->like->takes == TAKES_HIGHER || (w->like->takes == TAKES_ANY && gaps == GAPS_ASK_PEERS))
+        gaps = GAPS_CLIENT_SYNCS;
     world_log(w, NULL, "blocks of %" PRIu64 " ms, on L1 of %" PRIu64 " ms with %u confirmations; gaps %d",
               w->block_time_ms, w->l1.block_time_ms, w->l1.confirmations, (int)gaps);
     for (struct host *h = w->hosts; h < w->hosts + w->host_count; h++) {
         h->opnode.follows_source = dice_chance(&w->dice, follow_percent);
         h->opnode.gaps = gaps;
-        world_log(w, h, "%s, %s",
+        world_log(w, h, "%s, %s, %s", h->managed ? "managed" : "not managed",
                   h->witness                 ? "witness"
                   : h->opnode.follows_source ? "follow mode"
                                              : "default mode",
                   h->endpoint.source == NULL             ? "no --l1.rpc"
                   : h->endpoint.network != NETWORK_RIGHT ? "--l1.rpc of another network"
                                                          : "--l1.rpc");
+    }
+}
+
+/* The Rust clients ask L1 for each status. What a conductor can promise for them depends on whether it runs them, so in
+ * most runs it runs all or none. */
+static void choose_surroundings(struct world *w)
+{
+    static const uint64_t TRIP_MS[] = {2, 10, 50, 250};
+    static const unsigned MANAGED_PERCENT[] = {100, 100, 0, 50};
+    if (w->like->status_l1_trips == 0)
+        return;
+    w->status_ms = w->like->status_l1_trips * TRIP_MS[dice_below(&w->dice, sizeof TRIP_MS / sizeof *TRIP_MS)];
+    unsigned percent = MANAGED_PERCENT[dice_below(&w->dice, sizeof MANAGED_PERCENT / sizeof *MANAGED_PERCENT)];
+    world_log(w, NULL, "a status takes %" PRIu64 " ms", w->status_ms);
+    for (struct host *h = w->hosts; h < w->hosts + w->host_count; h++) {
+        h->managed = dice_chance(&w->dice, percent);
+        h->opnode.up_at_ms = h->managed ? NEVER : w->now_ms + dice_below(&w->dice, 300);
     }
 }
 
@@ -306,10 +331,10 @@ static void choose_checks(struct world *w)
     }
 }
 
-void world_init(struct world *w, uint64_t seed, bool verbose)
+void world_init(struct world *w, uint64_t seed, const struct habits *like, bool verbose)
 {
     static const uint64_t BLOCK_TIMES_MS[] = {200, 500, 1000, 2000};
-    *w = (struct world){.seed = seed, .verbose = verbose, .now_ms = 10000, .playing = "the start"};
+    *w = (struct world){.seed = seed, .like = like, .verbose = verbose, .now_ms = 10000, .playing = "the start"};
     stubs_set_world(w);
     dice_init(&w->dice, seed);
     w->network.dice = &w->dice;
@@ -323,6 +348,7 @@ void world_init(struct world *w, uint64_t seed, bool verbose)
     begin_chain(w);
     for (unsigned i = 0; i < w->host_count; i++)
         init_host(w, i);
+    choose_surroundings(w);
     choose_roles(w);
     choose_endpoints(w);
     choose_modes(w);

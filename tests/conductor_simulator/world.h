@@ -22,6 +22,7 @@
 #include "tests/conductor_simulator/l1.h"
 #include "tests/conductor_simulator/opnode.h"
 #include "tests/conductor_simulator/truth.h"
+#include "tests/op_node_simulator/habits.h"
 #include "tests/raft_simulator/agreement.h"
 #include "tests/raft_simulator/dice.h"
 #include "tests/raft_simulator/sim_disk.h"
@@ -71,7 +72,17 @@ struct sim_block {
 
 /* ---- channels of one host ---- */
 
-enum edge { SUP_TO_CONS, CONS_TO_SUP, SUP_TO_HEALTH, HEALTH_TO_SUP, RPC_TO_CONS, CONS_TO_RPC, EDGE_COUNT };
+enum edge {
+    SUP_TO_CONS,
+    CONS_TO_SUP,
+    SUP_TO_HEALTH,
+    HEALTH_TO_SUP,
+    RPC_TO_CONS,
+    CONS_TO_RPC,
+    RPC_TO_SUP,
+    SUP_TO_RPC,
+    EDGE_COUNT
+};
 
 struct letter {
     struct letter *next;
@@ -219,9 +230,15 @@ struct host {
     struct health *healthd;
     struct opnode *asks; /* its own op-node, or by mistake that of another host */
     uint64_t call_count;
+    enum client_trouble trouble; /* that doctor names … */
+    uint64_t trouble_ms;         /* … and since when the operator knows; 0: nothing to do */
     /* rpcd */
     struct rpc_commit commits[COMMITS_MAX];
     unsigned commit_count;
+    struct {
+        uint64_t caller, request_id; /* caller 0: there is none */
+        int rc;
+    } refusal; /* waits until the supervisor has ended op-node */
     uint8_t *ring;
     uint64_t next_request_id;
     struct channel channels[EDGE_COUNT];
@@ -252,6 +269,7 @@ struct operator
 
 struct world {
     uint64_t seed;
+    const struct habits *like; /* of all clients */
     struct dice dice;
     bool verbose;
     uint64_t now_ms, ticks;
@@ -269,6 +287,7 @@ struct world {
     struct l1 l1;
     unsigned gossip_loss_percent;
     uint64_t block_time_ms;
+    uint64_t status_ms;  /* what a client's status takes, because it asks L1 */
     uint64_t fill_ms;    /* what op-node needs at least to fill a block */
     const char *playing; /* for the message of a failure */
     struct truth truth;
@@ -295,7 +314,7 @@ struct world {
 };
 
 /* ---- world.c ---- */
-void world_init(struct world *w, uint64_t seed, bool verbose);
+void world_init(struct world *w, uint64_t seed, const struct habits *like, bool verbose);
 void world_free(struct world *w);
 /* To the next millisecond in which something happens … */
 void world_step(struct world *w);
@@ -399,6 +418,8 @@ uint64_t health_due_ms(const struct host *h);
 void health_step(struct host *h);
 /* Answers a request of a healthd: `json` is "\"result\":…" or "\"error\":{…}"; NULL: the connection broke. */
 void health_answer(struct world *w, uint64_t id, const char *json);
+/* The answer to that request arrives no sooner. */
+void health_delay(struct world *w, uint64_t id, uint64_t until_ms);
 /* That op-node has ended. */
 void health_drop_connections(struct opnode *o);
 /* healthd has not given that request up. */
@@ -444,6 +465,8 @@ void check_posted(struct opnode *o, uint32_t block);
 void check_reset(struct opnode *o);
 /* op-node is about to leave its head. */
 void check_leaving(struct opnode *o);
+/* op-node is told that its commit has failed. */
+void check_refused(struct opnode *o, int rc);
 /* op-node begins to sequence on its head. */
 void check_started(struct opnode *o);
 
@@ -464,6 +487,9 @@ bool operator_is_busy(const struct world *w);
 bool operator_is_needless(const struct world *w);
 /* Perhaps runs conductorctl adopt-head --force. */
 void operator_choose_head(struct world *w);
+
+/* ---- operator_client.c ---- */
+void operator_restart_clients(struct world *w);
 
 /* ---- faults.c ---- */
 /* Chooses which faults this run has, and how often … */
