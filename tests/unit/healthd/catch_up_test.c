@@ -1,6 +1,10 @@
 /* What is done on the way to the consensus head, for every place where op-node may be. Posting itself is tested with a
- * fake op-node (commands_test.c). */
+ * fake op-node (op_node_commands_test.c, client_commands_test.c). */
+#include "fake_node.h"
+
 #include "healthd/catch_up.h"
+#include "shared/base/fd.h"
+#include "shared/proto/client_kinds.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -47,11 +51,188 @@ static void without_a_consensus_head_its_own_will_do(void **state)
     assert_int_equal(step.act, CATCH_UP_ADOPTED);
 }
 
+/* ---- by kind of client. The consensus head is 100, and the records are 96 to 100 ---- */
+
+enum { FIRST = 96, HEAD = 100 };
+/* Added to the number of a block: it is on another branch. Block 0 stands for none. */
+#define FORK 1000
+#define LATEST CATCH_UP_LATEST
+
+enum option { ASKED = 1, ENGINE = 2, NEEDS = 4, BACK = 8, STARTS = 16, RUNS = 32, NEW_CHAIN = 64, GIVEN = 128 };
+
+struct row {
+    const char *what;
+    uint64_t own, latest, lower, too_large;
+    unsigned options;
+    enum catch_up_act act;
+    uint64_t detail; /* the first block to bring, the block to look at, or the code */
+};
+
+static struct block_id name(uint64_t number)
+{
+    struct block_id id = number != 0 ? fake_block(number % FORK) : (struct block_id){0};
+    id.hash[HASH_SIZE - 1] ^= number >= FORK;
+    return id;
+}
+
+static uint64_t find_detail(const struct catch_up_step *s)
+{
+    switch (s->act) {
+    case CATCH_UP_POST:
+    case CATCH_UP_GIVE:
+        assert_int_equal(FIRST + s->needed_end, HEAD + 1);
+        return FIRST + s->first_needed;
+    case CATCH_UP_LOOK:
+        return s->number;
+    case CATCH_UP_FAIL:
+        assert_true(s->text[0] != '\0');
+        return s->rc;
+    default:
+        return 0;
+    }
+}
+
+static void check_rows(enum client_kind kind, const struct row *rows, size_t count)
+{
+    struct records *records;
+    char text[TEXT_SIZE];
+    int fd = fake_export(FIRST, HEAD);
+    assert_int_equal(payloads_open(fd, HEAD - FIRST + 1, &records, text, sizeof text), 0);
+    for (const struct row *r = rows; r < rows + count; r++) {
+        const enum node_verb idle = (r->options & STARTS) != 0 ? NODE_CMD_TAKEOVER : NODE_CMD_FOLLOW;
+        const struct msg_node_cmd cmd = {.verb = (r->options & RUNS) != 0 ? NODE_CMD_ADOPT : idle,
+                                         .head_valid = (r->options & NEW_CHAIN) == 0,
+                                         .head = name((r->options & NEW_CHAIN) == 0 ? HEAD : 0),
+                                         .client_kind = kind,
+                                         .needs_blocks = (r->options & NEEDS) != 0,
+                                         .may_go_back = (r->options & BACK) != 0};
+        const struct catch_up_case c = {.cmd = &cmd,
+                                        .records = records,
+                                        .own = name(r->own),
+                                        .el = {.is_asked = r->latest != 0 || (r->options & ASKED) != 0,
+                                               .latest = name(r->latest),
+                                               .lower = name(r->lower)},
+                                        .has_engine = (r->options & ENGINE) != 0,
+                                        .has_given = (r->options & GIVEN) != 0,
+                                        .too_large = r->too_large};
+        struct catch_up_step s;
+        catch_up_decide(&c, &s);
+        if (s.act != r->act || find_detail(&s) != r->detail)
+            fail_msg("%s, %s: act %d, %llu (%s)", client_of(kind)->name, r->what, (int)s.act,
+                     (unsigned long long)find_detail(&s), s.text);
+    }
+    payloads_close(records);
+    fd_close(&fd);
+}
+
+static void a_client_that_only_goes_forwards(void **state)
+{
+    static const struct row rows[] = {
+        {"behind: no look is needed", 97, 0, 0, 0, STARTS, CATCH_UP_POST, 98},
+        {"just below the records", 95, 0, 0, 0, 0, CATCH_UP_POST, 96},
+        {"too far behind", 94, 0, 0, 0, 0, CATCH_UP_FAIL, NODE_GAP},
+        {"on a fork", FORK + 97, 0, 0, 0, 0, CATCH_UP_FAIL, NODE_MISMATCH},
+        {"it cannot be led off a fork", FORK + 97, FORK + 97, 0, 0, BACK, CATCH_UP_FAIL, NODE_MISMATCH},
+        {"nor back", 103, 103, 0, 0, BACK, CATCH_UP_FAIL, NODE_AHEAD},
+        {"a follower on the head", 100, 0, 0, 0, 0, CATCH_UP_ADOPTED, 0},
+        {"one look before a start", 100, 0, 0, 0, STARTS, CATCH_UP_LOOK, LATEST},
+        {"also on a new chain", 7, 0, 0, 0, STARTS | NEW_CHAIN, CATCH_UP_LOOK, LATEST},
+        {"its client has the head", 100, 100, 0, 0, STARTS, CATCH_UP_ADOPTED, 0},
+        {"its client inserts the head", 100, 99, 0, 0, STARTS, CATCH_UP_ADOPTED, 0},
+        {"its client does not say", 100, 0, 0, 0, STARTS | ASKED, CATCH_UP_ADOPTED, 0},
+        {"its client keeps dead blocks as latest", 100, FORK + 105, 0, 0, STARTS, CATCH_UP_ADOPTED, 0},
+        /* The execution client lacks blocks. */
+        {"no start", 100, 98, 0, 0, STARTS, CATCH_UP_FAIL, NODE_GAP},
+        {"the Engine API fills it", 100, 98, 0, 0, STARTS | ENGINE, CATCH_UP_GIVE, 99},
+        {"also below gossip", 103, 97, 0, 0, NEEDS | ENGINE, CATCH_UP_GIVE, 98},
+        {"up to the head only", 103, 100, 0, 0, NEEDS | ENGINE, CATCH_UP_FAIL, NODE_AHEAD},
+        {"not on a fork", 100, FORK + 97, 0, 0, STARTS | ENGINE, CATCH_UP_FAIL, NODE_MISMATCH},
+        {"not over a gap", 100, 90, 0, 0, STARTS | ENGINE, CATCH_UP_FAIL, NODE_GAP},
+        {"not on a new chain", 7, 3, 0, 0, STARTS | ENGINE | NEW_CHAIN, CATCH_UP_FAIL, NODE_GAP},
+        /* It has no head. */
+        {"it resets", 0, 0, 0, 0, STARTS, CATCH_UP_WAIT, 0},
+        {"a reset gets no blocks", 0, 97, 0, 0, STARTS, CATCH_UP_WAIT, 0},
+        {"it waits for a block", 0, 0, 0, 0, NEEDS, CATCH_UP_LOOK, LATEST},
+        {"and its client is silent", 0, 0, 0, 0, NEEDS | ASKED, CATCH_UP_WAIT, 0},
+        {"the head wakes it", 0, 100, 0, 0, NEEDS, CATCH_UP_POST, 100},
+        {"the next block wakes it", 0, 97, 0, 0, NEEDS, CATCH_UP_POST, 98},
+        {"no block that its client cannot execute", 0, 90, 0, 0, NEEDS, CATCH_UP_FAIL, NODE_NO_HEAD},
+        {"none from another branch", 0, FORK + 97, 0, 0, NEEDS, CATCH_UP_FAIL, NODE_NO_HEAD},
+        {"none that takes its client back", 0, 103, 0, 0, NEEDS, CATCH_UP_FAIL, NODE_NO_HEAD},
+        {"none on a new chain", 0, 7, 0, 0, NEEDS | NEW_CHAIN, CATCH_UP_FAIL, NODE_NO_HEAD},
+    };
+    (void)state;
+    check_rows(CLIENT_OP_NODE, rows, sizeof rows / sizeof rows[0]);
+    check_rows(CLIENT_BASE, rows, sizeof rows / sizeof rows[0]);
+    check_rows(CLIENT_UNKNOWN, rows, sizeof rows / sizeof rows[0]);
+}
+
+static void a_client_that_takes_any_block(void **state)
+{
+    static const struct row rows[] = {
+        {"always a look first", 97, 0, 0, 0, 0, CATCH_UP_LOOK, LATEST},
+        {"behind", 97, 97, 0, 0, 0, CATCH_UP_POST, 98},
+        {"there", 100, 100, 0, 0, STARTS, CATCH_UP_ADOPTED, 0},
+        {"it hides that it is there", 0, 100, 0, 0, STARTS, CATCH_UP_ADOPTED, 0},
+        {"it hides that it is behind", 0, 97, 0, 0, STARTS, CATCH_UP_POST, 98},
+        {"it hides that it is ahead", 0, 103, 0, 0, STARTS, CATCH_UP_FAIL, NODE_AHEAD},
+        {"a new chain", 0, 7, 0, 0, STARTS | NEW_CHAIN, CATCH_UP_ADOPTED, 0},
+        {"a running sequencer gets no block", 97, 97, 0, 0, RUNS, CATCH_UP_FAIL, NODE_MISMATCH},
+        {"a running sequencer on the head", 100, 100, 0, 0, RUNS, CATCH_UP_ADOPTED, 0},
+        /* Without proof, it leaves no block. */
+        {"ahead", 103, 103, 0, 0, 0, CATCH_UP_FAIL, NODE_AHEAD},
+        {"a fork", FORK + 98, FORK + 98, 0, 0, 0, CATCH_UP_FAIL, NODE_MISMATCH},
+        {"a fork at the head", FORK + 100, FORK + 100, 0, 0, 0, CATCH_UP_FAIL, NODE_MISMATCH},
+        /* The execution client lacks blocks. */
+        {"even one", 100, 99, 0, 0, STARTS, CATCH_UP_POST, 100},
+        {"posts fill it, not the Engine API", 100, 96, 0, 0, ENGINE, CATCH_UP_POST, 97},
+        {"below gossip", 103, 97, 0, 0, NEEDS, CATCH_UP_POST, 98},
+        {"only above the head", 103, 100, 0, 0, NEEDS, CATCH_UP_FAIL, NODE_AHEAD},
+        {"too many", 100, 90, 0, 0, NEEDS, CATCH_UP_FAIL, NODE_GAP},
+        {"on a fork", 100, FORK + 98, 0, 0, NEEDS, CATCH_UP_LOOK, 97},
+        {"it has another block of that height", 100, FORK + 100, 0, 0, STARTS, CATCH_UP_LOOK, 99},
+        {"a running sequencer is not filled", 100, 99, 0, 0, RUNS, CATCH_UP_FAIL, NODE_MISMATCH},
+        /* It must leave its blocks. */
+        {"does it have the head?", 103, 103, 0, 0, BACK, CATCH_UP_LOOK, 100},
+        {"it has", 103, 103, 100, 0, BACK, CATCH_UP_POST, 100},
+        {"it went back, and its client still shows them", 100, 103, 0, 0, BACK, CATCH_UP_ADOPTED, 0},
+        {"it has another", FORK + 103, FORK + 103, FORK + 100, 0, BACK, CATCH_UP_LOOK, 99},
+        {"where does the fork begin?", FORK + 98, FORK + 98, 0, 0, BACK, CATCH_UP_LOOK, 97},
+        {"lower", FORK + 98, FORK + 98, FORK + 97, 0, BACK, CATCH_UP_LOOK, 96},
+        {"here", FORK + 98, FORK + 98, 96, 0, BACK, CATCH_UP_POST, 97},
+        {"with the first record", FORK + 98, FORK + 98, 95, 0, BACK, CATCH_UP_POST, 96},
+        {"below the records", FORK + 98, FORK + 98, FORK + 95, 0, BACK, CATCH_UP_FAIL, NODE_MISMATCH},
+    };
+    (void)state;
+    check_rows(CLIENT_KONA, rows, sizeof rows / sizeof rows[0]);
+}
+
+static void a_block_that_is_too_large(void **state)
+{
+    static const struct row rows[] = {
+        {"a look first", 97, 0, 0, 98, 0, CATCH_UP_LOOK, LATEST},
+        {"the blocks before it are posted", 95, 95, 0, 98, 0, CATCH_UP_POST, 96},
+        {"no way for it", 97, 97, 0, 98, 0, CATCH_UP_FAIL, NODE_TOO_LARGE},
+        {"the Engine API takes it, and the rest", 97, 97, 0, 98, ENGINE, CATCH_UP_GIVE, 98},
+        {"only what is still missing", 97, 99, 0, 98, ENGINE, CATCH_UP_GIVE, 100},
+        {"the execution client has all", 97, 100, 0, 98, ENGINE, CATCH_UP_FAIL, NODE_UNAWARE},
+        {"its latest is a dead block", 97, FORK + 98, 0, 98, ENGINE, CATCH_UP_GIVE, 98},
+        {"or one above the head", 97, FORK + 105, 0, 98, ENGINE, CATCH_UP_GIVE, 98},
+        {"and stays so", 97, FORK + 105, 0, 98, ENGINE | GIVEN, CATCH_UP_FAIL, NODE_UNAWARE},
+        {"gossip has brought it", 98, 98, 0, 98, 0, CATCH_UP_POST, 99},
+        {"gossip has brought all", 100, 100, 0, 98, 0, CATCH_UP_ADOPTED, 0},
+    };
+    (void)state;
+    for (enum client_kind kind = CLIENT_UNKNOWN; kind < CLIENT_KIND_COUNT; kind++)
+        check_rows(kind, rows, sizeof rows / sizeof rows[0]);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(only_the_very_head_is_good_enough),
-        cmocka_unit_test(without_a_consensus_head_its_own_will_do),
+        cmocka_unit_test(only_the_very_head_is_good_enough), cmocka_unit_test(without_a_consensus_head_its_own_will_do),
+        cmocka_unit_test(a_client_that_only_goes_forwards),  cmocka_unit_test(a_client_that_takes_any_block),
+        cmocka_unit_test(a_block_that_is_too_large),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -191,6 +191,13 @@ static void test_an_execution_client_that_lost_blocks(void **state)
         {"op-node has reset", 80, 80, false},
         {"the client is empty", 81, 0, false},
         {"and stays so", 81, 0, true},
+        {"it is filled", 81, 81, false},
+        {"op-node takes a block whose parent is missing", 85, 81, false},
+        {"and the next one", 86, 81, true},
+        {"the client syncs", 87, 84, true},
+        {"it has all but the newest", 88, 87, false},
+        {"both catch up, and the client was asked first", 120, 100, false},
+        {"and again", 140, 120, false},
     };
     struct check_el_head head = {0};
     (void)state;
@@ -199,11 +206,25 @@ static void test_an_execution_client_that_lost_blocks(void **state)
             fail_msg("%s", looks[i].what);
 }
 
+static void test_one_block_counts_where_none_is_shown_early(void **state)
+{
+    struct check_el_head head = {.is_exact = true};
+    (void)state;
+    assert_false(check_lost_blocks(&head, 101, 100));
+    assert_false(check_lost_blocks(&head, 102, 101)); /* the two were asked at other times */
+    assert_true(check_lost_blocks(&head, 102, 101));
+    assert_false(check_lost_blocks(&head, 102, 102));
+}
+
 /* At first everything fails. Repairing one thing after the other shows the order of the rules. */
 static void test_the_first_failing_rule_decides(void **state)
 {
-    struct check_facts f = {
-        .wall_s = NOW, .boost = BOOST_UNREACHABLE, .el_gone = true, .el_text = "no route", .el_lost = true};
+    struct check_facts f = {.wall_s = NOW,
+                            .boost = BOOST_UNREACHABLE,
+                            .el_gone = true,
+                            .el_text = "no route",
+                            .el_lost = true,
+                            .is_wedged = true};
     char text[TEXT_SIZE];
     (void)state;
     snprintf(f.sync.text, sizeof f.sync.text, "connection refused");
@@ -222,6 +243,8 @@ static void test_the_first_failing_rule_decides(void **state)
     assert_int_equal(evaluate(&all_rules, &f, text), HEALTH_EL_LOST);
     assert_string_equal(text, "sequencer is not healthy: the execution client has lost blocks that op-node has");
     f.el_lost = false;
+    assert_int_equal(evaluate(&all_rules, &f, text), HEALTH_WEDGED);
+    f.is_wedged = false;
     assert_int_equal(evaluate(&all_rules, &f, text), HEALTH_UNSAFE_LAG);
     f.unsafe_timestamp = NOW;
     assert_int_equal(evaluate(&all_rules, &f, text), HEALTH_SAFE_LAG);
@@ -304,6 +327,7 @@ int main(void)
         cmocka_unit_test(test_numbers_at_their_boundaries),
         cmocka_unit_test(test_only_an_old_head),
         cmocka_unit_test(test_an_execution_client_that_lost_blocks),
+        cmocka_unit_test(test_one_block_counts_where_none_is_shown_early),
         cmocka_unit_test(test_the_first_failing_rule_decides),
         cmocka_unit_test(test_no_head_yet),
         cmocka_unit_test(test_a_distrusted_clock),

@@ -66,8 +66,11 @@ void run_until(struct bench *b, size_t results)
 void submit(struct bench *b, uint64_t id, enum node_verb verb, const struct block_id *head, int fd, uint64_t records,
             uint64_t timeout_ms)
 {
-    struct msg_node_cmd cmd = {
-        .verb = verb, .record_count = records, .left_count = b->left_count, .client_kind = b->kind};
+    struct msg_node_cmd cmd = {.verb = verb,
+                               .record_count = records,
+                               .left_count = b->left_count,
+                               .client_kind = b->kind,
+                               .needs_blocks = b->needs_blocks};
     uint64_t now_ns = clock_mono_ns();
     cmd.deadline_mono_ns = now_ns + timeout_ms * MS_NS;
     if (head != NULL) {

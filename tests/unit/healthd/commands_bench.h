@@ -4,6 +4,7 @@
 
 #include "fake_node.h"
 #include "healthd/op_node_commands.h"
+#include "shared/proto/client_kinds.h"
 
 #define RESULTS_MAX 16
 
@@ -15,13 +16,15 @@ struct outcome {
 struct bench {
     struct fake_node *node;
     struct config_healthd config;
-    enum client_kind kind;
     struct http *http;
     struct commands *commands;
     struct outcome outcomes[RESULTS_MAX];
     size_t count;
     unsigned statuses;
-    uint64_t left_count; /* for the next commands */
+    /* For the next commands: */
+    uint64_t left_count;
+    enum client_kind kind;
+    bool needs_blocks;
 };
 
 int bench_open(void **state);

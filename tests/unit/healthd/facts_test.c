@@ -5,6 +5,7 @@
 #include "shared/base/clock.h"
 #include "shared/base/fd.h"
 #include "shared/base/log.h"
+#include "shared/proto/client_kinds.h"
 
 #include <curl/curl.h>
 #include <setjmp.h>
@@ -22,6 +23,7 @@ static struct {
     struct config_healthd config;
     struct healthd *healthd;
     struct msg_health health;
+    struct msg_node_result result;
     unsigned full_checks, results;
 } b;
 
@@ -40,6 +42,8 @@ static void on_send(void *ctx, enum msg_type type, uint64_t request_id, const vo
 {
     (void)ctx, (void)request_id;
     b.results += type == MSG_NODE_RESULT;
+    if (type == MSG_NODE_RESULT)
+        b.result = *(const struct msg_node_result *)body;
     if (type != MSG_HEALTH)
         return;
     b.health = *(const struct msg_health *)body;
@@ -202,6 +206,108 @@ static void test_a_witness_asks_only_l1(void **state)
     assert_int_equal(fake_node_calls(b.node, FAKE_SYNC), 0);
 }
 
+/* ---- the kind of client, and its troubles ---- */
+
+static void start_as(enum client_kind kind)
+{
+    b.config.node_kind = kind;
+    start();
+    check();
+}
+
+static void test_the_kind_is_detected_unless_a_flag_names_it(void **state)
+{
+    (void)state;
+    start_as(CLIENT_AUTO);
+    assert_int_equal(b.health.client.kind, CLIENT_OP_NODE);
+    fake_node_set_mood(b.node, FAKE_SELF, FAKE_RESULT, "{\"userAgent\":\"kona\"}");
+    start_as(CLIENT_AUTO);
+    assert_int_equal(b.health.client.kind, CLIENT_KONA);
+    start_as(CLIENT_OP_NODE);
+    assert_int_equal(b.health.client.kind, CLIENT_OP_NODE);
+}
+
+static void test_a_client_that_cannot_say_its_kind_yet_is_asked_again(void **state)
+{
+    (void)state;
+    fake_node_set_mood(b.node, FAKE_VERSION, FAKE_RESULT, "\"0.1.0\"");
+    fake_node_set_mood(b.node, FAKE_SELF, FAKE_NO_REASON, NULL);
+    check();
+    assert_false(client_has(b.health.client.kind, UINT32_MAX));
+    fake_node_set_mood(b.node, FAKE_SELF, FAKE_RESULT, "{\"userAgent\":\"kona\"}");
+    check();
+    assert_int_equal(b.health.client.kind, CLIENT_KONA);
+    /* After a restart it cannot say it again, but it is the same program. */
+    fake_node_set_mood(b.node, FAKE_SELF, FAKE_NO_REASON, NULL);
+    healthd_take(b.healthd, MSG_NODE_EVENT, 0, &(struct msg_node_event){.up = 1, .node_incarnation = 2}, -1);
+    check();
+    assert_int_equal(fake_node_calls(b.node, FAKE_SELF), 3);
+    assert_int_equal(b.health.client.kind, CLIENT_KONA);
+}
+
+static void test_a_hidden_head_is_that_of_the_execution_client(void **state)
+{
+    (void)state;
+    fake_node_set_blank(b.node, true);
+    start_as(CLIENT_OP_NODE);
+    assert_int_equal(b.health.unsafe_head.number, 0);
+    start_as(CLIENT_KONA);
+    assert_int_equal(b.health.unsafe_head.number, 100);
+    assert_int_equal(b.health.client.needs_from, 0);
+}
+
+static void test_the_pulse_only_knocks_where_a_status_is_slow(void **state)
+{
+    (void)state;
+    fake_node_set_active(b.node, true);
+    start_as(CLIENT_KONA);
+    /* A check that hangs keeps the other checks away, so only the pulse calls. */
+    fake_node_set_mood(b.node, FAKE_SYNC, FAKE_HANGS, NULL);
+    const unsigned statuses = fake_node_calls(b.node, FAKE_SYNC), knocks = fake_node_calls(b.node, FAKE_VERSION);
+    healthd_take(b.healthd, MSG_NODE_CMD, 0, &(struct msg_node_cmd){.verb = NODE_CMD_CHECK}, -1);
+    RUN_UNTIL(fake_node_calls(b.node, FAKE_VERSION) >= knocks + 4); /* longer than op-node may take */
+    assert_int_equal(fake_node_calls(b.node, FAKE_SYNC), statuses + 1);
+    assert_true(b.health.node_reachable && b.health.healthy);
+    const unsigned full_checks = b.full_checks;
+    fake_node_set_mood(b.node, FAKE_VERSION, FAKE_HANGS, NULL);
+    RUN_UNTIL(!b.health.node_reachable);
+    assert_int_equal(b.full_checks, full_checks); /* the knock has found that out */
+}
+
+/* healthd may have been restarted after the first stop. */
+static void test_a_wedged_client_is_unhealthy_until_it_answers_a_stop(void **state)
+{
+    (void)state;
+    fake_node_set_mood(b.node, FAKE_STOP, FAKE_HANGS, NULL);
+    start_as(CLIENT_BASE);
+    RUN_UNTIL(b.health.reason == HEALTH_WEDGED);
+    assert_int_equal(b.health.client.trouble, TROUBLE_WEDGED);
+    fake_node_set_mood(b.node, FAKE_STOP, FAKE_NORMAL, NULL);
+    RUN_UNTIL(b.health.healthy);
+    assert_int_equal(b.health.client.trouble, TROUBLE_NONE);
+}
+
+static void test_a_block_that_is_too_large_is_a_trouble_until_op_node_has_it(void **state)
+{
+    const struct msg_node_cmd feed = {.verb = NODE_CMD_FOLLOW,
+                                      .head_valid = 1,
+                                      .head = fake_block(101),
+                                      .deadline_mono_ns = clock_mono_ns() + 20000 * MS,
+                                      .record_count = 1};
+    int fd = fake_export(101, 101);
+    (void)state;
+    fake_node_set_too_large(b.node, 101);
+    healthd_take(b.healthd, MSG_NODE_CMD, 1, &feed, fd);
+    fd_close(&fd);
+    RUN_UNTIL(b.results == 1);
+    assert_int_equal(b.result.rc, NODE_TOO_LARGE);
+    check();
+    assert_int_equal(b.health.client.trouble, TROUBLE_TOO_LARGE);
+    assert_int_equal(b.health.client.block.number, 101);
+    fake_node_set_head(b.node, &feed.head);
+    RUN_UNTIL(b.health.client.trouble == TROUBLE_NONE);
+}
+
 #define T(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -214,6 +320,12 @@ int main(void)
         T(test_another_process_has_left_nothing),
         T(test_a_bad_hash_is_a_fact_until_blocks_are_given_up),
         T(test_a_witness_asks_only_l1),
+        T(test_the_kind_is_detected_unless_a_flag_names_it),
+        T(test_a_client_that_cannot_say_its_kind_yet_is_asked_again),
+        T(test_a_hidden_head_is_that_of_the_execution_client),
+        T(test_the_pulse_only_knocks_where_a_status_is_slow),
+        T(test_a_wedged_client_is_unhealthy_until_it_answers_a_stop),
+        T(test_a_block_that_is_too_large_is_a_trouble_until_op_node_has_it),
     };
     curl_global_init(CURL_GLOBAL_DEFAULT);
     int failed = cmocka_run_group_tests_name("facts", tests, NULL, NULL);

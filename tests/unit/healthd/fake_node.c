@@ -42,7 +42,10 @@ static const char *const method_names[FAKE_METHOD_COUNT] = {"optimism_syncStatus
                                                             "eth_chainId",
                                                             "optimism_rollupConfig",
                                                             "opp2p_self",
-                                                            "eth_blockNumber"};
+                                                            "eth_blockNumber",
+                                                            "optimism_version",
+                                                            "engine_newPayloadV3",
+                                                            "engine_forkchoiceUpdatedV3"};
 
 struct conn {
     int fd; /* -1: free */
@@ -69,6 +72,8 @@ struct fake_node {
     unsigned peers;
     bool active, blank;
     uint64_t fork, missing; /* see fake_node_set_branch */
+    uint64_t too_large;
+    int status; /* of HTTP, for the call that is being answered */
     enum fake_mood moods[FAKE_METHOD_COUNT];
     char texts[FAKE_METHOD_COUNT][512];
     unsigned delays_ms[FAKE_METHOD_COUNT];
@@ -161,6 +166,10 @@ static void answer_post(struct fake_node *n, const cJSON *params, char *ret, siz
         answer_error(ret, size, -32602, "invalid argument 0: bad payload");
         return;
     }
+    if (p.block.number == n->too_large) {
+        n->status = 413;
+        return;
+    }
     bool first = !n->seen[p.block.number % 1024];
     n->seen[p.block.number % 1024] = true;
     snprintf(ret, size, "\"result\":null");
@@ -194,11 +203,25 @@ static void answer_stop(struct fake_node *n, char *ret, size_t size)
     snprintf(ret, size, "\"result\":\"%s\"", hash);
 }
 
+static void answer_choose(struct fake_node *n, const cJSON *params, char *ret, size_t size)
+{
+    const cJSON *hash = cJSON_GetObjectItemCaseSensitive(cJSON_GetArrayItem(params, 0), "headBlockHash");
+    if (rpc_get_hash(hash, n->head.hash) != 0) {
+        answer_error(ret, size, -32602, "invalid argument 0: bad hash");
+        return;
+    }
+    memcpy(&n->head.number, n->head.hash, sizeof n->head.number); /* see fake_hash */
+    snprintf(ret, size, "\"result\":{\"payloadStatus\":{\"status\":\"VALID\"}}");
+}
+
 static void answer(struct fake_node *n, enum fake_method method, const cJSON *params, char *ret, size_t size)
 {
     switch (n->moods[method]) {
     case FAKE_ERROR:
         answer_error(ret, size, -32000, n->texts[method]);
+        return;
+    case FAKE_NO_REASON:
+        answer_error(ret, size, -32603, "Internal error");
         return;
     case FAKE_UNKNOWN:
         answer_error(ret, size, -32601, "the method does not exist/is not available");
@@ -252,6 +275,15 @@ static void answer(struct fake_node *n, enum fake_method method, const cJSON *pa
     case FAKE_RESET:
         snprintf(ret, size, "\"result\":null");
         break;
+    case FAKE_VERSION:
+        snprintf(ret, size, "\"result\":\"v1.19.0\"");
+        break;
+    case FAKE_EXECUTE:
+        snprintf(ret, size, "\"result\":{\"status\":\"VALID\"}");
+        break;
+    case FAKE_CHOOSE:
+        answer_choose(n, params, ret, size);
+        break;
     case FAKE_SYNCING:
     case FAKE_OUTPUT:
     case FAKE_METHOD_COUNT:
@@ -264,7 +296,7 @@ static void answer(struct fake_node *n, enum fake_method method, const cJSON *pa
 static void handle(struct fake_node *n, struct conn *c, const char *body)
 {
     char json[1024] = "", text[1200];
-    int status = 200;
+    n->status = 200;
     cJSON *root = cJSON_Parse(body);
     const cJSON *name = cJSON_GetObjectItemCaseSensitive(root, "method");
     enum fake_method method = FAKE_METHOD_COUNT;
@@ -283,11 +315,12 @@ static void handle(struct fake_node *n, struct conn *c, const char *body)
     if (mood == FAKE_HANGS)
         return;
     if (mood == FAKE_HTTP_500)
-        status = 500;
-    snprintf(text, sizeof text, mood == FAKE_GARBAGE ? "<html>" : "{\"jsonrpc\":\"2.0\",\"id\":1,%s}", json);
+        n->status = 500;
+    snprintf(text, sizeof text,
+             mood == FAKE_GARBAGE || n->status == 413 ? "<html>" : "{\"jsonrpc\":\"2.0\",\"id\":1,%s}", json);
     c->out_len = (size_t)snprintf(c->out, sizeof c->out,
                                   "HTTP/1.1 %d X\r\nContent-Type: application/json\r\nContent-Length: %zu\r\n\r\n%s",
-                                  status, strlen(text), text);
+                                  n->status, strlen(text), text);
     c->due_ns = clock_mono_ns() + (method < FAKE_METHOD_COUNT ? n->delays_ms[method] : 0) * UINT64_C(1000000);
 }
 
@@ -468,6 +501,11 @@ void fake_node_set_delay(struct fake_node *n, enum fake_method method, unsigned 
 void fake_node_set_blank(struct fake_node *n, bool blank)
 {
     LOCKED(n, n->blank = blank);
+}
+
+void fake_node_set_too_large(struct fake_node *n, uint64_t number)
+{
+    LOCKED(n, n->too_large = number);
 }
 
 void fake_node_set_branch(struct fake_node *n, uint64_t fork, uint64_t missing)

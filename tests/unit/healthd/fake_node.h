@@ -18,6 +18,7 @@ enum fake_mood {
     FAKE_HTTP_500,   /* answers without JSON */
     FAKE_GARBAGE,    /* answers no JSON-RPC */
     FAKE_ERROR,      /* answers the error text given */
+    FAKE_NO_REASON,  /* answers -32603, like the Rust clients */
     FAKE_UNKNOWN,    /* answers that there is no such method */
     FAKE_RESULT,     /* answers the text given as result */
     FAKE_IGNORES,    /* posts only: says yes, but nothing follows */
@@ -43,6 +44,9 @@ enum fake_method {
     FAKE_ROLLUP_CONFIG,
     FAKE_SELF,
     FAKE_EL_NUMBER,
+    FAKE_VERSION,
+    FAKE_EXECUTE,
+    FAKE_CHOOSE, /* moves the head */
     FAKE_METHOD_COUNT
 };
 
@@ -63,6 +67,8 @@ void fake_node_set_delay(struct fake_node *n, enum fake_method method, unsigned 
 void fake_node_set_get(struct fake_node *n, int status, const char *body);
 /* The status is all zeros, like that of a real op-node until its engine is initialised. */
 void fake_node_set_blank(struct fake_node *n, bool blank);
+/* A post of that block is answered with HTTP 413. 0: of none. */
+void fake_node_set_too_large(struct fake_node *n, uint64_t number);
 
 /* As an L1 endpoint: eth_getBlockByNumber has other blocks from `fork` on, and answers null from `missing` on when it
  * is asked by number. 0: never. */

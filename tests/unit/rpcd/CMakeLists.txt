@@ -1,4 +1,4 @@
-foreach(test process large_requests load page_process)
+foreach(test process large_requests load page_process refused_commit)
   oc_add_unit_test(rpcd_${test} SOURCES ${test}_test.c fixture.c http_helper.c
                    LIBS oc_http Threads::Threads TIMEOUT 120)
   target_compile_definitions(rpcd_${test} PRIVATE RPCD_PATH="$<TARGET_FILE:op-conductor-rpcd>"
@@ -17,6 +17,7 @@ oc_add_unit_test(rpcd_batch SOURCES batch_test.c http_helper.c LIBS oc_rpcd)
 oc_add_unit_test(ctl_commands SOURCES ctl/conductorctl_test.c LIBS oc_ctl)
 oc_add_unit_test(ctl_doctor_evidence SOURCES ctl/doctor_evidence_test.c ${CMAKE_SOURCE_DIR}/tests/l1_attributes.c
                  LIBS oc_ctl oc_rpcd)
+oc_add_unit_test(ctl_doctor_client SOURCES ctl/doctor_client_test.c LIBS oc_ctl oc_rpcd)
 oc_add_unit_test(ctl_doctor_disk SOURCES ctl/doctor_disk_test.c LIBS oc_ctl oc_rpcd)
 oc_add_unit_test(ctl_doctor_waits SOURCES ctl/doctor_waits_test.c LIBS oc_ctl oc_rpcd)
 oc_add_unit_test(ctl_secret SOURCES ctl/secret_test.c LIBS oc_ctl)

@@ -170,6 +170,9 @@ static int on_sup(void *ctx, struct chan_msg *msg)
         chan_set_phase(f->sup, PHASE_RUNNING);
         f->is_running = true;
         return 0;
+    case MSG_END_NODE:
+        f->end_request = msg->request_id;
+        return 0;
     case MSG_NOTE:
         memcpy(&f->last_note, msg->body, sizeof f->last_note);
         return 0;

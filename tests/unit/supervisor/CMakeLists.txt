@@ -9,8 +9,8 @@ foreach(name clock_check commit_permit course decide foreign_blocks give_way op_
 endforeach()
 add_library(conductor_fake_node STATIC conductor/fake_node.c conductor/fixture.c)
 target_link_libraries(conductor_fake_node PUBLIC oc_conductor PkgConfig::CMOCKA)
-foreach(name cluster conductor feed_follower handover head lateness leave_blocks operator other_cluster readiness
-             record_events)
+foreach(name client cluster conductor feed_follower handover head lateness leave_blocks operator other_cluster
+             readiness record_events)
   oc_add_unit_test(conductor_${name} SOURCES conductor/${name}_test.c LIBS conductor_fake_node)
 endforeach()
 

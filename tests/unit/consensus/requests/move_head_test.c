@@ -421,6 +421,30 @@ static void a_higher_head_is_adopted_when_nobody_else_sequences(void **state)
     assert_int_equal(played.adoptions, 1);
 }
 
+/* The leader's own sequencer has built it, so there is no other to wait for. */
+static void the_block_that_was_refused_for_a_gap_is_adopted_at_once(void **state)
+{
+    static const struct {
+        unsigned refused_branch, ancestor_branch, proposals;
+        bool is_pending;
+    } rows[] = {{1, 1, 1, false}, {2, 1, 0, false}, {1, 2, 0, false}, {1, 1, 0, true}};
+    const struct block_id head = make_block(HEAD_BLOCK, 1);
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        const struct block_id refused = make_block(125, (uint8_t)rows[i].refused_branch);
+        (void)setup(state);
+        take_view();
+        move_head_on_refused(&node, &view, &refused, &(struct rebuilt_block){.parent = make_block(124, 1)}, 1000);
+        assert_int_equal(played.proposals, 0); /* nothing shows yet that it descends from the head */
+        go_on_without_consensus();
+        for (unsigned m = 0; m < 3; m++)
+            members.of[m].facts.ancestor = make_block(HEAD_BLOCK, (uint8_t)rows[i].ancestor_branch);
+        if (rows[i].is_pending)
+            played.pending = make_proposal(PROPOSAL_EXTEND, &head, make_block(HEAD_BLOCK + 1, 2), head.hash, 1);
+        if (look(0) != rows[i].proposals || played.adoptions != rows[i].proposals)
+            fail_msg("row %zu", i);
+    }
+}
+
 static void no_adoption_replaces_a_pending_block(void **state)
 {
     const struct block_id head = make_block(HEAD_BLOCK, 1);
@@ -555,6 +579,7 @@ int main(void)
         T(a_block_from_before_op_node_went_back_is_no_evidence),
         T(no_member_gets_an_entry_that_it_does_not_know),
         T(a_higher_head_is_adopted_when_nobody_else_sequences),
+        T(the_block_that_was_refused_for_a_gap_is_adopted_at_once),
         T(no_adoption_replaces_a_pending_block),
         T(blocks_that_l1_lost_come_back_only_after_a_minute),
         T(refused_blocks_go_only_with_the_flag),

@@ -128,6 +128,12 @@ static void tell_of_l1(unsigned i, uint64_t lost)
                                        .instead = {0xef}};
 }
 
+static bool names_last_good(struct cluster *c, void *ctx)
+{
+    const struct page_consensus page = node_page(c, *(const unsigned *)ctx);
+    return page.placement == PLACED_DOOMED && block_id_equal(&page.last_good, &tip.id);
+}
+
 /* Puts an epoch of two blocks on the chain, and lets L1 take it away. Returns its first block; the tip is below it. */
 static struct block lose_an_epoch(unsigned leader, uint64_t l1_number)
 {
@@ -143,8 +149,13 @@ static struct block lose_an_epoch(unsigned leader, uint64_t l1_number)
     tell(&tip, &tip, &tip);
     cluster_run(&cluster, 300, NULL, NULL);
     cluster_wait_head(&cluster, leader, &second.id, 100);
+    assert_int_equal(node_page(&cluster, leader).last_good.number, 0);
+    /* With proof, a leader whose op-node is still on them learns where to lead it. */
+    tell(&second, &second, &second);
     node_send_permit(&cluster, leader, false);
     tell_of_l1(other, l1_number);
+    assert_true(cluster_run(&cluster, LEADER_MS, names_last_good, &leader));
+    tell(&tip, &tip, &tip);
     assert_true(cluster_run(&cluster, LEADER_MS, all_rewound, &tip.id));
     for (unsigned i = 0; i < 3; i++) {
         const struct msg_head_event *event = &cluster.nodes[i].head_event;

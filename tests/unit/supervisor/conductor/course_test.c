@@ -113,6 +113,49 @@ static void test_blocks_that_it_left_come_back_with_a_stop(void **state)
     assert_int_equal(course_choose(&in).way, WAY_REJOIN);
 }
 
+static void test_a_client_that_takes_any_block_is_led_only_with_proof(void **state)
+{
+    static const struct {
+        enum placement placement;
+        bool leads;
+        struct course want;
+    } rows[] = {
+        {PLACED_ON_CHAIN, true, {.way = WAY_JOIN}},
+        {PLACED_IN_DOUBT, true, {.way = WAY_JOIN}},
+        {PLACED_TOO_DEEP, false, {.way = WAY_JOIN}},
+        {PLACED_LEFT, true, {.way = WAY_WAIT}},
+        {PLACED_DOOMED, true, {.way = WAY_WAIT, .may_go_back = true, .must_stop = true}},
+        {PLACED_DOOMED, false, {.way = WAY_WAIT, .must_stop = true}},
+        {PLACED_DEAD, false, {.way = WAY_REJOIN, .reason = READY_OTHER_BRANCH, .may_go_back = true, .must_stop = true}},
+        {PLACED_ELSEWHERE,
+         true,
+         {.way = WAY_REJOIN, .reason = READY_OTHER_BRANCH, .may_go_back = true, .must_stop = true}},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        const struct course *want = &rows[i].want;
+        const struct course c = course_choose(
+            &(struct course_input){.placement = rows[i].placement, .leads = rows[i].leads, .client_kind = CLIENT_KONA});
+        if (c.way != want->way || c.reason != want->reason || c.may_go_back != want->may_go_back ||
+            c.must_stop != want->must_stop)
+            fail_msg("row %zu", i);
+    }
+}
+
+static void test_no_client_gets_what_harms_it(void **state)
+{
+    (void)state;
+    for (enum client_kind kind = CLIENT_AUTO; kind < CLIENT_KIND_COUNT; kind++)
+        for (enum placement p = PLACED_ON_CHAIN; p <= PLACED_ELSEWHERE; p++)
+            for (unsigned i = 0; i < 8; i++) {
+                const struct course c = course_choose(&(struct course_input){
+                    .placement = p, .leads = i & 1, .sequences = i & 2, .has_new_l1_head = i & 4, .client_kind = kind});
+                assert_int_equal(c.must_reset, kind != CLIENT_KONA && (p == PLACED_DOOMED || p == PLACED_DEAD));
+                assert_true(c.way != WAY_OWN_HEAD || (kind != CLIENT_KONA && kind != CLIENT_BASE));
+                assert_true(kind == CLIENT_KONA || (!c.may_go_back && !c.must_stop));
+            }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -120,6 +163,8 @@ int main(void)
         cmocka_unit_test(test_only_proof_resets_and_only_a_leader_sequences),
         cmocka_unit_test(test_what_a_new_l1_head_changes),
         cmocka_unit_test(test_blocks_that_it_left_come_back_with_a_stop),
+        cmocka_unit_test(test_a_client_that_takes_any_block_is_led_only_with_proof),
+        cmocka_unit_test(test_no_client_gets_what_harms_it),
     };
     return cmocka_run_group_tests_name("course", tests, NULL, NULL);
 }

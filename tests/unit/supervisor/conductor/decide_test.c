@@ -31,6 +31,7 @@ static bool make_input(unsigned code, struct decide_input *in)
     in->step = steps[take(&code, 5)];
     in->may_command = take(&code, 2);
     in->way = take(&code, WAY_COUNT);
+    in->must_stop = take(&code, 2);
     in->permit = take(&code, DECIDE_PERMIT_COUNT);
     in->start = take(&code, 2) != 0 ? (struct wait){WAIT_QUIET, LATER} : (struct wait){0};
     in->stop = (struct wait){WAIT_RETRY, take(&code, 2) != 0 ? LATER : NOW};
@@ -55,7 +56,8 @@ static bool is_allowed(const struct decide_input *in, enum decide_action action)
         if (!leads && in->step == WAIT_START)
             return commands && in->stop.until_ns <= NOW;
         return commands && in->stop.until_ns <= NOW && in->step == WAIT_NONE && in->sequencer >= SEQUENCER_MAY_RUN &&
-               (leads ? in->way != WAY_JOIN && in->permit != PERMIT_GIVEN : in->standing != STANDING_OUTSIDER);
+               (leads ? in->must_stop || (in->way != WAY_JOIN && in->permit != PERMIT_GIVEN)
+                      : in->standing != STANDING_OUTSIDER);
     case DECIDE_TRANSFER:
         return leads && in->give_way.is_due && in->step != WAIT_BLOCK_END && in->step != WAIT_HANDOVER;
     case DECIDE_PERMIT:
@@ -78,6 +80,9 @@ static const char *find_broken_rule(const struct decide_input *in, const struct 
         return "a handover that is due comes first";
     if (!leads && is_allowed(in, DECIDE_STOP) && (is_deposed || in->step == WAIT_START) != (out->action == DECIDE_STOP))
         return "a sequencer is stopped when its node is known not to lead";
+    if (leads && in->must_stop && is_allowed(in, DECIDE_STOP) && out->action != DECIDE_STOP &&
+        out->action != DECIDE_TRANSFER)
+        return "a sequencer whose blocks do harm is stopped";
     if (out->action != DECIDE_NOTHING)
         return *out->why == '\0' ? "an action says why" : NULL;
     if (out->wait.until_ns <= NOW)

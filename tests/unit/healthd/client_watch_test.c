@@ -1,0 +1,178 @@
+/* What healthd concludes about the client from its answers. */
+#include "healthd/client_watch.h"
+#include "shared/proto/client_kinds.h"
+#include "tests/unit/testing.h"
+
+#define THEN (5000 * MS_NS)
+
+static const struct node_status BLANK;
+
+static struct node_status at(uint64_t number)
+{
+    return (struct node_status){.unsafe_head = {number, {1}}, .unsafe_timestamp = 1};
+}
+
+static uint64_t needs_after(struct client_watch *w, struct client_report *r, uint64_t ms)
+{
+    client_watch_take_status(w, &BLANK, THEN + ms * MS_NS, r);
+    client_watch_take_el(w, 70, false, THEN + ms * MS_NS, r);
+    return r->needs_from;
+}
+
+static void test_only_a_process_that_never_had_a_head_needs_a_block(void **state)
+{
+    const struct node_status head = at(71);
+    struct client_watch w = {0};
+    struct client_report r = {.kind = CLIENT_OP_NODE};
+    (void)state;
+    assert_int_equal(needs_after(&w, &r, 0), 0);
+    assert_int_equal(needs_after(&w, &r, CLIENT_BLANK_MS - 1), 0);
+    assert_int_equal(needs_after(&w, &r, CLIENT_BLANK_MS), 71);
+    client_watch_take_status(&w, &head, THEN + 20000 * MS_NS, &r);
+    assert_int_equal(r.needs_from, 0);
+    assert_int_equal(needs_after(&w, &r, 30000), 0); /* it resets */
+    assert_int_equal(needs_after(&w, &r, 90000), 0);
+    client_watch_doubt(&w);
+    assert_int_equal(needs_after(&w, &r, 100000), 0);
+    assert_int_equal(needs_after(&w, &r, 100000 + CLIENT_BLANK_MS), 71);
+    r.kind = CLIENT_KONA; /* it only hides its head */
+    assert_int_equal(needs_after(&w, &r, 200000), 0);
+}
+
+static void test_lacking_blocks_are_needed_only_where_they_can_be_brought(void **state)
+{
+    static const struct {
+        enum client_kind kind;
+        bool has_engine, el_lacks;
+        uint64_t el_number, needs_from;
+    } rows[] = {
+        {CLIENT_OP_NODE, false, true, 70, 0}, {CLIENT_OP_NODE, true, true, 70, 71},
+        {CLIENT_OP_NODE, true, false, 70, 0}, {CLIENT_OP_NODE, true, true, UINT64_MAX, 0},
+        {CLIENT_UNKNOWN, false, true, 70, 0}, {CLIENT_BASE, false, true, 70, 0},
+        {CLIENT_KONA, false, true, 70, 71},   {CLIENT_KONA, false, true, 0, 1},
+        {CLIENT_KONA, false, false, 70, 0},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        struct client_report r = {.kind = rows[i].kind, .has_engine = rows[i].has_engine, .needs_from = 5};
+        client_watch_take_el(&(struct client_watch){.has_had_head = true}, rows[i].el_number, rows[i].el_lacks, THEN,
+                             &r);
+        if (r.needs_from != rows[i].needs_from)
+            fail_msg("row %zu", i);
+    }
+}
+
+static void test_which_status_is_filled_in(void **state)
+{
+    static const struct {
+        const char *what;
+        struct block_id el_head;
+        uint64_t needs_from;
+        enum client_kind kind;
+        bool is_blank, gets_unsafe, gets_safe;
+    } rows[] = {
+        {"a hidden head", {70, {7}}, 0, CLIENT_KONA, true, true, false},
+        {"a hidden genesis block", {0, {7}}, 0, CLIENT_KONA, true, true, true},
+        {"a head that is shown", {70, {7}}, 0, CLIENT_KONA, false, false, false},
+        {"the execution client has not said", {0}, 0, CLIENT_KONA, true, false, false},
+        {"op-node may be anywhere", {70, {7}}, 71, CLIENT_OP_NODE, true, false, false},
+        {"but not below the genesis block", {0, {7}}, 1, CLIENT_OP_NODE, true, true, true},
+        {"it is only starting", {0, {7}}, 0, CLIENT_OP_NODE, true, false, false},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        const struct client_report r = {.kind = rows[i].kind, .needs_from = rows[i].needs_from};
+        struct node_status s = rows[i].is_blank ? BLANK : at(60);
+        client_watch_fill_status(&r, &rows[i].el_head, 99, &s);
+        if ((s.unsafe_head.hash[0] == 7) != rows[i].gets_unsafe || (s.unsafe_timestamp == 99) != rows[i].gets_unsafe ||
+            (s.safe_head.hash[0] == 7) != rows[i].gets_safe || (s.safe_timestamp == 99) != rows[i].gets_safe)
+            fail_msg("%s", rows[i].what);
+    }
+}
+
+static void test_what_a_result_does_to_a_trouble(void **state)
+{
+    static const struct {
+        enum client_trouble before;
+        enum node_verb verb;
+        enum node_rc rc;
+        enum client_trouble after;
+    } rows[] = {
+        {TROUBLE_NONE, NODE_CMD_TAKEOVER, NODE_NO_HEAD, TROUBLE_NO_HEAD},
+        {TROUBLE_NONE, NODE_CMD_FOLLOW, NODE_TOO_LARGE, TROUBLE_TOO_LARGE},
+        {TROUBLE_NONE, NODE_CMD_FOLLOW, NODE_STUCK, TROUBLE_STUCK},
+        {TROUBLE_NONE, NODE_CMD_FOLLOW, NODE_TIMEOUT, TROUBLE_NONE},
+        {TROUBLE_TOO_LARGE, NODE_CMD_FOLLOW, NODE_UNAWARE, TROUBLE_UNAWARE},
+        {TROUBLE_TOO_LARGE, NODE_CMD_FOLLOW, NODE_TIMEOUT, TROUBLE_TOO_LARGE},
+        {TROUBLE_TOO_LARGE, NODE_CMD_STOP, NODE_OK, TROUBLE_TOO_LARGE},
+        {TROUBLE_TOO_LARGE, NODE_CMD_FOLLOW, NODE_OK, TROUBLE_NONE},
+        {TROUBLE_NO_HEAD, NODE_CMD_TAKEOVER, NODE_OK, TROUBLE_NONE},
+        {TROUBLE_WEDGED, NODE_CMD_FOLLOW, NODE_OK, TROUBLE_WEDGED},
+        {TROUBLE_WEDGED, NODE_CMD_FOLLOW, NODE_TOO_LARGE, TROUBLE_WEDGED},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        struct client_report r = {.trouble = rows[i].before};
+        client_watch_take_result(&(struct msg_node_result){.verb = rows[i].verb, .rc = rows[i].rc}, &r);
+        if (r.trouble != rows[i].after)
+            fail_msg("row %zu", i);
+    }
+}
+
+static void test_what_a_status_does_to_a_trouble(void **state)
+{
+    static const struct {
+        uint64_t block, head; /* 0: none */
+        enum client_trouble before;
+        bool stays;
+    } rows[] = {
+        {0, 0, TROUBLE_NO_HEAD, true},     {0, 1, TROUBLE_NO_HEAD, false},     {71, 0, TROUBLE_UNAWARE, true},
+        {71, 70, TROUBLE_TOO_LARGE, true}, {71, 71, TROUBLE_TOO_LARGE, false}, {0, 71, TROUBLE_WEDGED, true},
+        {71, 71, TROUBLE_STUCK, true},     {71, 70, TROUBLE_STUCK, false},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        const struct node_status s = rows[i].head != 0 ? at(rows[i].head) : BLANK;
+        struct client_report r = {.trouble = rows[i].before, .block = at(rows[i].block).unsafe_head};
+        client_watch_take_status(&(struct client_watch){0}, &s, THEN, &r);
+        if (r.trouble != (rows[i].stays ? rows[i].before : TROUBLE_NONE))
+            fail_msg("row %zu", i);
+    }
+}
+
+/* An op-node that is slow is ill, and must be found out soon. */
+static void test_who_may_take_long_for_a_status(void **state)
+{
+    static const struct {
+        uint64_t status_ms;
+        enum client_kind kind;
+        bool is_slow;
+    } rows[] = {
+        {0, CLIENT_KONA, true},
+        {0, CLIENT_BASE, true},
+        {900, CLIENT_OP_NODE, false},
+        {CLIENT_SLOW_STATUS_MS, CLIENT_UNKNOWN, false},
+        {CLIENT_SLOW_STATUS_MS + 1, CLIENT_UNKNOWN, true},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        const struct client_watch w = {.status_ms = rows[i].status_ms};
+        const struct client_report r = {.kind = rows[i].kind};
+        assert_int_equal(client_watch_is_slow(&w, &r), rows[i].is_slow);
+        assert_int_equal(client_watch_timeout_ms(&w, &r, 1000), rows[i].is_slow ? 5000 : 1000);
+        assert_int_equal(client_watch_timeout_ms(&w, &r, 10000), 10000);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_only_a_process_that_never_had_a_head_needs_a_block),
+        cmocka_unit_test(test_lacking_blocks_are_needed_only_where_they_can_be_brought),
+        cmocka_unit_test(test_which_status_is_filled_in),
+        cmocka_unit_test(test_what_a_result_does_to_a_trouble),
+        cmocka_unit_test(test_what_a_status_does_to_a_trouble),
+        cmocka_unit_test(test_who_may_take_long_for_a_status),
+    };
+    return cmocka_run_group_tests_name("client watch", tests, NULL, NULL);
+}

@@ -1,0 +1,345 @@
+/* How the conductor makes up for what a client lacks: kills, stops, and blocks that lead it. The consensus head is 10.
+ */
+#include "fixture.h"
+
+#include "supervisor/conductor/decide/remedy.h"
+#include "supervisor/conductor/sequencer/sequencer_internal.h"
+#include "tests/unit/testing.h"
+
+#include <unistd.h>
+
+static void lead_with(enum client_kind kind)
+{
+    fake_workers_up(f);
+    fake_become_sequencing_leader(f);
+    f->more.client.kind = kind;
+    fake_heads(f, 10, 10, NODE_YES);
+    f->sent_count = 0;
+}
+
+static void follow_with(enum client_kind kind)
+{
+    fake_workers_up(f);
+    fake_set_head(f, 10);
+    struct page_server *leader = fake_add_server(f, "b", READY_OK);
+    leader->record.unsafe_head = leader->record.acknowledged = fake_block(10);
+    f->consensus.kept_count = 10;
+    fake_publish(f);
+    fake_leadership(f, 1, false, "b");
+    f->more.client.kind = kind;
+    fake_heads(f, 10, 10, NODE_NO);
+    f->sent_count = 0;
+}
+
+static unsigned count_commands(enum node_verb verb)
+{
+    unsigned count = 0;
+    for (size_t i = 0; i < f->sent_count; i++)
+        count += f->sent[i].type == MSG_NODE_CMD && f->sent[i].body.node_cmd.verb == verb;
+    return count;
+}
+
+/* Returns the command that brings the blocks. */
+static struct msg_node_cmd answer_export(uint64_t above, uint64_t up_to)
+{
+    const struct fake_sent s = fake_take(f, MSG_EXPORT);
+    const struct msg_export_result found = {.head_valid = 1, .head = fake_block(up_to), .record_count = up_to - above};
+    struct chan_msg msg = {.type = MSG_EXPORT_RESULT,
+                           .request_id = s.request_id,
+                           .body = &found,
+                           .body_len = sizeof found,
+                           .fd = STDIN_FILENO};
+    assert_int_equal(s.body.export.above_number, above);
+    assert_int_equal(s.body.export.up_to.number, up_to);
+    assert_int_equal(conductor_on_message(f->c, f->now_ns, &msg), 0);
+    return expect_command(NODE_CMD_FOLLOW).body.node_cmd;
+}
+
+/* ---- a refused commit ---- */
+
+static void ask_to_end(uint64_t request_id)
+{
+    struct chan_msg msg = {.type = MSG_END_NODE,
+                           .request_id = request_id,
+                           .body = &(struct msg_empty){0},
+                           .body_len = sizeof(struct msg_empty),
+                           .fd = -1};
+    assert_int_equal(conductor_on_message(f->c, f->now_ns, &msg), 0);
+}
+
+static void test_a_refusal_waits_until_the_client_has_exited(void **state)
+{
+    (void)state;
+    lead_with(CLIENT_KONA);
+    assert_true(f->page.ends_refused);
+    ask_to_end(7);
+    ask_to_end(8);
+    fake_run_ms(f, 5000);
+    assert_int_equal(f->node_kills, 1);
+    fake_expect_none(f, MSG_ADMIN_RESULT);
+    conductor_on_node(f->c, f->now_ns, false, 1);
+    assert_int_equal(fake_take(f, MSG_ADMIN_RESULT).request_id, 8);
+    assert_int_equal(fake_take(f, MSG_ADMIN_RESULT).request_id, 7);
+    ask_to_end(9); /* nothing runs that could gossip */
+    assert_int_equal(fake_take(f, MSG_ADMIN_RESULT).request_id, 9);
+    assert_int_equal(f->node_kills, 1);
+}
+
+static void test_a_new_rpcd_gets_no_answer_of_the_old_one(void **state)
+{
+    (void)state;
+    lead_with(CLIENT_KONA);
+    ask_to_end(7);
+    fake_worker(f, ROLE_RPCD, false);
+    fake_worker(f, ROLE_RPCD, true);
+    conductor_on_node(f->c, f->now_ns, false, 1);
+    fake_expect_none(f, MSG_ADMIN_RESULT);
+}
+
+static void test_other_clients_may_hear_a_refusal(void **state)
+{
+    (void)state;
+    lead_with(CLIENT_OP_NODE);
+    assert_false(f->page.ends_refused);
+    ask_to_end(7);
+    assert_int_equal(fake_take(f, MSG_ADMIN_RESULT).request_id, 7);
+    assert_int_equal(f->node_kills, 0);
+}
+
+static void test_who_is_ended_before_a_refusal(void **state)
+{
+    static struct facts facts;
+    (void)state;
+    for (enum client_kind kind = CLIENT_AUTO; kind < CLIENT_KIND_COUNT; kind++)
+        for (unsigned i = 0; i < 4; i++) {
+            facts.node.health.client.kind = kind;
+            facts.node.sequencer = SEQUENCER_RUNS;
+            facts.node.is_managed = i % 2;
+            facts.orders.overridden = i / 2;
+            assert_int_equal(remedy_ends_refused(&facts), kind == CLIENT_KONA && i == 1);
+        }
+}
+
+/* ---- troubles that a restart ends ---- */
+
+static void test_which_trouble_gets_a_restart(void **state)
+{
+    enum twist { PLAIN, FOREIGN, OLD_NEWS, PAUSED, STOPPED, FOLLOWS, OWN_MODE };
+    static const struct {
+        enum client_trouble trouble;
+        enum twist twist;
+        bool is_killed, finds_own_head;
+    } rows[] = {
+        {TROUBLE_NONE, PLAIN, false, false},      {TROUBLE_TOO_LARGE, PLAIN, false, false},
+        {TROUBLE_WEDGED, PLAIN, true, false},     {TROUBLE_WEDGED, FOLLOWS, true, false},
+        {TROUBLE_WEDGED, FOREIGN, false, false},  {TROUBLE_WEDGED, OLD_NEWS, false, false},
+        {TROUBLE_WEDGED, PAUSED, false, false},   {TROUBLE_WEDGED, STOPPED, false, false},
+        {TROUBLE_UNAWARE, PLAIN, true, true},     {TROUBLE_UNAWARE, OWN_MODE, true, false},
+        {TROUBLE_NO_HEAD, PLAIN, true, true},     {TROUBLE_NO_HEAD, OWN_MODE, false, false},
+        {TROUBLE_NO_HEAD, FOLLOWS, false, false}, {TROUBLE_STUCK, FOLLOWS, true, false},
+    };
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        const enum twist twist = rows[i].twist;
+        (void)teardown(state);
+        f = fake_new("a", twist != FOREIGN);
+        f->opts.node_needs_block = twist != OWN_MODE;
+        (twist == FOLLOWS || twist == STOPPED ? follow_with : lead_with)(CLIENT_UNKNOWN);
+        if (twist == OLD_NEWS) {
+            conductor_on_node(f->c, f->now_ns, false, 1);
+            conductor_on_node(f->c, f->now_ns, true, 2);
+        }
+        if (twist == PAUSED || twist == STOPPED)
+            fake_admin(f, 1, twist == PAUSED ? ADMIN_PAUSE : ADMIN_STOP, "");
+        f->more.client.trouble = rows[i].trouble;
+        fake_heads(f, 10, 10, NODE_NO);
+        fake_run_ms(f, 1000);
+        if (f->node_kills != rows[i].is_killed || f->finds_own_head != rows[i].finds_own_head)
+            fail_msg("row %zu: %u kills", i, f->node_kills);
+    }
+}
+
+/* The new process may just need time. */
+static void test_a_restart_that_has_not_helped_is_not_repeated_soon(void **state)
+{
+    static struct facts facts;
+    struct client_report *client = &facts.node.health.client;
+    struct remedy_tried tried = {.block = fake_block(7), .at_ns = f->now_ns};
+    (void)state;
+    facts_init(&facts, &f->opts, f->now_ns);
+    facts.node.is_managed = true;
+    *client = (struct client_report){.trouble = tried.trouble = TROUBLE_STUCK, .block = tried.block};
+    facts.now_ns += LIMIT_TRIED_MAX_MS * MS_NS - 1;
+    assert_null(remedy_for_trouble(&facts, &tried).why);
+    client->block = fake_block(8);
+    assert_non_null(remedy_for_trouble(&facts, &tried).why);
+    *client = (struct client_report){.trouble = tried.trouble = TROUBLE_WEDGED, .block = tried.block};
+    assert_non_null(remedy_for_trouble(&facts, &tried).why); /* that one always helps */
+    client->trouble = tried.trouble = TROUBLE_STUCK;
+    facts.now_ns++;
+    assert_non_null(remedy_for_trouble(&facts, &tried).why);
+}
+
+static void test_a_wedged_client_cannot_lead(void **state)
+{
+    (void)state;
+    follow_with(CLIENT_BASE);
+    stay(1000, 10, NODE_NO);
+    assert_int_equal(f->record.fitness.ability, ABILITY_FULL);
+    f->more.failing = HEALTH_BIT(HEALTH_WEDGED);
+    stay(1000, 10, NODE_NO);
+    assert_int_equal(f->record.fitness.ability, ABILITY_NONE);
+    assert_int_not_equal(f->record.reason, READY_OK);
+}
+
+/* ---- a sequencer that would go on ---- */
+
+static void test_who_is_stopped_at_a_gap(void **state)
+{
+    for (enum client_kind kind = CLIENT_UNKNOWN; kind < CLIENT_KIND_COUNT; kind++) {
+        (void)teardown(state);
+        (void)setup(state);
+        lead_with(kind);
+        fake_conflict(f, 10, true);
+        for (uint64_t head = 12; head < 15; head++) {
+            fake_run_ms(f, 300);
+            fake_heads(f, head, head, NODE_YES);
+            if (fake_count(f, MSG_EXPORT) == 0)
+                continue;
+            fake_export_result(f, fake_take(f, MSG_EXPORT).request_id, 0);
+            struct fake_sent adopt = expect_command(NODE_CMD_ADOPT);
+            adopt.body.node_cmd.head = fake_block(head);
+            fake_node_result(f, &adopt, NODE_AHEAD, NODE_YES);
+        }
+        if (count_commands(NODE_CMD_STOP) != !client_has(kind, HABIT_COMMITS_FIRST))
+            fail_msg("%s: %u stops", client_of(kind)->name, count_commands(NODE_CMD_STOP));
+    }
+}
+
+static void test_a_leader_on_doomed_blocks_is_stopped_and_led_back(void **state)
+{
+    (void)state;
+    lead_with(CLIENT_KONA);
+    f->consensus.kept_count = 10;
+    f->consensus.last_good = fake_block(7);
+    fake_place(f, PLACED_DOOMED, 10);
+    stay(250, 10, NODE_YES);
+    const struct fake_sent stop = expect_command(NODE_CMD_STOP);
+    assert_int_equal(stop.body.node_cmd.client_kind, CLIENT_KONA);
+    fake_expect_none(f, MSG_EXPORT);
+    fake_node_result(f, &stop, NODE_OK, NODE_NO);
+    stay(250, 10, NODE_NO);
+    assert_true(answer_export(5, 7).may_go_back);
+    assert_int_equal(count_commands(NODE_CMD_RESET) + count_commands(NODE_CMD_TAKEOVER), 0);
+}
+
+/* It was killed after it had inserted block 11, and before it could gossip that. */
+static void test_a_leader_leaves_a_block_only_if_nobody_else_can_have_it(void **state)
+{
+    static const struct {
+        uint64_t own, other;
+        bool is_managed, may_go_back;
+    } rows[] = {{11, 10, true, true}, {11, 11, true, false}, {11, 10, false, false}, {12, 10, true, false}};
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        (void)teardown(state);
+        f = fake_new("a", rows[i].is_managed);
+        follow_with(CLIENT_KONA);
+        f->consensus.servers[1].record.unsafe_head = fake_block(rows[i].other);
+        stay(LIMIT_LAST_GOSSIP_MS + 500, rows[i].own, NODE_NO);
+        f->consensus.term = 2;
+        fake_publish(f);
+        fake_leadership(f, 2, true, "a");
+        fake_export_result(f, fake_take(f, MSG_EXPORT).request_id, 0);
+        if (expect_command(NODE_CMD_TAKEOVER).body.node_cmd.may_go_back != rows[i].may_go_back)
+            fail_msg("row %zu", i);
+    }
+}
+
+static void test_a_pause_leaves_it_running(void **state)
+{
+    (void)state;
+    lead_with(CLIENT_KONA);
+    fake_admin(f, 1, ADMIN_PAUSE, "");
+    fake_place(f, PLACED_DOOMED, 10);
+    stay(2000, 10, NODE_YES);
+    assert_int_equal(count_commands(NODE_CMD_STOP), 0);
+}
+
+/* ---- blocks that gossip cannot bring ---- */
+
+static void test_a_follower_on_dead_blocks_gets_posts_and_no_reset(void **state)
+{
+    (void)state;
+    follow_with(CLIENT_KONA);
+    fake_place(f, PLACED_DEAD, 10);
+    stay(250, 10, NODE_NO);
+    assert_int_equal(f->record.reason, READY_OTHER_BRANCH);
+    assert_true(answer_export(8, 10).may_go_back);
+    assert_int_equal(count_commands(NODE_CMD_RESET), 0);
+}
+
+static void test_a_follower_whose_execution_client_lacks_blocks_gets_them(void **state)
+{
+    (void)state;
+    follow_with(CLIENT_OP_NODE);
+    f->more.client.needs_from = 7;
+    stay(250, 10, NODE_NO);
+    assert_int_equal(f->record.fitness.ability, ABILITY_MAYBE);
+    const struct msg_node_cmd cmd = answer_export(6, 10);
+    assert_true(cmd.needs_blocks && !cmd.may_go_back);
+}
+
+static void test_which_blocks_are_brought(void **state)
+{
+    static const struct {
+        const char *what;
+        uint64_t own, needs_from, kept, failures, above;
+        enum client_kind kind;
+        enum placement placement;
+    } rows[] = {
+        {"those above its head", 97, 0, 64, 3, 97, CLIENT_OP_NODE, PLACED_ON_CHAIN},
+        {"no old one without a need", 97, 0, 64, 3, 97, CLIENT_KONA, PLACED_ON_CHAIN},
+        {"those that its client lacks", 100, 91, 64, 3, 90, CLIENT_OP_NODE, PLACED_ON_CHAIN},
+        {"at least the head", 0, 101, 64, 0, 99, CLIENT_OP_NODE, PLACED_ON_CHAIN},
+        {"it cannot be led", 100, 0, 64, 3, 100, CLIENT_OP_NODE, PLACED_DEAD},
+        {"one more", 97, 0, 64, 0, 96, CLIENT_KONA, PLACED_DEAD},
+        {"from below the head", 120, 0, 64, 0, 98, CLIENT_KONA, PLACED_ELSEWHERE},
+        {"more after failures", 97, 0, 64, 3, 89, CLIENT_KONA, PLACED_DEAD},
+        {"up to a limit", 97, 0, 64, 1000, 65, CLIENT_KONA, PLACED_DEAD},
+        {"only kept ones", 97, 0, 5, 3, 95, CLIENT_KONA, PLACED_DEAD},
+        {"none below the genesis block", 3, 0, 200, 5, 0, CLIENT_KONA, PLACED_DEAD},
+    };
+    static struct facts facts;
+    static struct sequencer q = {.facts = &facts};
+    (void)state;
+    facts_init(&facts, &f->opts, f->now_ns);
+    facts.cluster.view.head = fake_block(100);
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        facts.node.health.unsafe_head = fake_block(rows[i].own);
+        facts.node.health.client = (struct client_report){.kind = rows[i].kind, .needs_from = rows[i].needs_from};
+        facts.cluster.view.kept_count = rows[i].kept;
+        facts.place.placement = rows[i].placement;
+        if (bring_above(&q, 100, (unsigned)rows[i].failures) != rows[i].above)
+            fail_msg("%s", rows[i].what);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TM(test_a_refusal_waits_until_the_client_has_exited),
+        TM(test_a_new_rpcd_gets_no_answer_of_the_old_one),
+        TM(test_other_clients_may_hear_a_refusal),
+        T(test_who_is_ended_before_a_refusal),
+        T(test_which_trouble_gets_a_restart),
+        T(test_a_restart_that_has_not_helped_is_not_repeated_soon),
+        T(test_a_wedged_client_cannot_lead),
+        T(test_who_is_stopped_at_a_gap),
+        T(test_a_leader_on_doomed_blocks_is_stopped_and_led_back),
+        T(test_a_leader_leaves_a_block_only_if_nobody_else_can_have_it),
+        T(test_a_pause_leaves_it_running),
+        T(test_a_follower_on_dead_blocks_gets_posts_and_no_reset),
+        T(test_a_follower_whose_execution_client_lacks_blocks_gets_them),
+        T(test_which_blocks_are_brought),
+    };
+    return cmocka_run_group_tests_name("client", tests, NULL, NULL);
+}
