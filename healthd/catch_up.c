@@ -176,12 +176,15 @@ void catch_up_decide(const struct catch_up_case *c, struct catch_up_step *s)
         wake(c, s);
     else if (!lacks_blocks(c) && (!c->cmd->head_valid || block_id_equal(&own, &c->cmd->head)))
         s->act = CATCH_UP_ADOPTED;
-    else if (c->too_large != 0 && (c->too_large == own.number + 1 || c->too_large == c->el.latest.number + 1))
-        give_large(c, s);
     else if (has(c, HABIT_TAKES_ANY) && c->cmd->head_valid)
         lead(c, &own, s);
     else if (lacks_blocks(c))
         fill_client(c, s);
     else
         go_forwards(c, CATCH_UP_POST, &own, s);
+    if (s->act == CATCH_UP_POST && payloads_get(c->records, s->first_needed)->header.block_number == c->too_large)
+        give_large(c, s);
+    /* It would derive the blocks that are not kept, but only after a restart. */
+    if (s->act == CATCH_UP_FAIL && s->rc == NODE_GAP && lacks_blocks(c) && has(c, HABIT_STICKS))
+        s->rc = NODE_STUCK;
 }

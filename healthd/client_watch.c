@@ -45,6 +45,10 @@ void client_watch_take_el(const struct client_watch *w, uint64_t el_number, bool
         w->blank_ns != 0 && now_ns >= w->blank_ns + CLIENT_BLANK_MS * MS_NS && !client_has(r->kind, HABIT_HIDES_HEAD);
     bool can_be_filled = client_has(r->kind, HABIT_TAKES_ANY) || r->has_engine != 0;
     r->needs_from = el_number != UINT64_MAX && (awaits_block || (el_lacks && can_be_filled)) ? el_number + 1 : 0;
+    if (awaits_block && now_ns >= w->blank_ns + CLIENT_NO_HEAD_MS * MS_NS && r->trouble == TROUBLE_NONE) {
+        r->trouble = TROUBLE_NO_HEAD;
+        r->block = (struct block_id){0};
+    }
 }
 
 void client_watch_take_result(const struct msg_node_result *result, struct client_report *r)

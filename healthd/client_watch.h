@@ -6,6 +6,8 @@
 
 /* op-node finds its head within this time after its start, unless it waits for a block. */
 #define CLIENT_BLANK_MS 1000
+/* If it has none after this time, no block has come that it could take. */
+#define CLIENT_NO_HEAD_MS 5000
 /* A status that takes longer is not answered from memory. */
 #define CLIENT_SLOW_STATUS_MS 100
 

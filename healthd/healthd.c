@@ -27,6 +27,7 @@ static void on_health(void *ctx, const struct page_health *page)
         if (client_has(d->client_kind, HABIT_REPEATS_REFUSED))
             commands_doubt_stop(d->commands);
     }
+    commands_note_head(d->commands, &page->last.unsafe_head);
     if (page->last.sequencer_active == NODE_NO)
         commands_note_inactive(d->commands);
     d->output.send(d->output.ctx, MSG_HEALTH, 0, &page->last);

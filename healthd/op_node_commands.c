@@ -71,6 +71,11 @@ bool commands_is_wedged(const struct commands *c)
     return c->stop_state == STOP_WEDGED;
 }
 
+void commands_note_head(struct commands *c, const struct block_id *head)
+{
+    c->reported_head = *head;
+}
+
 void commands_note_left(struct commands *c, uint64_t left_count)
 {
     c->left_count = left_count;
@@ -104,10 +109,10 @@ void command_finish(struct commands *c, enum node_rc rc, enum node_tristate acti
         r.large_bytes = c->large_bytes;
     }
     if (rc == NODE_TIMEOUT && c->posted_count > 0 && c->stage < STAGE_START && !c->has_moved &&
-        client_has(job.cmd.client_kind, HABIT_STICKS)) {
+        client_has(job.cmd.client_kind, HABIT_STICKS))
         r.rc = NODE_STUCK;
+    if (r.rc == NODE_STUCK)
         r.large = c->head;
-    }
     /* Some servers close the connection of a call that takes long. */
     bool is_unanswered = c->stage == STAGE_STOP && (rc == NODE_TIMEOUT || rc == NODE_UNREACHABLE);
     if (is_unanswered && !client_has(job.cmd.client_kind, HABIT_DROPS_REFUSED))

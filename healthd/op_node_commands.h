@@ -41,6 +41,8 @@ void commands_free(struct commands *c); /* does not report results; accepts NULL
  * called at once. */
 void commands_submit(struct commands *c, uint64_t request_id, const struct msg_node_cmd *cmd, int fd, uint64_t now_ns);
 
+/* op-node's unsafe head, as a health check has found it. */
+void commands_note_head(struct commands *c, const struct block_id *head);
 /* Call it when msg_health.left_count may have changed. */
 void commands_note_left(struct commands *c, uint64_t left_count);
 /* Consensus has given blocks up. Ends the commands that have blocks to post. */

@@ -38,6 +38,7 @@ struct commands {
     struct commands_events events;
     bool may_be_active;
     uint64_t left_count;
+    struct block_id reported_head;
     enum stop_state stop_state;
     struct rpc_call *second_stop; /* see commands_note_inactive. Independent of `job` */
     struct job queue[COMMANDS_QUEUE_MAX];
@@ -55,11 +56,12 @@ struct commands {
     struct catch_up_case seen;
     uint64_t look_number;
     struct block_id large; /* the last block that op-node has found too large, in any job */
-    uint64_t large_bytes;
+    uint64_t large_bytes, large_ns;
     enum stage refused_stage;      /* in STAGE_ASK_ACTIVE: the start or the stop … */
     enum client_error refused_for; /* … and what its error said */
     size_t next_post, post_end;    /* the records to post */
     bool has_read;                 /* `head` is from this job */
+    bool skips_status;             /* seen.own is reported_head */
     bool has_moved;                /* op-node's head has changed since the first post */
     bool has_stopped;              /* RESTART: op-node has answered a stop with success */
     uint64_t progress_ns;          /* time of the last post or change of the head */

@@ -17,6 +17,8 @@
 #define RETRY_NS (50 * MS_NS)
 #define FAILURES_MAX 5
 #define WAKE_TIMEOUT_MS 1000
+/* Somebody may have raised the limit by then. */
+#define LARGE_AGAIN_NS (60000 * MS_NS)
 #define HTTP_TOO_LARGE 413
 /* Of the JSON of a post, besides the hex digits of the block. */
 #define POST_OVERHEAD_BYTES 2048
@@ -67,7 +69,8 @@ static struct block_id next_block(const struct commands *c)
 static void post_next(struct commands *c, uint64_t now_ns)
 {
     const struct block_id next = c->next_post < c->post_end ? next_block(c) : (struct block_id){0};
-    bool is_too_large = hash_is_known(next.hash) && block_id_equal(&next, &c->large);
+    bool is_too_large =
+        hash_is_known(next.hash) && block_id_equal(&next, &c->large) && now_ns < c->large_ns + LARGE_AGAIN_NS;
     if (is_too_large) /* the next decision finds another way, when op-node has the blocks before it */
         c->seen.too_large = next.number;
     if (c->next_post < c->post_end && !is_too_large)
@@ -171,6 +174,7 @@ static void on_read(struct commands *c, const struct rpc_answer *a, uint64_t now
     bool went_back = c->has_read && (!is_known || status.unsafe_head.number < c->head.number);
     c->head = c->seen.own = status.unsafe_head;
     c->seen.el = (struct el_look){0};
+    c->skips_status = false;
     c->has_read = is_known && !has(c, HABIT_TAKES_ANY);
     if (c->job.cmd.verb == NODE_CMD_RESET || c->job.cmd.verb == NODE_CMD_RESTART)
         act_if_still_there(c, &status, now_ns);
@@ -187,6 +191,10 @@ static void on_look(struct commands *c, const struct rpc_answer *a, uint64_t now
     bool is_latest = c->look_number == CATCH_UP_LATEST;
     bool is_read = rpc_read_block(a, is_latest ? &el->latest : &el->lower);
     el->is_asked = true;
+    if (c->skips_status && is_latest && el->latest.number >= c->seen.own.number) { /* the report is out of date */
+        call_now(c, STAGE_READ, now_ns);
+        return;
+    }
     if ((is_read && (is_latest || el->lower.number == c->look_number)) || (is_latest && !has(c, HABIT_TAKES_ANY))) {
         decide(c, now_ns);
         return;
@@ -226,6 +234,7 @@ static void on_post(struct commands *c, const struct rpc_answer *a, uint64_t now
         command_finish(c, NODE_REFUSED, NODE_DONT_KNOW, a->text, now_ns);
     } else if (is_too_large(c, a)) {
         c->large = next_block(c);
+        c->large_ns = now_ns;
         c->large_bytes = payloads_get(c->job.records, c->next_post)->header.ssz_bytes;
         post_next(c, now_ns);
     } else {
@@ -402,5 +411,12 @@ void command_begin(struct commands *c, const struct job *job, uint64_t now_ns)
         c->stage = starts_blindly(c) ? STAGE_START : STAGE_READ;
     if (c->stage == STAGE_START)
         c->head = job->cmd.head;
-    command_make_call(c, now_ns);
+    /* Such a gap closes only if it is filled before gossip brings the next block, and a status may take as long. */
+    c->skips_status = job->cmd.verb == NODE_CMD_FOLLOW && job->cmd.needs_blocks != 0 && has(c, HABIT_TAKES_ANY);
+    if (c->skips_status) {
+        c->seen.own = c->reported_head;
+        decide(c, now_ns);
+    } else {
+        command_make_call(c, now_ns);
+    }
 }

@@ -1,6 +1,7 @@
 /* The checks of conductorctl doctor about the kind of client, and about what keeps it from taking blocks. */
 #include "rpcd/ctl/doctor/doctor.h"
 #include "rpcd/ctl/json_field.h"
+#include "rpcd/ctl/member.h"
 #include "shared/proto/client_kinds.h"
 
 #include <inttypes.h>
@@ -92,7 +93,13 @@ static void judge_lost_origin(struct doctor_report *r, const cJSON *status, enum
 {
     const cJSON *good = field_get(status, "last_good");
     char fix[sizeof r->findings[0].fix];
-    if (!cJSON_IsObject(good) || !client_has(kind, HABIT_RESET_HARMS))
+    const cJSON *record = field_get(member_find(status, field_text(status, "node")), "record");
+    if (!client_has(kind, HABIT_RESET_HARMS))
+        return;
+    if (strcmp(field_text(field_get(record, "l1_endpoint"), "state"), "none") == 0)
+        doctor_add(r, DOCTOR_WARNING, "client", "give every conductor --l1.rpc",
+                   "%s does not notice a reorg of L1, and this conductor cannot ask L1 either", client_of(kind)->name);
+    if (!cJSON_IsObject(good))
         return;
     snprintf(fix, sizeof fix,
              "the leader leads its client back by itself. If this stays, stop the clients, put their execution clients "

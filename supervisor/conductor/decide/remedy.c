@@ -1,5 +1,13 @@
 #include "supervisor/conductor/decide/remedy.h"
 
+/* The first block of a cluster waits for the heads of all members. Else a follower may as well be syncing on purpose.
+ */
+static bool is_head_awaited(const struct facts *f)
+{
+    return cluster_is_led_here(&f->cluster) ||
+           (cluster_is_led_elsewhere(&f->cluster) && facts_head(f) == NULL && op_node_reach(&f->node) > 0);
+}
+
 struct remedy remedy_for_trouble(const struct facts *f, const struct remedy_tried *tried)
 {
     const struct op_node *n = &f->node;
@@ -19,7 +27,7 @@ struct remedy remedy_for_trouble(const struct facts *f, const struct remedy_trie
         return (struct remedy){"only a new process sees the large block that its execution client has got",
                                f->opts->node_needs_block};
     case TROUBLE_NO_HEAD:
-        if (f->opts->node_needs_block && cluster_is_led_here(&f->cluster))
+        if (f->opts->node_needs_block && is_head_awaited(f))
             return (struct remedy){"it waits for a block to get its head, and there is none to give", true};
         return (struct remedy){0};
     default:
