@@ -20,7 +20,7 @@ target_link_libraries(oc_loop PUBLIC oc_shared PkgConfig::UV)
 # What all users of libcurl need.
 file(GLOB OC_CURL_SOURCES CONFIGURE_DEPENDS curl/*.c)
 add_library(oc_curl STATIC ${OC_CURL_SOURCES})
-target_link_libraries(oc_curl PUBLIC oc_shared PkgConfig::CURL PRIVATE PkgConfig::CRYPTO)
+target_link_libraries(oc_curl PUBLIC oc_shared PkgConfig::CURL PRIVATE PkgConfig::OPENSSL)
 
 # The bytes of WebSocket (wslay), without a loop.
 add_library(oc_websocket_wire STATIC websocket/frames.c websocket/handshake.c)

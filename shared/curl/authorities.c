@@ -1,3 +1,5 @@
+/* All connections share one store. libcurl would parse all certificates for each connection, and so hold up the loop
+ * for 60 ms with those of the system. */
 #include "shared/curl/authorities.h"
 
 #include "shared/base/fd.h"
@@ -10,6 +12,8 @@
 #include <limits.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
+#include <openssl/ssl.h>
+#include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -20,8 +24,10 @@
 
 static struct {
     bool is_loaded;
-    bool replaces_system;
-    struct curl_blob pem;
+    bool has_file, has_directories;
+    X509_STORE *store;
+    char *seen; /* while it loads: the text of the certificates in the store */
+    size_t seen_len;
     char problem[PATH_MAX + 256];
 } trusted;
 
@@ -33,34 +39,40 @@ static void note_problem(const char *variable, const char *path, const char *why
                  variable, why, (unsigned)geteuid());
 }
 
-static bool is_certificate(const char *pem, size_t len)
+/* Returns NULL if out of memory. */
+static X509_STORE *find_store(void)
+{
+    if (trusted.store == NULL)
+        trusted.store = X509_STORE_new();
+    return trusted.store;
+}
+
+static bool store_certificate(const char *pem, size_t len)
 {
     BIO *bio = BIO_new_mem_buf(pem, (int)len);
     X509 *certificate = bio != NULL ? PEM_read_bio_X509(bio, NULL, NULL, "") : NULL;
-    const bool is_valid = certificate != NULL;
+    const bool is_stored = certificate != NULL && X509_STORE_add_cert(trusted.store, certificate) == 1;
     X509_free(certificate);
     BIO_free(bio);
     ERR_clear_error();
-    return is_valid;
+    return is_stored;
 }
 
-/* Returns 1, 0 if it is malformed, or -errno. libcurl parses them all for each connection, and refuses all if one is
- * malformed. So leave those out, and the copies that a directory of links is full of. */
+/* Returns 1, 0 if it is malformed, or -errno. Parsing is slow, and a directory of links is full of copies. */
 static int add_certificate(const char *pem, size_t len)
 {
-    struct curl_blob *all = &trusted.pem;
-    if (all->len > 0 && memmem(all->data, all->len, pem, len) != NULL)
+    if (trusted.seen_len > 0 && memmem(trusted.seen, trusted.seen_len, pem, len) != NULL)
         return 1;
-    if (!is_certificate(pem, len))
-        return 0;
-    if (all->len + len >= PEM_MAX_BYTES)
+    if (trusted.seen_len + len > PEM_MAX_BYTES)
         return -EFBIG;
-    char *grown = realloc(all->data, all->len + len + 1);
+    char *grown = find_store() != NULL ? realloc(trusted.seen, trusted.seen_len + len) : NULL;
     if (grown == NULL)
         return -ENOMEM;
-    *(char *)mempcpy(grown + all->len, pem, len) = '\n';
-    all->data = grown;
-    all->len += len + 1;
+    trusted.seen = grown;
+    if (!store_certificate(pem, len))
+        return 0;
+    memcpy(grown + trusted.seen_len, pem, len);
+    trusted.seen_len += len;
     return 1;
 }
 
@@ -140,12 +152,12 @@ static void check_count(const char *variable, const char *path, int count)
 const char *authorities_load(void)
 {
     const char *file = getenv("SSL_CERT_FILE"), *list = getenv("SSL_CERT_DIR");
-    const bool has_file = file != NULL && *file != '\0';
     char directory[PATH_MAX];
     if (!trusted.is_loaded) {
         trusted.is_loaded = true;
-        trusted.replaces_system = has_file && list != NULL && *list != '\0';
-        if (has_file)
+        trusted.has_file = file != NULL && *file != '\0';
+        trusted.has_directories = list != NULL && *list != '\0';
+        if (trusted.has_file)
             check_count("SSL_CERT_FILE", file, add_file(file));
         while (list != NULL && *(list += strspn(list, ":")) != '\0') {
             const size_t len = strcspn(list, ":");
@@ -153,6 +165,8 @@ const char *authorities_load(void)
             check_count("SSL_CERT_DIR", directory, add_directory(directory));
             list += len;
         }
+        free(trusted.seen);
+        trusted.seen = NULL;
     }
     return trusted.problem[0] != '\0' ? trusted.problem : NULL;
 }
@@ -167,15 +181,38 @@ void authorities_load_for(const char *const *urls, size_t count)
         LOG_ERROR("Some certificate authorities are missing, so TLS connections may fail", LOG_S("err", problem));
 }
 
-/* The blob takes the place of libcurl's file. Its directory has the system's authorities, too. */
+/* At the first connection, so that a worker starts sooner. OpenSSL reads from the directory only what it needs. */
+static void add_system(void)
+{
+    const curl_version_info_data *built_in = curl_version_info(CURLVERSION_NOW);
+    if (find_store() == NULL)
+        return;
+    (void)X509_STORE_set_flags(trusted.store, X509_V_FLAG_PARTIAL_CHAIN); /* an authority need not be a root */
+    if (!trusted.has_file && built_in->cainfo != NULL)
+        (void)X509_STORE_load_file(trusted.store, built_in->cainfo);
+    if (!trusted.has_directories && built_in->capath != NULL)
+        (void)X509_STORE_load_path(trusted.store, built_in->capath);
+    ERR_clear_error();
+}
+
+static CURLcode on_tls_context(CURL *easy, void *tls_context, void *ctx)
+{
+    static pthread_once_t once = PTHREAD_ONCE_INIT;
+    (void)easy;
+    (void)ctx;
+    (void)pthread_once(&once, add_system);
+    if (trusted.store == NULL)
+        return CURLE_OUT_OF_MEMORY;
+    SSL_CTX_set1_cert_store(tls_context, trusted.store);
+    return CURLE_OK;
+}
+
 void authorities_apply(CURL *easy)
 {
-    static const CURLoption system_places[] = {CURLOPT_CAINFO, CURLOPT_CAPATH, CURLOPT_PROXY_CAINFO,
-                                               CURLOPT_PROXY_CAPATH};
-    if (trusted.pem.len > 0) {
-        (void)curl_easy_setopt(easy, CURLOPT_CAINFO_BLOB, &trusted.pem);
-        (void)curl_easy_setopt(easy, CURLOPT_PROXY_CAINFO_BLOB, &trusted.pem);
-    }
-    for (size_t i = 0; trusted.replaces_system && i < sizeof system_places / sizeof *system_places; i++)
-        (void)curl_easy_setopt(easy, system_places[i], NULL);
+    static const CURLoption places[] = {CURLOPT_CAINFO, CURLOPT_CAPATH, CURLOPT_PROXY_CAINFO, CURLOPT_PROXY_CAPATH};
+    if (curl_easy_setopt(easy, CURLOPT_SSL_CTX_FUNCTION, on_tls_context) != CURLE_OK)
+        return;
+    (void)curl_easy_setopt(easy, CURLOPT_CA_CACHE_TIMEOUT, 0L);
+    for (size_t i = 0; i < sizeof places / sizeof *places; i++)
+        (void)curl_easy_setopt(easy, places[i], NULL);
 }

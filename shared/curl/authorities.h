@@ -14,7 +14,7 @@ const char *authorities_load(void);
 /* The same for a worker, if one of its URLs uses TLS. Logs the problem. A URL may be NULL. */
 void authorities_load_for(const char *const *urls, size_t count);
 
-/* Makes a transfer trust what was loaded. */
+/* Makes a transfer trust what was loaded, and what is left of the system's. */
 void authorities_apply(CURL *easy);
 
 #endif

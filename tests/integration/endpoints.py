@@ -75,7 +75,7 @@ def transports(bin_dir):
     """Each node gets other kinds of URL, and then has to sequence and to proxy."""
     with unstarted_cluster(bin_dir, 3) as c:
         ours, fronts = certificates.Authority(c.dir / "ours"), {}
-        rows = (("ipc", "ipc", {}), ("ws", "https", {"SSL_CERT_FILE": str(ours.cert)}),
+        rows = (("ipc", "ipc", {}), ("ws", "https", {"SSL_CERT_FILE": str(ours.cert), "SSL_CERT_DIR": ""}),
                 ("wss", "ws", {"SSL_CERT_FILE": f"{c.dir}/missing", "SSL_CERT_DIR": str(ours.dir)}))
         for n, (node_scheme, el_scheme, env) in zip(c.nodes, rows):
             node, el = Front(node_scheme, n.node_port, c.dir, ours), Front(el_scheme, n.el_port, c.dir, ours)

@@ -20,10 +20,10 @@ LIBC = {"libc", "ld-linux-x86-64", "ld-linux-aarch64"}
 MAY_LINK = {
     "op-conductor": set(),
     "op-conductor-consensus": {"libraft", "libuv", "libssl", "libcrypto", "libseccomp"},
-    "op-conductor-healthd": {"libcurl", "libcjson", "libcrypto", "libwslay", "libseccomp"},
-    "op-conductor-rpcd": {"libuv", "libcurl", "libcjson", "libllhttp", "libcrypto", "libwslay", "libseccomp"},
-    "op-conductor-relay": {"libuv", "libcurl", "libwslay", "libllhttp", "libcrypto", "libseccomp"},
-    "conductorctl": {"libcurl", "libcjson", "libcrypto", "libuv", "libwslay"},
+    "op-conductor-healthd": {"libcurl", "libcjson", "libssl", "libcrypto", "libwslay", "libseccomp"},
+    "op-conductor-rpcd": {"libuv", "libcurl", "libcjson", "libllhttp", "libssl", "libcrypto", "libwslay", "libseccomp"},
+    "op-conductor-relay": {"libuv", "libcurl", "libwslay", "libllhttp", "libssl", "libcrypto", "libseccomp"},
+    "conductorctl": {"libcurl", "libcjson", "libssl", "libcrypto", "libuv", "libwslay"},
 }
 # Blocks, resolves, or starts threads: none of it belongs into the process that must always answer.
 SUPERVISOR_MUST_NOT_CALL = {
