@@ -188,7 +188,7 @@ static void a_client_that_takes_any_block(void **state)
         {"posts fill it, not the Engine API", 100, 96, 0, 0, ENGINE, CATCH_UP_POST, 97},
         {"below gossip", 103, 97, 0, 0, NEEDS, CATCH_UP_POST, 98},
         {"only above the head", 103, 100, 0, 0, NEEDS, CATCH_UP_FAIL, NODE_AHEAD},
-        {"too many", 100, 90, 0, 0, NEEDS, CATCH_UP_FAIL, NODE_GAP},
+        {"too many: only a restart helps", 100, 90, 0, 0, NEEDS, CATCH_UP_FAIL, NODE_STUCK},
         {"on a fork", 100, FORK + 98, 0, 0, NEEDS, CATCH_UP_LOOK, 97},
         {"it has another block of that height", 100, FORK + 100, 0, 0, STARTS, CATCH_UP_LOOK, 99},
         {"a running sequencer is not filled", 100, 99, 0, 0, RUNS, CATCH_UP_FAIL, NODE_MISMATCH},
@@ -201,6 +201,7 @@ static void a_client_that_takes_any_block(void **state)
         {"lower", FORK + 98, FORK + 98, FORK + 97, 0, BACK, CATCH_UP_LOOK, 96},
         {"here", FORK + 98, FORK + 98, 96, 0, BACK, CATCH_UP_POST, 97},
         {"with the first record", FORK + 98, FORK + 98, 95, 0, BACK, CATCH_UP_POST, 96},
+        {"with a block that is too large", FORK + 98, FORK + 98, 96, 97, BACK, CATCH_UP_FAIL, NODE_TOO_LARGE},
         {"below the records", FORK + 98, FORK + 98, FORK + 95, 0, BACK, CATCH_UP_FAIL, NODE_MISMATCH},
     };
     (void)state;
@@ -219,6 +220,7 @@ static void a_block_that_is_too_large(void **state)
         {"its latest is a dead block", 97, FORK + 98, 0, 98, ENGINE, CATCH_UP_GIVE, 98},
         {"or one above the head", 97, FORK + 105, 0, 98, ENGINE, CATCH_UP_GIVE, 98},
         {"and stays so", 97, FORK + 105, 0, 98, ENGINE | GIVEN, CATCH_UP_FAIL, NODE_UNAWARE},
+        {"it would give op-node its head", 0, 97, 0, 98, NEEDS | ENGINE, CATCH_UP_GIVE, 98},
         {"gossip has brought it", 98, 98, 0, 98, 0, CATCH_UP_POST, 99},
         {"gossip has brought all", 100, 100, 0, 98, 0, CATCH_UP_ADOPTED, 0},
     };

@@ -175,6 +175,21 @@ static void test_a_client_without_a_head_gets_one_block(void **state)
     assert_true(fake_node_is_active(b->node));
 }
 
+/* Gossip may bring the next block while a status waits for L1. */
+static void test_a_gap_is_filled_without_waiting_for_a_status(void **state)
+{
+    struct bench *b = *state;
+    const struct block_id head = fake_block(100);
+    b->kind = CLIENT_KONA;
+    b->needs_blocks = true;
+    commands_note_head(b->commands, &head);
+    move(el, 97);
+    fake_node_set_mood(b->node, FAKE_SYNC, FAKE_HANGS, NULL);
+    begin(b, NODE_CMD_FOLLOW, 100, 20000);
+    RUN_UNTIL(b, fake_node_calls(b->node, FAKE_SYNC) > 0);
+    assert_int_equal(fake_node_calls(b->node, FAKE_POST), 3);
+}
+
 static void test_a_client_that_sticks_is_named_when_posts_do_not_move_it(void **state)
 {
     struct bench *b = *state;
@@ -314,6 +329,7 @@ int main(void)
         T(test_no_start_on_a_head_that_the_execution_client_lacks),
         T(test_only_a_client_that_takes_any_block_waits_for_its_execution_client),
         T(test_a_client_without_a_head_gets_one_block),
+        T(test_a_gap_is_filled_without_waiting_for_a_status),
         T(test_a_client_that_sticks_is_named_when_posts_do_not_move_it),
         T(test_two_unanswered_stops_show_it_until_it_exits),
         T(test_op_node_gets_no_second_stop),

@@ -28,6 +28,9 @@ static void test_only_a_process_that_never_had_a_head_needs_a_block(void **state
     assert_int_equal(needs_after(&w, &r, 0), 0);
     assert_int_equal(needs_after(&w, &r, CLIENT_BLANK_MS - 1), 0);
     assert_int_equal(needs_after(&w, &r, CLIENT_BLANK_MS), 71);
+    assert_int_equal(r.trouble, TROUBLE_NONE);
+    assert_int_equal(needs_after(&w, &r, CLIENT_NO_HEAD_MS), 71);
+    assert_int_equal(r.trouble, TROUBLE_NO_HEAD);
     client_watch_take_status(&w, &head, THEN + 20000 * MS_NS, &r);
     assert_int_equal(r.needs_from, 0);
     assert_int_equal(needs_after(&w, &r, 30000), 0); /* it resets */

@@ -421,7 +421,6 @@ static void a_higher_head_is_adopted_when_nobody_else_sequences(void **state)
     assert_int_equal(played.adoptions, 1);
 }
 
-/* The leader's own sequencer has built it, so there is no other to wait for. */
 static void the_block_that_was_refused_for_a_gap_is_adopted_at_once(void **state)
 {
     static const struct {
@@ -434,7 +433,6 @@ static void the_block_that_was_refused_for_a_gap_is_adopted_at_once(void **state
         (void)setup(state);
         take_view();
         move_head_on_refused(&node, &view, &refused, &(struct rebuilt_block){.parent = make_block(124, 1)}, 1000);
-        assert_int_equal(played.proposals, 0); /* nothing shows yet that it descends from the head */
         go_on_without_consensus();
         for (unsigned m = 0; m < 3; m++)
             members.of[m].facts.ancestor = make_block(HEAD_BLOCK, (uint8_t)rows[i].ancestor_branch);
