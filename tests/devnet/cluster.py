@@ -210,8 +210,9 @@ class Node:
         if self.flashblocks_port:
             extra = [f"--rollupboost.ws-url=ws://{self.host}:{self.flashblocks_port}", *extra]
             sim_extra = [f"--flashblocks.port={self.flashblocks_port}", *sim_extra]
-        if c.like != LIKES[0]:  # the simulators of earlier releases lack the flag
-            sim_extra = [f"--like={c.like}", *sim_extra]
+        if c.like != LIKES[0]:  # the simulators of earlier releases lack these flags
+            # A conductor reads the sync mode from the command.
+            sim_extra = ["--syncmode=execution-layer" if c.like == "elsync" else f"--like={c.like}", *sim_extra]
         if c.engine_rpc:
             secret = c.dir / "engine.hex"
             extra = [f"--engine.rpc=http://{self.host}:{self.el_port}/engine", f"--engine.jwt-secret={secret}", *extra]

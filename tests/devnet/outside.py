@@ -19,6 +19,8 @@ class OutsideNode(cl.Node):
 
     def start_op_node(self, *args):
         whole = super().command()
+        if self.cluster.like == "elsync" and not self.cluster.journal_events("acknowledged"):
+            args = ("--syncmode=consensus-layer", *args)  # no chain can begin in the other mode
         self.dir.mkdir(parents=True, exist_ok=True)
         with open(self.dir / "op-node.log", "ab") as log:
             self.op_node = subprocess.Popen(

@@ -56,6 +56,8 @@ static const struct flag FLAGS[] = {
     {"conductor.rpc", "OP_NODE_CONDUCTOR_RPC", KIND_STR, AT(conductor_rpc), "the conductor's URL"},
     {"conductor.rpc-timeout-ms", NULL, KIND_U32, AT(conductor_timeout_ms), "for both tries of a commit together"},
     {"l1", "OP_NODE_L1_ETH_RPC", KIND_STR, AT(l1_url), "accepted; the simulator computes L1, and serves it at /l1"},
+    {"syncmode", "OP_NODE_SYNCMODE", KIND_STR, AT(sync_mode),
+     "execution-layer: like elsync; consensus-layer: like op-node"},
     {"block-time-ms", NULL, KIND_U32, AT(block_time_ms), "50 to 60000"},
     {"l1-block-time-ms", NULL, KIND_U32, AT(l1_block_time_ms), "of the simulated L1 (3000); the same on all nodes"},
     {"sequencer.l1-confs", "OP_NODE_SEQUENCER_L1_CONFS", KIND_U32, AT(l1_confs),
@@ -170,6 +172,9 @@ static int check(const struct config *cfg)
         wrong = "--l1-block-time-ms must be at least 50";
     else if (cfg->payload_bytes > CONFIG_PAYLOAD_BYTES_MAX)
         wrong = "--payload-bytes must be at most 30000000";
+    else if (cfg->sync_mode != NULL && strcmp(cfg->sync_mode, "execution-layer") != 0 &&
+             strcmp(cfg->sync_mode, "consensus-layer") != 0)
+        wrong = "--syncmode must be execution-layer or consensus-layer";
     else if (cfg->conductor_timeout_ms == 0)
         wrong = "--conductor.rpc-timeout-ms must not be 0";
     if (wrong != NULL)
@@ -261,6 +266,8 @@ int config_parse(struct config *cfg, int argc, char **argv)
         rc = parse(cfg, argc, argv, cfg->like);
     if (rc != 0)
         return rc;
+    if (cfg->sync_mode != NULL && (cfg->like == habits_find("op-node") || cfg->like == habits_find("elsync")))
+        cfg->like = habits_find(strcmp(cfg->sync_mode, "execution-layer") == 0 ? "elsync" : "op-node");
     if (cfg->like->url_enables_conductor)
         cfg->conductor_enabled = cfg->conductor_rpc != NULL;
     if (cfg->conductor_rpc == NULL)

@@ -21,6 +21,7 @@ struct config {
     const char *port_file;    /* NULL: none */
     const char *conductor_rpc;
     const char *jwt_secret_path; /* NULL: the Engine API lets nobody in */
+    const char *sync_mode;       /* NULL: that of `like` */
     const char *l1_url;          /* only there for a conductor to read */
     const char *peers[CONFIG_PEERS_MAX];
     uint32_t n_peers;

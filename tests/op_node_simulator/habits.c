@@ -8,9 +8,9 @@
 
 /* base-consensus began as a copy of kona-node. */
 #define RUST                                                                                                           \
-    .request_max_bytes = 10 << 20, .url_enables_conductor = true, .starts_at_once = true, .repeats_are_fine = true,    \
-    .hides_reasons = true, .override_asks = true, .accepts_wrong_hash = true, .resets_at_once = true,                  \
-    .ignores_max_safe_lag = true
+    .request_max_bytes = 10 << 20, .request_max_ms = 2000, .url_enables_conductor = true, .starts_at_once = true,      \
+    .repeats_are_fine = true, .hides_reasons = true, .override_asks = true, .accepts_wrong_hash = true,                \
+    .resets_at_once = true, .ignores_max_safe_lag = true
 
 static const struct habits HABITS[] = {
     {.name = "op-node", OP_NODE},

@@ -34,6 +34,7 @@ struct habits {
     const char *user_agent, *version; /* in opp2p_self and optimism_version */
     const char *variable_prefix;
     uint32_t request_max_bytes;
+    uint32_t request_max_ms; /* then it closes the connection, but still does what it was asked; 0: no limit */
     enum after_failed_commit after_failed_commit;
     enum admin_in_commit admin_in_commit;
     enum first_head first_head;

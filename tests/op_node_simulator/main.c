@@ -193,7 +193,7 @@ static void serve_node(struct sim *s, struct http_request *req)
     else if (len > s->cfg.like->request_max_bytes)
         http_respond_text(req, 413, "content length too large\n");
     else
-        rpc_serve(s, req, rpc_node_methods);
+        rpc_serve_within(s, req, rpc_node_methods, s->cfg.like->request_max_ms);
 }
 
 static void serve_node_later(struct sim *s, void *data)

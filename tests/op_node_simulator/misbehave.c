@@ -154,6 +154,10 @@ static void act(struct sim *s, enum sim_switch sw, int64_t old)
     case SW_el_lost:
         derivation_lose_blocks(s->derivation, (uint64_t)(value > 0 ? value : 0));
         break;
+    case SW_elsync:
+        if (value)
+            s->cfg.like = habits_find("elsync");
+        break;
     case SW_fork:
         fork_newest(s, (uint64_t)(value > 0 ? value : 0));
         break;

@@ -44,6 +44,7 @@
     X(l1_rpc_stuck, "the endpoint /l1 keeps its present head and branch; op-node's own view goes on")                  \
     X(l1_rpc_chain_id, "what eth_chainId says at /l1 (900)")                                                           \
     X(follow, "as with --l2.follow.source: only sequencing or another safe block makes op-node leave dead blocks")     \
+    X(elsync, "op-node is like elsync from now on, as if it had been started so and had got a block")                  \
     X(l1_replace, "L1 has another block in place of this L2 block, now: op-node goes on from that one")                \
     X(l1_notice_ms, "derivation notices an L1 reorg that much later; below 0: never. A sequencer still does")          \
     X(reset_ms, "a reset of op-node's derivation takes that long (200)")                                               \

@@ -2,7 +2,7 @@
 #include "tests/op_node_simulator/rpc.h"
 
 #include "shared/base/err.h"
-#include "tests/op_node_simulator/block.h"
+#include "tests/op_node_simulator/sim.h"
 
 #include <inttypes.h>
 #include <stdarg.h>
@@ -14,8 +14,10 @@
 #define ERROR_TEXT_MAX_BYTES 512
 
 struct rpc_batch {
-    struct http_request *req;
+    struct http_request *req; /* NULL: answered or closed */
+    char *body;               /* a copy, for calls that may outlive the request */
     size_t n, n_left;
+    unsigned n_holders;
     bool is_array;
     char **answers; /* NULL: a notification */
 };
@@ -25,6 +27,25 @@ struct rpc_call {
     size_t index;
     struct json_span id; /* in the request; at is NULL: a notification */
 };
+
+static void release_batch(struct rpc_batch *b)
+{
+    if (--b->n_holders > 0)
+        return;
+    free(b->body);
+    free(b->answers);
+    free(b);
+}
+
+static void close_if_unanswered(struct sim *s, void *data)
+{
+    (void)s;
+    struct rpc_batch *b = data;
+    if (b->req != NULL)
+        http_respond_abort(b->req);
+    b->req = NULL;
+    release_batch(b);
+}
 
 static void finish_batch(struct rpc_batch *b)
 {
@@ -50,9 +71,12 @@ static void finish_batch(struct rpc_batch *b)
         out[at++] = ']';
     if (at > 0)
         out[at++] = '\n';
-    http_respond_take(b->req, 200, "application/json", out, at);
-    free(b->answers);
-    free(b);
+    if (b->req != NULL)
+        http_respond_take(b->req, 200, "application/json", out, at);
+    else
+        free(out);
+    b->req = NULL;
+    release_batch(b);
 }
 
 /* kind is "result" or "error". */
@@ -170,6 +194,11 @@ static void start_call(struct sim *s, struct rpc_batch *b, size_t index, struct 
 
 void rpc_serve(struct sim *s, struct http_request *req, const struct rpc_method *table)
 {
+    rpc_serve_within(s, req, table, 0);
+}
+
+void rpc_serve_within(struct sim *s, struct http_request *req, const struct rpc_method *table, uint32_t max_ms)
+{
     size_t len;
     char *body = http_request_body(req, &len);
     struct json_span text = {body, len}, item;
@@ -197,6 +226,14 @@ void rpc_serve(struct sim *s, struct http_request *req, const struct rpc_method 
     b->n = n;
     b->n_left = n;
     b->is_array = is_array;
+    b->n_holders = 1;
+    if (max_ms > 0) {
+        if ((b->body = malloc(len + 1)) == NULL)
+            abort();
+        text.at = memcpy(b->body, body, len + 1);
+        b->n_holders++;
+        sim_after(s, max_ms, close_if_unanswered, b);
+    }
     for (size_t i = 0; i < n; i++) {
         if (is_array)
             json_item(text, i, &item);

@@ -21,6 +21,9 @@ struct rpc_method {
 /* Serves one HTTP request. The table ends with a NULL name. */
 void rpc_serve(struct sim *s, struct http_request *req, const struct rpc_method *table);
 
+/* The same, but closes the connection if the answer takes longer than max_ms (0: no limit). The calls go on. */
+void rpc_serve_within(struct sim *s, struct http_request *req, const struct rpc_method *table, uint32_t max_ms);
+
 /* Each call is answered exactly once, by one of these. */
 void rpc_result(struct rpc_call *call, const char *raw_json); /* copied */
 void rpc_result_take(struct rpc_call *call, char *raw_json);  /* malloc'd; NULL: out of memory error */

@@ -52,6 +52,19 @@ def with_and_without_l1(**options):
     return register
 
 
+def variants(**options_by_suffix):
+    """Registers a function as NAME_SUFFIX for each suffix, with its options."""
+
+    def register(play):
+        for suffix, options in options_by_suffix.items():
+            name = f"{play.__name__}_{suffix}"
+            assert name not in SCENARIOS, f"two scenarios are named {name}"
+            SCENARIOS[name] = Scenario(name, play, options)
+        return play
+
+    return register
+
+
 class WitnessNode(cl.Node):
     """A conductor without op-node."""
 
@@ -116,6 +129,8 @@ class Scene:
         self.c.wait_sequencer(30)
         self.c.wait_blocks(2, 20)
         self.wait_ready(*[n for n in self.c.nodes if not isinstance(n, WitnessNode)])
+        for n in self.c.with_op_node() if self.c.like == "elsync" else ():
+            self.switch(n, elsync=1)  # it had to begin the chain in the other mode
 
     def finish(self):
         running = [n.running() for n in self.c.nodes]
