@@ -27,11 +27,16 @@ uint64_t progress_late_ms(const struct world *w)
     return 2 * w->block_time_ms + NODE_ET_MS;
 }
 
+uint64_t progress_statuses_ms(const struct world *w)
+{
+    return STATUSES_PER_START * w->status_ms;
+}
+
 /* One block is missed, the next one is overdue, and another node takes over. That is 1 s at 200 ms blocks, and 2.6 s at
  * 1 s blocks. What op-node needs to fill a block comes on top, and so does the wait for a slow status. */
 static uint64_t single_fault_ms(const struct world *w)
 {
-    return 2 * w->block_time_ms + FAILOVER_MS + w->fill_ms + STATUSES_PER_START * w->status_ms;
+    return 2 * w->block_time_ms + FAILOVER_MS + w->fill_ms + progress_statuses_ms(w);
 }
 
 /* The cluster was settled, one fault has hit one node, and `able` had no part in it. */

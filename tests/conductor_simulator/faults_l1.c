@@ -20,7 +20,9 @@ static uint32_t find_replaceable(struct world *w)
 /* Each host sees the other branch when its own source does. */
 void faults_change_l1(struct world *w)
 {
-    uint32_t invalid = w->l1.replaced == 0 && dice_chance(&w->dice, 5) ? find_replaceable(w) : 0;
+    /* kona-node crashes on such a block, again after each start. No conductor can mend that. */
+    bool may_replace = w->l1.replaced == 0 && w->like->takes != TAKES_ANY;
+    uint32_t invalid = may_replace && dice_chance(&w->dice, 5) ? find_replaceable(w) : 0;
     if (invalid != 0) {
         l1_replace_block(w, invalid);
         return;

@@ -313,6 +313,7 @@ static void look(struct world *w)
     w->operator.look_ms = w->now_ms + LOOK_MS;
     operator_choose_head(w);
     operator_restart_clients(w);
+    operator_put_clients_back(w);
     for (unsigned i = 0; i < w->host_count; i++)
         accept_loss(w, &w->hosts[i]);
     for (unsigned i = 0; i < w->host_count; i++)

@@ -1,8 +1,11 @@
-/* An operator who restarts a client that the conductor does not manage, and only when doctor says so. */
+/* An operator who helps a client, and only where the conductor cannot. */
 #include "tests/conductor_simulator/world.h"
 
 #define REACT_MS 3000
 #define RESTART_MS 500
+#define NOTICE_MS 10000
+
+/* ---- doctor asks for the restart of a client that is not managed ---- */
 
 static bool is_asked_for(const struct host *h)
 {
@@ -29,4 +32,64 @@ void operator_restart_clients(struct world *w)
             opnode_kill(&h->opnode, RESTART_MS, 0);
         }
     }
+}
+
+/* ---- clients keep a lost origin, and no endpoint can prove that. The operator sees the safe head stand still ---- */
+
+static void tell_all(struct world *w, enum admin_verb verb)
+{
+    for (struct host *h = w->hosts; h < w->hosts + w->host_count; h++)
+        if (h->sup.up && (h->sup_page.paused != 0) != (verb == ADMIN_PAUSE))
+            supervisor_admin(h, verb, "");
+}
+
+static uint32_t find_last_good(const struct world *w, uint32_t block)
+{
+    while (block != 0 && !block_is_good(w, block))
+        block = w->blocks[block].parent;
+    return block;
+}
+
+static bool is_held_somewhere(const struct world *w, uint32_t block)
+{
+    for (const struct host *h = w->hosts; h < w->hosts + w->host_count; h++)
+        if (world_member(h) != NULL && !h->lost && h->opnode.up && h->opnode.hang_until_ms != NEVER &&
+            block_is_ancestor(w, block, h->opnode.client_head))
+            return true;
+    return false;
+}
+
+/* Returns whether it had to. */
+static bool put_back(struct host *h)
+{
+    struct world *w = h->world;
+    struct opnode *o = &h->opnode;
+    if (!o->up || o->foreign.is_on || (!o->active && block_is_good(w, o->head) && block_is_good(w, o->client_head)))
+        return false;
+    uint64_t good_number = w->blocks[find_last_good(w, o->client_head)].id.number;
+    world_log(w, h, "operator puts the execution client back");
+    opnode_kill(o, RESTART_MS, (unsigned)(w->blocks[o->client_head].id.number - good_number));
+    return true;
+}
+
+void operator_put_clients_back(struct world *w)
+{
+    struct operator* op = & w->operator;
+    struct host *leader = world_find_leader(w);
+    if (!w->like->keeps_lost_origins)
+        return;
+    uint32_t good = find_last_good(w, w->chain_head);
+    bool is_needed = good != w->chain_head && !operator_is_needless(w), is_done = true;
+    op->dead_ms = !is_needed ? 0 : op->dead_ms != 0 ? op->dead_ms : w->now_ms;
+    if (!is_needed && op->has_paused)
+        tell_all(w, ADMIN_RESUME);
+    op->has_paused &= is_needed;
+    if (!is_needed || w->now_ms < op->dead_ms + NOTICE_MS || !is_held_somewhere(w, good))
+        return;
+    tell_all(w, ADMIN_PAUSE);
+    op->has_paused = true;
+    for (struct host *h = w->hosts; h < w->hosts + w->host_count; h++)
+        is_done &= !put_back(h);
+    if (is_done && leader != NULL && leader->rpc.up && op->move == MOVE_NONE)
+        operator_force_head(leader, &w->blocks[good].id);
 }

@@ -56,6 +56,9 @@ bool operator_is_needless(const struct world *w)
     }
     /* An endpoint must confirm an earlier origin. */
     bool has_good_origin = block_is_good(w, block_at(w, w->chain_head, earlier(w->first_number, head_number)));
+    if (w->like->keeps_lost_origins)
+        op_nodes = 0;
+    can_show &= w->like->after_failed_commit == FAILED_SEALS_AGAIN; /* the others do not bear a refused commit */
     return (op_nodes > half && (!is_origin_lost || (can_show && !leaves_no_trace(w)))) ||
            (is_origin_lost && has_good_origin && endpoints > half);
 }
@@ -198,10 +201,23 @@ static bool is_standby_ahead(const struct world *w)
     return standbys > voters;
 }
 
+void operator_force_head(struct host *leader, const struct block_id *head)
+{
+    struct world *w = leader->world;
+    const struct msg_adopt_head m = {
+        .head = *head, .is_forced = 1, .deadline_mono_ns = (w->now_ms + ANSWER_MS) * UINT64_C(1000000)};
+    world_log(w, leader, "operator chooses block %" PRIu64 " as the head", head->number);
+    w->forced_heads++;
+    w->was_resumed |= !w->has_chain; /* a first head ends the pause of a new cluster */
+    if (w->forced_heads <= CHOICES_MAX)
+        w->operator.chose_ms = w->now_ms;
+    w->operator.look_ms = w->now_ms + ANSWER_MS;
+    channel_send(leader, RPC_TO_CONS, MSG_ADOPT_HEAD, ++leader->next_request_id, &m, sizeof m, -1);
+}
+
 void operator_choose_head(struct world *w)
 {
     struct host *leader = world_find_leader(w);
-    struct msg_adopt_head m = {.is_forced = 1, .deadline_mono_ns = (w->now_ms + ANSWER_MS) * UINT64_C(1000000)};
     if (leader == NULL || !leader->rpc.up || w->operator.move != MOVE_NONE) /* one thing at a time */
         return;
     finish_choice(w);
@@ -212,19 +228,10 @@ void operator_choose_head(struct world *w)
     }
     const struct block_id unproven = find_unproven(w, leader->cons_page.body.unproven);
     if (hash_is_known(unproven.hash))
-        m.head = unproven;
+        operator_force_head(leader, &unproven);
     else if (is_unproven(w, &leader->cons_page.body.majority_head)) /* "No op-node has the newest blocks" */
-        m.head = leader->cons_page.body.majority_head;
+        operator_force_head(leader, &leader->cons_page.body.majority_head);
     else if (has_returned(w, leader) || is_beyond_choice(w, leader) ||
              (!w->has_chain && leader->opnode.up && is_standby_ahead(w)))
-        m.head = w->blocks[leader->opnode.head].id;
-    else
-        return;
-    world_log(w, leader, "operator chooses block %" PRIu64 " as the head", m.head.number);
-    w->forced_heads++;
-    w->was_resumed |= !w->has_chain; /* a first head ends the pause of a new cluster */
-    if (w->forced_heads <= CHOICES_MAX)
-        w->operator.chose_ms = w->now_ms;
-    w->operator.look_ms = w->now_ms + ANSWER_MS;
-    channel_send(leader, RPC_TO_CONS, MSG_ADOPT_HEAD, ++leader->next_request_id, &m, sizeof m, -1);
+        operator_force_head(leader, &w->blocks[leader->opnode.head].id);
 }

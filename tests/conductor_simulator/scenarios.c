@@ -9,6 +9,8 @@
 #define ELECTION_MS 4000
 /* So soon after a block is acknowledged, the followers have it without gossip. */
 #define FED_MS 1000
+/* A block may just miss one feed. A feed reads two statuses, and each may wait for that of a health check. */
+#define FED_STATUSES 8
 #define JOIN_MS 30000
 #define BRING_BACK_MS 40000
 /* The other node may have to start first, and its health must be checked. A leader that is not ready waits ten seconds
@@ -224,7 +226,7 @@ static void scenario_no_gossip(struct world *w)
     run_ms(w, 3000 + w->block_time_ms);
     for (unsigned round = 0; round < 5; round++) {
         uint32_t block = w->last_acked;
-        run_ms(w, FED_MS);
+        run_ms(w, FED_MS + FED_STATUSES * w->status_ms);
         for (const struct host *h = w->hosts; h < w->hosts + w->host_count; h++)
             if (world_is_voter(h) && !h->witness && !block_is_ancestor(w, block, h->opnode.head))
                 world_fail(w, "without gossip, the op-node of %s lags", h->options.server_id);

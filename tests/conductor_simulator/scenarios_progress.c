@@ -258,7 +258,8 @@ static void watch_handover(struct world *w, const struct host *leader)
     uint64_t voided = w->voided_count, end_ms = w->now_ms + BRIEF_MS + 3 * w->block_time_ms;
     for (world_wake(w); w->truth.sequencer == leader || w->truth.blocks_in_a_row < 2; world_step(w)) {
         /* op-node seals a block just before its slot. */
-        if (world_true_ms(w) > w->blocks[w->last_acked].slot_ms + w->block_time_ms + w->block_time_ms / 2)
+        if (world_true_ms(w) >
+            w->blocks[w->last_acked].slot_ms + w->block_time_ms + w->block_time_ms / 2 + progress_statuses_ms(w))
             world_fail(w, "a slot is missed in %s", w->playing);
         if (w->now_ms > end_ms)
             world_fail(w, "leadership does not move in %s", w->playing);

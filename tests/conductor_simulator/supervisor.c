@@ -85,6 +85,8 @@ static void on_node_kill(void *ctx, const char *why, bool finds_own_head)
     struct host *h = ctx;
     struct opnode *o = &h->opnode;
     world_log(h->world, h, "kills op-node: %s", why);
+    if (h->refusal.caller != 0) /* any other kill needs a flaw that was there before */
+        truth_note_flaw(h, FLAW_GONE);
     o->finds_own_head |= finds_own_head;
     if (o->up && o->kill_ms == 0)
         o->kill_ms = h->world->now_ms + 1 + dice_below(&h->world->dice, 20);

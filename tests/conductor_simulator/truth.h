@@ -87,6 +87,8 @@ const char *truth_name_flaw(enum flaw flaw);
 /* ---- check_progress.c ---- */
 /* No block is later than a bound while a majority and one able node exist. */
 void check_progress(struct world *w);
+/* How long a start waits for a client whose status asks L1. */
+uint64_t progress_statuses_ms(const struct world *w);
 /* After so long without a block, a leader is late. */
 uint64_t progress_late_ms(const struct world *w);
 

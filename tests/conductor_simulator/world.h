@@ -264,6 +264,8 @@ struct operator
     uint64_t chose_ms;          /* a head; the time that a person takes is not the conductors' */
     uint64_t restarted_ms;      /* the op-nodes that stayed on other blocks then */
     uint64_t look_ms;           /* when it next looks at the cluster */
+    uint64_t dead_ms;           /* since when only a person can know that the head is dead; 0: it is not so */
+    bool has_paused;            /* all conductors, for that */
     uint64_t moves[MOVE_COUNT]; /* done so far */
 };
 
@@ -485,11 +487,15 @@ bool operator_is_busy(const struct world *w);
 /* ---- operator_head.c ---- */
 /* A majority of the voters could know that the head is dead, by their op-nodes or by their endpoints. */
 bool operator_is_needless(const struct world *w);
-/* Perhaps runs conductorctl adopt-head --force. */
+/* conductorctl adopt-head --force */
+void operator_force_head(struct host *leader, const struct block_id *head);
+/* Perhaps does that. */
 void operator_choose_head(struct world *w);
 
 /* ---- operator_client.c ---- */
 void operator_restart_clients(struct world *w);
+/* Takes clients off dead blocks that they keep, if the conductors cannot know of these. */
+void operator_put_clients_back(struct world *w);
 
 /* ---- faults.c ---- */
 /* Chooses which faults this run has, and how often … */
