@@ -2,6 +2,8 @@
 
 #include "shared/proto/client_kinds.h"
 
+/* A status may wait behind those of other callers. */
+#define SLOW_FACTOR 4
 #define SLOW_TIMEOUT_MS 5000
 
 void client_watch_doubt(struct client_watch *w)
@@ -73,5 +75,7 @@ bool client_watch_is_slow(const struct client_watch *w, const struct client_repo
 
 uint64_t client_watch_timeout_ms(const struct client_watch *w, const struct client_report *r, uint64_t usual_ms)
 {
-    return client_watch_is_slow(w, r) ? limit_longer(usual_ms, SLOW_TIMEOUT_MS) : usual_ms;
+    return client_watch_is_slow(w, r)
+               ? limit_longer(usual_ms, limit_shorter(SLOW_FACTOR * w->status_ms, SLOW_TIMEOUT_MS))
+               : usual_ms;
 }

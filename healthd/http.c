@@ -1,9 +1,11 @@
 #include "healthd/http.h"
 
+#include "shared/base/clock.h"
 #include "shared/base/err.h"
 #include "shared/base/url.h"
 #include "shared/curl/authorities.h"
 #include "shared/curl/name_lookups.h"
+#include "shared/jwt/jwt.h"
 #include "shared/socket_rpc/pool.h"
 
 #include <curl/curl.h>
@@ -52,6 +54,8 @@ struct http {
     unsigned socket_count;
     http_lost_fn lost;
     void *lost_ctx;
+    const char *signed_url;
+    const uint8_t *secret;
 };
 
 struct http *http_new(void)
@@ -192,10 +196,26 @@ static bool has_lost_one(struct http *h, const struct curl_waitfd *fds, unsigned
 
 /* ---- calls ---- */
 
+void http_sign_for(struct http *h, const char *url, const uint8_t *secret)
+{
+    h->signed_url = url;
+    h->secret = secret;
+}
+
+static void add_token(CURL *easy, const uint8_t *secret)
+{
+    char token[JWT_SIZE];
+    jwt_make(secret, clock_wall_ms() / 1000, token);
+    curl_easy_setopt(easy, CURLOPT_HTTPAUTH, (long)CURLAUTH_BEARER);
+    curl_easy_setopt(easy, CURLOPT_XOAUTH2_BEARER, token);
+}
+
 static void set_options(struct http_call *c, const char *url, size_t body_len, uint64_t timeout_ms)
 {
     CURL *easy = c->easy;
     char http_url[URL_HTTP_SIZE];
+    if (url == c->http->signed_url)
+        add_token(easy, c->http->secret);
     if (url_has_websocket_scheme(url)) {
         url_websocket_to_http(url, http_url);
         url = http_url;

@@ -34,6 +34,10 @@ void http_free(struct http *h); /* cancels all calls; accepts NULL */
 struct http_call *http_start(struct http *h, const char *url, char *body, size_t body_len, uint64_t timeout_ms,
                              http_done_fn done, void *ctx);
 
+/* From now on, each request to that very string, not to an equal one, gets a token made from the secret. Both must stay
+ * valid. */
+void http_sign_for(struct http *h, const char *url, const uint8_t *secret);
+
 /* Makes http_step call `lost` when an idle connection ends. So the death of a server is noticed before the next request
  * to it. `lost` may start calls. */
 typedef void (*http_lost_fn)(void *ctx);

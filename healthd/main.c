@@ -142,6 +142,7 @@ int main(void)
     if (curl_global_init(CURL_GLOBAL_DEFAULT) == CURLE_OK)
         l.http = http_new();
     if (l.http != NULL) {
+        http_sign_for(l.http, l.config.engine_rpc, l.config.engine_secret);
         code = run(&l);
     } else {
         LOG_ERROR("libcurl cannot be initialised");

@@ -276,6 +276,8 @@ static void on_round(void *ctx, enum round_kind kind, const struct round_facts *
     m->round = NULL;
     m->next_light_ns = now_ns + MONITOR_LIGHT_MS * MS_NS;
     m->next_probe_ns = now_ns + (fast ? MONITOR_PROBE_FAST_MS : MONITOR_PROBE_SLOW_MS) * MS_NS;
+    if (f->check.sync.ok || client_has(h->client.kind, HABIT_SLOW_STATUS)) /* else it may as well hang */
+        m->client.status_ms = f->status_ms;
     m->el_latest = f->el_head;
     m->el_timestamp = f->el_timestamp;
     take_identity(m, f, now_ns);
@@ -283,7 +285,6 @@ static void on_round(void *ctx, enum round_kind kind, const struct round_facts *
         take_status(m, &f->status, now_ns);
     if (f->check.sync.ok) {
         h->status_ns = m->round_begun_ns;
-        m->client.status_ms = f->status_ms;
         if (block_id_equal(&h->unsafe_head, &f->status.unsafe_head))
             h->facts.ancestor = f->ancestor;
     } else { /* it may be another process now, whose client lost blocks */

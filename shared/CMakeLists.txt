@@ -17,6 +17,10 @@ target_link_libraries(oc_sandbox PUBLIC oc_shared PRIVATE PkgConfig::SECCOMP)
 add_library(oc_loop STATIC loop/chan_poll.c loop/loop_init.c)
 target_link_libraries(oc_loop PUBLIC oc_shared PkgConfig::UV)
 
+# Tokens: rpcd and conductorctl, and healthd for the Engine API.
+add_library(oc_jwt STATIC jwt/jwt.c)
+target_link_libraries(oc_jwt PUBLIC oc_shared PkgConfig::CRYPTO)
+
 # What all users of libcurl need.
 file(GLOB OC_CURL_SOURCES CONFIGURE_DEPENDS curl/*.c)
 add_library(oc_curl STATIC ${OC_CURL_SOURCES})

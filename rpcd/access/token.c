@@ -7,15 +7,10 @@
 #include <inttypes.h>
 #include <openssl/crypto.h>
 #include <openssl/evp.h>
-#include <openssl/hmac.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define MAC_BYTES 32
-#define MAC_TEXT_SIZE 45 /* in base64, with padding and a NUL */
-/* {"alg":"HS256","typ":"JWT"} */
-#define JWT_HEADER "eyJhbGciOiJIUzI1NiIsInR5cCI6IkpXVCJ9"
 #define CLAIMS_MAX_BYTES 1024
 
 const struct token_kind token_kinds[TOKEN_KIND_COUNT] = {
@@ -33,32 +28,17 @@ const char *token_name(enum access access)
     return token_kinds[i].name;
 }
 
-static void sign(const uint8_t secret[JWT_SECRET_BYTES], const char *text, size_t len, uint8_t ret[MAC_BYTES])
-{
-    if (HMAC(EVP_sha256(), secret, JWT_SECRET_BYTES, (const uint8_t *)text, len, ret, NULL) == NULL)
-        abort(); /* out of memory: nothing may count as a valid signature */
-}
-
 void token_make(const uint8_t secret[JWT_SECRET_BYTES], const struct token_kind *kind, char ret[RPC_TOKEN_SIZE])
 {
     char text[64];
-    uint8_t mac[MAC_BYTES];
+    uint8_t mac[JWT_MAC_BYTES];
     int len = snprintf(text, sizeof text, "op-conductor token: %s", kind->name);
-    sign(secret, text, (size_t)len, mac);
+    jwt_sign(secret, text, (size_t)len, mac);
     hex_encode(mac, sizeof mac, ret);
     ret[RPC_TOKEN_SIZE - 1] = '\0';
 }
 
 /* ---- base64 ---- */
-
-/* In the alphabet for URLs, without padding. */
-static void base64_encode(const uint8_t *data, size_t len, char *ret)
-{
-    ret[EVP_EncodeBlock((uint8_t *)ret, data, (int)len)] = '\0';
-    ret[strcspn(ret, "=")] = '\0';
-    for (char *c = ret; *c != '\0'; c++)
-        *c = *c == '+' ? '-' : *c == '/' ? '_' : *c;
-}
 
 int base64_decode(const char *text, size_t len, char *ret, size_t size)
 {
@@ -83,18 +63,6 @@ int base64_decode(const char *text, size_t len, char *ret, size_t size)
 
 /* ---- JSON web tokens ---- */
 
-void jwt_make(const uint8_t secret[JWT_SECRET_BYTES], uint64_t now_s, char ret[JWT_SIZE])
-{
-    char claims[64], claims_text[96], signature[MAC_TEXT_SIZE];
-    uint8_t mac[MAC_BYTES];
-    int len = snprintf(claims, sizeof claims, "{\"iat\":%" PRIu64 "}", now_s);
-    base64_encode((const uint8_t *)claims, (size_t)len, claims_text);
-    len = snprintf(ret, JWT_SIZE, JWT_HEADER ".%s", claims_text);
-    sign(secret, ret, (size_t)len, mac);
-    base64_encode(mac, sizeof mac, signature);
-    snprintf(ret + len, JWT_SIZE - (size_t)len, ".%s", signature);
-}
-
 /* Reads when the token was issued. Some clients write fractions of a second. */
 static bool read_issue_time(const char *claims, size_t len, uint64_t *ret_s)
 {
@@ -115,14 +83,14 @@ static bool read_issue_time(const char *claims, size_t len, uint64_t *ret_s)
 const char *jwt_check(const uint8_t secret[JWT_SECRET_BYTES], const char *jwt, uint64_t now_s)
 {
     const char *first = strchr(jwt, '.'), *last = strrchr(jwt, '.');
-    char signature[MAC_TEXT_SIZE], claims[CLAIMS_MAX_BYTES];
-    uint8_t mac[MAC_BYTES];
+    char signature[JWT_MAC_TEXT_SIZE], claims[CLAIMS_MAX_BYTES];
+    uint8_t mac[JWT_MAC_BYTES];
     uint64_t issued_s;
     if (first == last)
         return "the token is no JSON web token";
     /* This decides, whatever algorithm the header names. */
-    sign(secret, jwt, (size_t)(last - jwt), mac);
-    base64_encode(mac, sizeof mac, signature);
+    jwt_sign(secret, jwt, (size_t)(last - jwt), mac);
+    jwt_encode(mac, sizeof mac, signature);
     if (strlen(last + 1) != strlen(signature) || CRYPTO_memcmp(last + 1, signature, strlen(signature)) != 0)
         return "the token was signed with another secret than that of --rpc.jwt-secret";
     int len = base64_decode(first + 1, (size_t)(last - first - 1), claims, sizeof claims);

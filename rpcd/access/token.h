@@ -5,6 +5,7 @@
 
 #include "shared/config/jwt_secret.h"
 #include "shared/config/worker_config.h"
+#include "shared/jwt/jwt.h"
 
 /* What a method of the RPC needs (rpc/method_table.h). */
 enum access {
@@ -28,10 +29,8 @@ const char *token_name(enum access access);
 
 void token_make(const uint8_t secret[JWT_SECRET_BYTES], const struct token_kind *kind, char ret[RPC_TOKEN_SIZE]);
 
-/* A JSON web token as for the Engine API (HS256). It allows everything, for JWT_MAX_AGE_S. */
+/* A JSON web token allows everything, for JWT_MAX_AGE_S. */
 #define JWT_MAX_AGE_S 60
-#define JWT_SIZE 160
-void jwt_make(const uint8_t secret[JWT_SECRET_BYTES], uint64_t now_s, char ret[JWT_SIZE]);
 /* Returns NULL if it is valid, else what is wrong and how to fix it. */
 const char *jwt_check(const uint8_t secret[JWT_SECRET_BYTES], const char *jwt, uint64_t now_s);
 

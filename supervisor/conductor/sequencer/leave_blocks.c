@@ -21,7 +21,7 @@ void leave_on_time(struct sequencer *q)
     }
     if (h->l1_head.number < q->reset_from_l1 || !block_id_equal(&f->cluster.view.placed_head, &h->unsafe_head) ||
         q->step != WORK_NONE || f->orders.stopped || !op_node_answers(&f->node) || !facts_may_command(f) ||
-        facts_ownership(f).reason != READY_OK)
+        facts_ownership(f).reason != READY_OK || h->client.kind == CLIENT_AUTO)
         return;
     q->reset_from_l1 = h->l1_head.number + (RESET_AGAIN_L1_BLOCKS << q->resets);
     q->resets += q->resets < RESET_DOUBLINGS_MAX;
