@@ -147,22 +147,23 @@ static void test_what_a_status_does_to_a_trouble(void **state)
 static void test_who_may_take_long_for_a_status(void **state)
 {
     static const struct {
-        uint64_t status_ms;
+        uint64_t status_ms, timeout_ms;
         enum client_kind kind;
         bool is_slow;
     } rows[] = {
-        {0, CLIENT_KONA, true},
-        {0, CLIENT_BASE, true},
-        {900, CLIENT_OP_NODE, false},
-        {CLIENT_SLOW_STATUS_MS, CLIENT_UNKNOWN, false},
-        {CLIENT_SLOW_STATUS_MS + 1, CLIENT_UNKNOWN, true},
+        {0, 1000, CLIENT_KONA, true},
+        {750, 3000, CLIENT_KONA, true},
+        {4000, 5000, CLIENT_BASE, true},
+        {900, 1000, CLIENT_OP_NODE, false},
+        {CLIENT_SLOW_STATUS_MS, 1000, CLIENT_UNKNOWN, false},
+        {500, 2000, CLIENT_UNKNOWN, true},
     };
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         const struct client_watch w = {.status_ms = rows[i].status_ms};
         const struct client_report r = {.kind = rows[i].kind};
         assert_int_equal(client_watch_is_slow(&w, &r), rows[i].is_slow);
-        assert_int_equal(client_watch_timeout_ms(&w, &r, 1000), rows[i].is_slow ? 5000 : 1000);
+        assert_int_equal(client_watch_timeout_ms(&w, &r, 1000), rows[i].timeout_ms);
         assert_int_equal(client_watch_timeout_ms(&w, &r, 10000), 10000);
     }
 }

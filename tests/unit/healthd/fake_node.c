@@ -77,7 +77,7 @@ struct fake_node {
     enum fake_mood moods[FAKE_METHOD_COUNT];
     char texts[FAKE_METHOD_COUNT][512];
     unsigned delays_ms[FAKE_METHOD_COUNT];
-    unsigned calls[FAKE_METHOD_COUNT];
+    unsigned calls[FAKE_METHOD_COUNT], tokens;
     struct posted posted[POSTED_MAX];
     size_t posted_count;
     int get_status;
@@ -307,6 +307,7 @@ static void handle(struct fake_node *n, struct conn *c, const char *body)
         answer_error(json, sizeof json, -32601, "the method does not exist/is not available");
     } else {
         n->calls[method]++;
+        n->tokens += strstr(c->in, "\r\nAuthorization: Bearer ey") != NULL;
         answer(n, method, cJSON_GetObjectItemCaseSensitive(root, "params"), json, sizeof json);
     }
     cJSON_Delete(root);
@@ -532,4 +533,11 @@ unsigned fake_node_calls(struct fake_node *n, enum fake_method method)
     unsigned calls;
     LOCKED(n, calls = n->calls[method]);
     return calls;
+}
+
+unsigned fake_node_tokens(struct fake_node *n)
+{
+    unsigned tokens;
+    LOCKED(n, tokens = n->tokens);
+    return tokens;
 }

@@ -77,6 +77,8 @@ void fake_node_set_branch(struct fake_node *n, uint64_t fork, uint64_t missing);
 bool fake_node_is_active(struct fake_node *n);
 struct block_id fake_node_head(struct fake_node *n);
 unsigned fake_node_calls(struct fake_node *n, enum fake_method method);
+/* How many calls came with a JSON web token. */
+unsigned fake_node_tokens(struct fake_node *n);
 
 /* Blocks of the test chain. The hash follows from the number. */
 void fake_hash(uint64_t number, uint8_t ret[HASH_SIZE]);
