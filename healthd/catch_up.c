@@ -146,10 +146,11 @@ static void lead(const struct catch_up_case *c, const struct block_id *own, stru
 static void give_large(const struct catch_up_case *c, struct catch_up_step *s)
 {
     const struct block_id *latest = &c->el.latest;
-    if (!c->has_engine)
+    bool is_there = c->has_given || block_id_equal(latest, &c->cmd->head);
+    if (!is_there && !c->has_engine)
         fail(s, NODE_TOO_LARGE, "block %" PRIu64 " is too large for op-node's RPC, and there is no --engine.rpc",
              c->too_large);
-    else if (!c->has_given && !block_id_equal(latest, &c->cmd->head))
+    else if (!is_there)
         bring(c, CATCH_UP_GIVE, is_parent(c, latest) ? limit_longer(latest->number + 1, c->too_large) : c->too_large,
               s);
     else
@@ -185,6 +186,7 @@ void catch_up_decide(const struct catch_up_case *c, struct catch_up_step *s)
     if (s->act == CATCH_UP_POST && payloads_get(c->records, s->first_needed)->header.block_number == c->too_large)
         give_large(c, s);
     /* It would derive the blocks that are not kept, but only after a restart. */
-    if (s->act == CATCH_UP_FAIL && s->rc == NODE_GAP && lacks_blocks(c) && has(c, HABIT_STICKS))
+    if (s->act == CATCH_UP_FAIL && s->rc == NODE_GAP && c->cmd->needs_blocks != 0 && lacks_blocks(c) &&
+        has(c, HABIT_STICKS))
         s->rc = NODE_STUCK;
 }

@@ -19,7 +19,7 @@ endfunction()
 
 # no_checksums.c stands in for the product's crc32c.c, so it comes before the libraries.
 add_custom_target(fuzz)
-oc_add_fuzz_target(authorization PRODUCT rpcd/access/credentials.c rpcd/access/token.c LIBS oc_shared PkgConfig::CRYPTO)
+oc_add_fuzz_target(authorization PRODUCT rpcd/access/credentials.c rpcd/access/token.c LIBS oc_jwt)
 oc_add_fuzz_target(child_output PRODUCT supervisor/output/child_line.c supervisor/output/last_words.c
                                         supervisor/output/node_log.c LIBS oc_shared)
 oc_add_fuzz_target(conductor LIBS oc_conductor)
