@@ -24,8 +24,6 @@ static void on_health(void *ctx, const struct page_health *page)
     if (page->last.client.kind != d->client_kind) {
         d->client_kind = page->last.client.kind;
         LOG_INFO("the client is known", LOG_S("kind", client_of(d->client_kind)->name));
-        if (client_has(d->client_kind, HABIT_REPEATS_REFUSED))
-            commands_doubt_stop(d->commands);
     }
     commands_note_head(d->commands, &page->last.unsafe_head);
     if (page->last.sequencer_active == NODE_NO)

@@ -93,6 +93,7 @@ void command_make_call(struct commands *c, uint64_t now_ns)
         command_finish(c, NODE_TIMEOUT, NODE_DONT_KNOW, "too late to start the sequencer", now_ns);
         return;
     }
+    c->asked_ns = now_ns;
     c->call = make_call(c, remaining_ms(c, now_ns));
     if (c->call == NULL)
         command_finish(c, NODE_REFUSED, NODE_DONT_KNOW, "out of memory", now_ns);

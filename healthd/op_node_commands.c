@@ -60,12 +60,6 @@ void commands_note_inactive(struct commands *c)
                                    on_second_stop, c);
 }
 
-void commands_doubt_stop(struct commands *c)
-{
-    if (c->stop_state == STOP_ANSWERED)
-        c->stop_state = STOP_UNANSWERED;
-}
-
 bool commands_is_wedged(const struct commands *c)
 {
     return c->stop_state == STOP_WEDGED;
@@ -108,15 +102,14 @@ void command_finish(struct commands *c, enum node_rc rc, enum node_tristate acti
         r.large = c->large;
         r.large_bytes = c->large_bytes;
     }
-    if (rc == NODE_TIMEOUT && c->posted_count > 0 && c->stage < STAGE_START && !c->has_moved &&
-        client_has(job.cmd.client_kind, HABIT_STICKS))
+    if (rc == NODE_TIMEOUT && c->has_stood && c->stage < STAGE_START && client_has(job.cmd.client_kind, HABIT_STICKS))
         r.rc = NODE_STUCK;
     if (r.rc == NODE_STUCK)
         r.large = c->head;
     /* Some servers close the connection of a call that takes long. */
     bool is_unanswered = c->stage == STAGE_STOP && (rc == NODE_TIMEOUT || rc == NODE_UNREACHABLE);
-    if (is_unanswered && !client_has(job.cmd.client_kind, HABIT_DROPS_REFUSED))
-        commands_doubt_stop(c);
+    if (is_unanswered && !client_has(job.cmd.client_kind, HABIT_DROPS_REFUSED) && c->stop_state == STOP_ANSWERED)
+        c->stop_state = STOP_UNANSWERED;
     snprintf(r.text, sizeof r.text, "%s", text);
     rpc_cancel(c->call);
     c->call = NULL;

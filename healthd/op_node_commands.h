@@ -57,8 +57,6 @@ void commands_node_down(struct commands *c, uint64_t now_ns);
 /* Call this when op-node has reported that its sequencer is not active. If it has left a stop unanswered, it gets
  * another one. */
 void commands_note_inactive(struct commands *c);
-/* It may have left one unanswered before this process started. */
-void commands_doubt_stop(struct commands *c);
 /* Whether it has not answered that second stop either. */
 bool commands_is_wedged(const struct commands *c);
 

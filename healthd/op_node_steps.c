@@ -13,6 +13,8 @@
 #define POLL_LAST_NS (15 * MS_NS)
 /* After this time without progress, post the missing payloads again. */
 #define REPOST_NS (500 * MS_NS)
+/* A client that has not taken a block after this time, and after it got it again, does not take it. */
+#define STUCK_NS (3 * REPOST_NS)
 /* Pause before a failed call is repeated. */
 #define RETRY_NS (50 * MS_NS)
 #define FAILURES_MAX 5
@@ -66,8 +68,24 @@ static struct block_id next_block(const struct commands *c)
     return block;
 }
 
+static bool exceeds_limit(const struct commands *c)
+{
+    size_t bytes = 2 * (size_t)payloads_get(c->job.records, c->next_post)->header.ssz_bytes + POST_OVERHEAD_BYTES;
+    return bytes > client_of(c->job.cmd.client_kind)->request_max_bytes;
+}
+
+static void note_large(struct commands *c, uint64_t now_ns)
+{
+    c->large = next_block(c);
+    c->large_ns = now_ns;
+    c->large_bytes = payloads_get(c->job.records, c->next_post)->header.ssz_bytes;
+}
+
 static void post_next(struct commands *c, uint64_t now_ns)
 {
+    /* The refusal can take a second. With another way at hand, the post is not worth a try. */
+    if (c->next_post < c->post_end && c->seen.has_engine && exceeds_limit(c))
+        note_large(c, now_ns);
     const struct block_id next = c->next_post < c->post_end ? next_block(c) : (struct block_id){0};
     bool is_too_large =
         hash_is_known(next.hash) && block_id_equal(&next, &c->large) && now_ns < c->large_ns + LARGE_AGAIN_NS;
@@ -168,6 +186,7 @@ static void on_read(struct commands *c, const struct rpc_answer *a, uint64_t now
     if (status.unsafe_head.number != c->seen.own.number)
         c->progress_ns = now_ns;
     c->has_moved |= c->posted_count > 0 && !block_id_equal(&status.unsafe_head, &c->seen.own);
+    c->has_stood = c->posted_count > 0 && !c->has_moved && c->asked_ns >= c->first_post_ns + STUCK_NS;
     if (c->has_moved) /* it has left the blocks that it had to leave */
         c->job.cmd.may_go_back = 0;
     bool is_known = !node_status_is_blank(&status);
@@ -206,16 +225,16 @@ static void on_look(struct commands *c, const struct rpc_answer *a, uint64_t now
 /* A server may also close the connection while the request is still being sent. */
 static bool is_too_large(const struct commands *c, const struct rpc_answer *a)
 {
-    size_t bytes = 2 * (size_t)payloads_get(c->job.records, c->next_post)->header.ssz_bytes + POST_OVERHEAD_BYTES;
-    return a->http_status == HTTP_TOO_LARGE || (a->rc != NODE_OK && rpc_read_error(a) != CLIENT_SAYS_BAD_HASH &&
-                                                bytes > client_of(c->job.cmd.client_kind)->request_max_bytes);
+    return a->http_status == HTTP_TOO_LARGE || exceeds_limit(c);
 }
 
 static void note_posted(struct commands *c, uint64_t now_ns)
 {
     c->failures = 0;
-    if (c->posted_count++ == 0)
+    if (c->posted_count++ == 0) {
         c->first_posted = next_block(c);
+        c->first_post_ns = now_ns;
+    }
     c->progress_ns = now_ns;
     c->next_post++;
 }
@@ -233,9 +252,7 @@ static void on_post(struct commands *c, const struct rpc_answer *a, uint64_t now
     } else if (error == CLIENT_SAYS_NO_METHOD) {
         command_finish(c, NODE_REFUSED, NODE_DONT_KNOW, a->text, now_ns);
     } else if (is_too_large(c, a)) {
-        c->large = next_block(c);
-        c->large_ns = now_ns;
-        c->large_bytes = payloads_get(c->job.records, c->next_post)->header.ssz_bytes;
+        note_large(c, now_ns);
         post_next(c, now_ns);
     } else {
         retry_or_fail(c, a->rc == NODE_REFUSED ? NODE_REFUSED : NODE_UNREACHABLE, a->text, STAGE_POST, now_ns);
@@ -401,7 +418,7 @@ void command_begin(struct commands *c, const struct job *job, uint64_t now_ns)
     c->failures = 0;
     c->posted_count = 0;
     c->text[0] = '\0';
-    c->has_read = c->has_stopped = c->has_moved = false;
+    c->has_read = c->has_stopped = c->has_moved = c->has_stood = false;
     c->start_failures = 0;
     c->seen = (struct catch_up_case){
         .cmd = &c->job.cmd, .records = job->records, .own = c->head, .has_engine = c->config->engine_rpc[0] != '\0'};

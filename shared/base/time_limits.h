@@ -140,6 +140,11 @@ static inline uint64_t limit_disk_ms(const struct pace *p)
 /* For a start, and for each block that op-node must take before it. */
 #define LIMIT_START_MS (2 * PACE_ANSWER_MS)
 #define LIMIT_POST_MS (PACE_ANSWER_MS / 10)
+/* A command reads op-node's status before and after it posts, each time perhaps behind a health check. */
+static inline uint64_t limit_statuses_ms(uint64_t status_ms)
+{
+    return 4 * limit_shorter(status_ms, LIMIT_START_MS);
+}
 /* op-node answers a stop when its commit has ended. A leader that is late does not wait for that. */
 #define LIMIT_STOP_MS (3 * PACE_ANSWER_MS)
 #define LIMIT_STOP_LATE_MS (PACE_ANSWER_MS / 10)

@@ -320,6 +320,7 @@ struct client_report {
     struct block_id block; /* that is too large … */
     uint64_t block_bytes;  /* … and its size */
     uint64_t gas_limit;    /* of the newest block; 0: not known */
+    uint64_t status_ms;    /* how long a status takes; 0: it is answered from memory */
     uint64_t has_engine;
 };
 

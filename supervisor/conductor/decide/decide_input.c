@@ -15,6 +15,15 @@ static enum decide_order find_order(const struct facts *f)
     return facts_is_left_alone(f) && !fence_is_left_over(f) ? ORDER_PAUSE : ORDER_SEQUENCE;
 }
 
+static enum standing find_standing(const struct facts *f)
+{
+    /* A sequencer that gossips refused blocks must not be left alone for long, whoever has started it. */
+    bool is_harmful = op_node_has(&f->node, HABIT_GOSSIPS_REFUSED) && f->cluster.has_had_head && !f->orders.overridden;
+    if (fence_is_left_over(f))
+        return STANDING_FOLLOWER;
+    return f->cluster.standing == STANDING_OUTSIDER && is_harmful ? STANDING_CUT_OFF : f->cluster.standing;
+}
+
 static enum course_way find_way(const struct situation *s)
 {
     const struct facts *f = s->facts;
@@ -253,7 +262,7 @@ struct decide_input decide_gather_input(const struct situation *s)
     const struct facts *f = s->facts;
     struct decide_input in = {
         .now_ns = f->now_ns,
-        .standing = fence_is_left_over(f) ? STANDING_FOLLOWER : f->cluster.standing,
+        .standing = find_standing(f),
         .standing_since_ns = f->cluster.since_ns,
         .order = find_order(f),
         .sequencer = f->node.sequencer,

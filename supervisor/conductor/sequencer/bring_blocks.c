@@ -26,6 +26,8 @@ uint64_t bring_above(const struct sequencer *q, uint64_t target, unsigned failur
 struct msg_node_cmd bring_command(const struct sequencer *q, enum node_verb verb, uint64_t timeout_ms)
 {
     const struct facts *f = q->facts;
+    if (verb != NODE_CMD_STOP)
+        timeout_ms += limit_statuses_ms(f->node.health.client.status_ms);
     return (struct msg_node_cmd){.verb = verb,
                                  .deadline_mono_ns = sequencer_after(q, timeout_ms),
                                  .left_count = f->node.health.left_count,

@@ -32,7 +32,9 @@ static struct block_id find_newest(const struct sequencer *q)
     if (!cluster_is_led_elsewhere(&f->cluster) || leader == NULL || leader->record_age_ms > RECORD_MAX_AGE_MS ||
         !course_gives_blocks(course_of(f).way) || leader->record.reason == READY_COMPARING)
         return (struct block_id){0};
-    return leader->record.acknowledged;
+    /* The leader's report is late. A client that takes any block would go back to it, and miss the next one again. */
+    bool has_gap = op_node_has(&f->node, HABIT_TAKES_ANY) && op_node_needs_blocks(&f->node);
+    return has_gap ? f->cluster.view.head : leader->record.acknowledged;
 }
 
 static bool has_gossip_failed(const struct sequencer *q)

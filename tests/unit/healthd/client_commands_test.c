@@ -199,7 +199,7 @@ static void test_a_client_that_sticks_is_named_when_posts_do_not_move_it(void **
         const unsigned before = fake_node_calls(b->node, FAKE_POST);
         b->kind = sticks ? CLIENT_KONA : CLIENT_OP_NODE;
         begin(b, NODE_CMD_FOLLOW, 102, 20000);
-        RUN_UNTIL(b, fake_node_calls(b->node, FAKE_POST) >= before + 2);
+        RUN_UNTIL(b, fake_node_calls(b->node, FAKE_POST) >= before + (sticks ? 10 : 2)); /* five times both */
         (void)commands_tick(b->commands, clock_mono_ns() + 20000 * MS_NS);
         assert_int_equal(last(b)->rc, sticks ? NODE_STUCK : NODE_TIMEOUT);
     }
