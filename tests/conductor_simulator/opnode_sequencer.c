@@ -146,7 +146,7 @@ static void commit_done(struct opnode *o)
 {
     o->committed = o->built;
     o->is_started_astray = false;
-    if (o->host->powered || !opnode_has_actor(o))
+    if (o->host->powered || o->host->sup.up) /* else the loss of power has ended the commit */
         gossip(o, o->built);
     if (opnode_has_actor(o))
         end_actors_commit(o);
@@ -228,6 +228,7 @@ static void commit_failed(struct opnode *o)
     o->is_refused = true;
     switch (o->host->world->like->after_failed_commit) {
     case FAILED_GOES_ON:
+        o->host->world->leaked_ms = now_ms(o);
         commit_done(o);
         return;
     case FAILED_REPEATS:

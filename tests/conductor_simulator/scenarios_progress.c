@@ -148,9 +148,10 @@ void scenario_slow_disks(struct world *w)
 
 static void expect_same_leader(struct world *w, uint64_t for_ms)
 {
-    uint64_t leaders = w->leaders_seen;
+    uint64_t leaders = w->leaders_seen, begin_ms = w->now_ms;
     run_ms(w, for_ms);
-    if (w->leaders_seen != leaders)
+    /* A client that is not managed may wake from a hang and gossip a refused block. That moves the leader's head. */
+    if (w->leaders_seen != leaders && w->leaked_ms < begin_ms)
         world_fail(w, "leadership has moved: %s", w->playing);
 }
 

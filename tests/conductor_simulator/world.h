@@ -295,6 +295,7 @@ struct world {
     struct truth truth;
     /* The newest block of which users have seen flashblocks, and how many such blocks were never acknowledged. */
     uint64_t job_count, shown_job, shown_number, voided_count;
+    uint64_t leaked_ms; /* when a client last gossiped a block whose commit had failed; 0: never */
     bool late_duplicates;
     bool slow_resets;
     enum { BEGIN_FORMED, BEGIN_BOOTSTRAP, BEGIN_LISTED } begin; /* the last: empty disks and --raft.initial-members */
