@@ -260,6 +260,7 @@ static void test_the_pulse_only_knocks_where_a_status_is_slow(void **state)
 {
     (void)state;
     fake_node_set_active(b.node, true);
+    fake_node_set_delay(b.node, FAKE_SYNC, 900); /* so the next one may take four times as long */
     start_as(CLIENT_KONA);
     /* A check that hangs keeps the other checks away, so only the pulse calls. */
     fake_node_set_mood(b.node, FAKE_SYNC, FAKE_HANGS, NULL);
@@ -274,12 +275,15 @@ static void test_the_pulse_only_knocks_where_a_status_is_slow(void **state)
     assert_int_equal(b.full_checks, full_checks); /* the knock has found that out */
 }
 
-/* healthd may have been restarted after the first stop. */
 static void test_a_wedged_client_is_unhealthy_until_it_answers_a_stop(void **state)
 {
     (void)state;
     fake_node_set_mood(b.node, FAKE_STOP, FAKE_HANGS, NULL);
     start_as(CLIENT_BASE);
+    assert_int_equal(fake_node_calls(b.node, FAKE_STOP), 0); /* it may not be ours to command */
+    const struct msg_node_cmd stop = {
+        .verb = NODE_CMD_STOP, .deadline_mono_ns = clock_mono_ns() + 100 * MS, .client_kind = CLIENT_BASE};
+    healthd_take(b.healthd, MSG_NODE_CMD, 1, &stop, -1);
     RUN_UNTIL(b.health.reason == HEALTH_WEDGED);
     assert_int_equal(b.health.client.trouble, TROUBLE_WEDGED);
     fake_node_set_mood(b.node, FAKE_STOP, FAKE_NORMAL, NULL);
