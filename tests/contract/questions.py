@@ -104,7 +104,7 @@ def restart_and_wrong_hash(i):
 def slow_l1(i):
     def seconds(_=None):
         begin = time.monotonic()
-        i.call("optimism_syncStatus")
+        i.say("optimism_syncStatus")
         return time.monotonic() - begin
 
     def trips(callers):
@@ -171,5 +171,20 @@ def override(i):
     i.see("override: commits go on", lambda: len(i.conductor.commits) > index)
 
 
+def gap_after_a_restart(i):
+    i.stage.kill(PEER)
+    i.restart(wipe=True)
+    time.sleep(i.stage.settle_s)
+    post(i, "to an empty client", 3)
+    post(i, "below that", 1)
+    i.note("1 to 3 by the Engine API", [*map(i.new_payload, (1, 2, 3)), i.choose_fork(3)])
+    i.see("after 1 to 3 by the Engine API", i.heads)
+    if "safe zero" in i.heads():  # it is still syncing
+        i.conductor.set("refuses")
+        i.note("start after 1 to 3 by the Engine API", start(i))
+        i.say("admin_stopSequencer")
+    post(i, "on top of those", 4)
+
+
 PARTS = (let_the_peer_build, identity, new_chain, posted_blocks, engine_api, restart_and_wrong_hash, slow_l1,
-         start_and_stop, hanging_conductor, override)
+         start_and_stop, hanging_conductor, override, gap_after_a_restart)

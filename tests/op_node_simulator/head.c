@@ -11,7 +11,7 @@
 enum head_state {
     HEAD_SHOWN,
     HEAD_UNKNOWN, /* waits for a payload */
-    HEAD_SYNCING, /* has one, which the execution client lacks */
+    HEAD_SYNCING, /* has had only those that the execution client could not execute at once */
     HEAD_HIDDEN,  /* the status says zero */
     HEAD_STALE,   /* the status says `stale` */
 };
@@ -44,7 +44,9 @@ const struct block_ref *head_get(const struct head *h)
 
 const struct block_ref *head_shown(const struct head *h)
 {
-    return h->state == HEAD_SHOWN ? head_get(h) : h->state == HEAD_STALE ? &h->stale : NULL;
+    if (h->state == HEAD_UNKNOWN || h->state == HEAD_HIDDEN)
+        return NULL;
+    return h->state == HEAD_STALE ? &h->stale : head_get(h);
 }
 
 bool head_is_syncing(const struct head *h)
@@ -94,11 +96,10 @@ static int execute(struct head *h, const struct block_ref *ref, const uint8_t *r
     h->is_apart = true; /* adopting calls back */
     if (rc == 0)
         rc = chain_add(s->chain, ref, record, len, via);
+    /* op-node tries the payloads in its queue again and again, and so finds that they fit now. */
+    if (s->cfg.like->takes == TAKES_NEXT && rc == CHAIN_ADOPTED && chain_head(s->chain)->number > ref->number)
+        own = *chain_head(s->chain);
     h->is_apart = memcmp(chain_head(s->chain)->hash, own.hash, 32) != 0;
-    if (h->state == HEAD_SYNCING && !head_is_lacked(h)) {
-        h->state = HEAD_SHOWN;
-        derivation_start(s->derivation);
-    }
     return rc;
 }
 
@@ -129,7 +130,7 @@ static bool takes(const struct head *h, const struct block_ref *ref)
 int head_take(struct head *h, const struct block_ref *ref, const uint8_t *record, size_t len, const char *via)
 {
     struct sim *s = h->s;
-    if (s->cfg.like->takes == TAKES_NEXT && !h->is_apart)
+    if (s->cfg.like->takes == TAKES_NEXT && (!h->is_apart || ref->number > chain_head(s->chain)->number + 1))
         return chain_add(s->chain, ref, record, len, via);
     if (!takes(h, ref))
         return chain_has(s->chain, ref->number, ref->hash) ? CHAIN_KNOWN : CHAIN_CONFLICT;
@@ -138,6 +139,10 @@ int head_take(struct head *h, const struct block_ref *ref, const uint8_t *record
     else if (ref->number < head_get(h)->number)
         journal_write_text(&s->journal, "went_back", ref, "via", via);
     int rc = head_move(h, ref, record, len, via);
+    if (h->state == HEAD_SYNCING && !head_is_lacked(h)) {
+        h->state = HEAD_SHOWN;
+        derivation_start(s->derivation);
+    }
     sequencer_wake(s->sequencer);
     return head_is_lacked(h) ? CHAIN_QUEUED : rc;
 }

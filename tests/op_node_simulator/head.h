@@ -12,7 +12,7 @@ struct head *head_new(struct sim *s);
 const struct block_ref *head_get(const struct head *h);
 /* What its status says. NULL: zero. */
 const struct block_ref *head_shown(const struct head *h);
-/* It waits for its first payload, or for the execution client to reach that one. */
+/* It waits for the first payload that the execution client can execute. */
 bool head_is_syncing(const struct head *h);
 /* The execution client lacks the head. */
 bool head_is_lacked(const struct head *h);

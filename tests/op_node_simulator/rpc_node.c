@@ -75,7 +75,8 @@ static char *sync_status(const struct sim *s)
         return NULL;
     const struct block_ref *head =
         derivation_is_stuck(s->derivation) ? derivation_unsafe_head(s->derivation) : head_shown(s->head);
-    const struct block_ref *safe = head != NULL ? derivation_safe_head(s->derivation) : NULL;
+    const struct block_ref *safe =
+        head != NULL && !head_is_syncing(s->head) ? derivation_safe_head(s->derivation) : NULL;
     bool is_known = derivation_knows_heads(s->derivation);
     uint64_t current, newest = l1_head(&s->l1, sim_l1_known_ms(s));
     const struct l1 *followed = derivation_l1(s->derivation, &current);
@@ -93,7 +94,7 @@ static char *sync_status(const struct sim *s)
         const struct block_ref *block;
     } l2s[] = {{"unsafe_l2", is_known ? head : NULL},
                {"safe_l2", is_known ? safe : NULL},
-               {"finalized_l2", head != NULL ? derivation_finalized_head(s->derivation) : NULL},
+               {"finalized_l2", safe != NULL ? derivation_finalized_head(s->derivation) : NULL},
                {"pending_safe_l2", safe},
                {"cross_unsafe_l2", head},
                {"local_safe_l2", safe}};

@@ -33,6 +33,8 @@ oc_add_scenarios(tls plain_to_tls wrong_certificates)
 oc_add_scenarios(cut_over cut_over_from_the_go_op_conductor)
 oc_add_scenarios(runbooks majority_lost_for_good)
 oc_add_scenarios(two_clusters a_lost_majority_comes_back a_leader_loses_its_storage)
+oc_add_scenarios(clients kona_goes_on_after_a_failed_commit_managed base_leads_again_managed
+                 large_block_by_the_engine_api_op_node)
 
 add_test(NAME scenarios.scene COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/scene_test.py ${CMAKE_SOURCE_DIR}/build/release/bin)
 set_tests_properties(scenarios.scene PROPERTIES TIMEOUT 120 COST 10 ENVIRONMENT "PYTHONDONTWRITEBYTECODE=1")

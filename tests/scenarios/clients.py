@@ -8,6 +8,7 @@ from blocks import journal, replaced, resets_asked, wait_acknowledged
 from scene import OutsideNode, cl, scenario, variants, wall_ms
 
 OUTSIDE = {"form": False, "kinds": {i: OutsideNode for i in range(3)}}
+DOCTOR_FOUND_ERRORS = 4
 # In hex, these are more than op-node's RPC takes, and more than that of the Rust clients.
 LARGE_BYTES = {"kona": 5_500_000, "base": 5_500_000}
 LARGE_FOR_OP_NODE_BYTES = 2_900_000
@@ -31,7 +32,7 @@ def is_ready(node):
 def doctor(node):
     """What it prints when it has found a fault; else nothing."""
     with contextlib.suppress(AssertionError):
-        return node.ctl("doctor", code=1)
+        return node.ctl("doctor", code=DOCTOR_FOUND_ERRORS)
     return ""
 
 
@@ -85,8 +86,8 @@ def new_chain_elsync_outside(s):
         n.start_op_node("--sequencer.stopped", "--syncmode=execution-layer")
     s.start_all()
     s.c.form()
-    cl.wait_for(lambda: "syncmode" in doctor(s.c.wait_leader()), 30, "doctor to name --syncmode")
-    first = s.c.wait_leader()
+    first = cl.wait_for(lambda: "--syncmode=consensus-layer" in doctor(lead := s.c.wait_leader()) and lead, 30,
+                        "doctor to name the other sync mode")
     first.stop_op_node()
     first.start_op_node("--sequencer.stopped", "--syncmode=consensus-layer")
     wait_acknowledged(s)
@@ -213,7 +214,7 @@ def base_leads_again(s):
     with frozen_conductor(old):
         s.cost("the leader's conductor hangs", lambda: None, lambda: wait_acknowledged(s, 10), 5)
     if is_outside(s):
-        cl.wait_for(lambda: re.search("(?i)restart", doctor(old)), 20, "doctor to ask for a restart")
+        cl.wait_for(lambda: "fix: restart" in doctor(old), 20, "doctor to ask for a restart")
         for _ in range(30):
             assert not is_ready(old), f"{old.name} is ready although its client repeats a refused commit"
             time.sleep(0.1)

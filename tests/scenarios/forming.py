@@ -149,11 +149,12 @@ def conductors_restarted_beside_a_live_sequencer(s):
         for n in s.c.nodes:
             s.start(n)
 
-    for n in others:  # nodes that are not ready campaign last
+    logged = {n: len(n.log_text()) for n in others}
+    for n in others:  # so they campaign last, and hand over if they win all the same
         s.switch(n, peers_connected=0)
     s.cost("all conductors are killed and started again", restart_all,
            lambda: (s.wait_moving(2), s.c.wait_sequencer(20))[1], 12)
-    if not any(s.count(n, "sequencer_started", before) for n in others):
+    if not any("leader=true" in n.log_text()[logged[n]:] for n in others):
         assert s.count(first, "sequencer_stopped", before) == 0, "the live sequencer was stopped for nothing"
     for n in others:
         s.switch(n, peers_connected=5)
