@@ -263,6 +263,7 @@ class JournalCheck(unittest.TestCase):
         self.run_.add("a", 2000, "sealed", 2, "x2", "x1")
         self.run_.add("a", 2001, "gossiped", 2, "x2", "x1")
         self.expect("gossip")
+        self.assertEqual(self.run_.check("--allow-early-gossip")[:2], (0, []))
 
     def test_missed_slots_and_gap(self):
         self.run_.blocks("a", 1, 3)
