@@ -9,6 +9,8 @@
 #define DUPLICATE_MS 1000
 /* How long a start lasts at most: the commands for it were given before. */
 #define START_MS 3000
+/* From healthd's last look at a client that answers at once, to the start. */
+#define LOOK_MS 50
 /* So long may a fact take from op-node's answer to a command that rests on it, with a supervisor that stands still. */
 #define KNOWN_MS 4000
 /* --l1.rpc is asked every 6 s, and a report lives for some seconds more. */
@@ -131,14 +133,18 @@ static bool is_known_to_have(const struct opnode *o, uint64_t number)
     return false;
 }
 
-static bool is_beyond_doubt(const struct world *w, uint32_t block);
+static bool is_beyond_doubt(const struct world *w, uint32_t block)
+{
+    return block_is_ancestor(w, block, w->chain_head) && !w->blocks[block].was_given_up &&
+           block_was_always_good(w, block, evidence_since_ms(w, w->now_ms));
+}
 
 /* A client that takes any block needs an old one to leave a branch, or if its execution client lacks blocks. */
 static bool may_need_old_block(const struct opnode *o)
 {
     const struct world *w = o->host->world;
-    return w->like->takes == TAKES_ANY &&
-           (!is_beyond_doubt(w, o->head) || !opnode_is_executed(o) || o->astray_ms + KNOWN_MS > w->now_ms);
+    return w->like->takes == TAKES_ANY && (!is_beyond_doubt(w, o->head) || !opnode_is_executed(o) ||
+                                           later(o->astray_ms, o->lacked_ms) + KNOWN_MS > w->now_ms);
 }
 
 void check_posted(struct opnode *o, uint32_t block)
@@ -154,12 +160,6 @@ void check_posted(struct opnode *o, uint32_t block)
         return;
     w->blocks[block].was_fed = true;
     w->fed_count++;
-}
-
-static bool is_beyond_doubt(const struct world *w, uint32_t block)
-{
-    return block_is_ancestor(w, block, w->chain_head) && !w->blocks[block].was_given_up &&
-           block_was_always_good(w, block, evidence_since_ms(w, w->now_ms));
 }
 
 void check_leaving(struct opnode *o)
@@ -210,6 +210,14 @@ static bool may_start_astray(const struct world *w, uint32_t block, uint32_t our
     return !block_was_always_good(w, block, since_ms) || !block_was_always_good(w, ours, since_ms);
 }
 
+/* A refused block may come by gossip between the conductor's look and a start that checks nothing. */
+static bool is_overtaken(const struct opnode *o)
+{
+    const struct world *w = o->host->world;
+    return w->like->starts_unchecked && w->blocks[o->head].acked_ms == 0 && w->leaked_ms + START_MS > w->now_ms &&
+           o->inserted_ms + LOOK_MS + progress_statuses_ms(w) > w->now_ms;
+}
+
 /* On the consensus head, unless leadership has moved on without this node knowing. */
 void check_started(struct opnode *o)
 {
@@ -232,7 +240,7 @@ void check_started(struct opnode *o)
     bool is_taken_back = w->blocks[o->head].was_given_up && h->node->head_changed_ms + START_MS > w->now_ms;
     if ((w->late_duplicates && is_moved) || is_rewound || is_taken_back)
         return;
-    if (!may_start_astray(w, o->head, ours))
+    if (!may_start_astray(w, o->head, ours) && !is_overtaken(o))
         world_fail(w, "%s starts to sequence on %" PRIu64 ", the consensus head is %" PRIu64, h->options.server_id,
                    w->blocks[o->head].id.number, head->number);
     o->is_started_astray = true;

@@ -55,6 +55,8 @@ void opnode_set_head(struct opnode *o, uint32_t block)
 void opnode_adopt(struct opnode *o, uint32_t block)
 {
     const struct world *w = o->host->world;
+    if (!opnode_is_executed(o))
+        o->lacked_ms = w->now_ms;
     o->client_head = block;
     if (!block_is_ancestor(w, block, o->client_kept)) {
         if (!block_is_ancestor(w, o->client_kept, block))

@@ -340,6 +340,8 @@ void world_init(struct world *w, uint64_t seed, const struct habits *like, bool 
     w->network.dice = &w->dice;
     w->host_count = 3 + (unsigned)(dice_chance(&w->dice, 50) ? 0 : dice_below(&w->dice, HOSTS_MAX - 2));
     w->block_time_ms = BLOCK_TIMES_MS[dice_below(&w->dice, 4)];
+    if (like == habits_find("kona") && w->block_time_ms < 1000) /* it knows only whole seconds */
+        w->block_time_ms = 1000;
     w->blocks = malloc(BLOCKS_MAX * sizeof *w->blocks);
     w->acked_at = calloc(BLOCKS_MAX, sizeof *w->acked_at);
     if (w->blocks == NULL || w->acked_at == NULL)
