@@ -12,9 +12,10 @@
 #define CLIENT_SLOW_STATUS_MS 100
 
 struct client_watch {
-    bool has_had_head;  /* this process of op-node. A status without one then means that it resets */
-    uint64_t blank_ns;  /* since when it answers without ever having had one; 0: it does not */
-    uint64_t status_ms; /* how long the last status took */
+    bool has_had_head;               /* this process of op-node. A status without one then means that it resets */
+    uint64_t blank_ns;               /* since when it answers without ever having had one; 0: it does not */
+    uint64_t el_number, el_lacks_ns; /* the execution client's head, and since when it has lacked blocks there */
+    uint64_t status_ms;              /* how long the last status took */
 };
 
 /* Another process may answer from now on. */
@@ -27,7 +28,7 @@ void client_watch_fill_status(const struct client_report *r, const struct block_
 void client_watch_take_status(struct client_watch *w, const struct node_status *status, uint64_t now_ns,
                               struct client_report *r);
 /* At a full check. el_number: UINT64_MAX if not known. el_lacks: see check_lost_blocks. */
-void client_watch_take_el(const struct client_watch *w, uint64_t el_number, bool el_lacks, uint64_t now_ns,
+void client_watch_take_el(struct client_watch *w, uint64_t el_number, bool el_lacks, uint64_t now_ns,
                           struct client_report *r);
 void client_watch_take_result(const struct msg_node_result *result, struct client_report *r);
 

@@ -260,6 +260,9 @@ static void take_full(struct monitor *m, const struct round_facts *f, uint64_t n
     h->peer_count = f->check.peer_count;
     h->client.gas_limit = f->gas_limit != 0 ? f->gas_limit : h->client.gas_limit;
     client_watch_take_el(&m->client, f->el_number, el_lacks, now_ns, &h->client);
+    /* op-node has its first block, but its own sync of the execution client has not ended. It cannot start yet. */
+    if (h->client.kind == CLIENT_OP_NODE && f->check.sync.ok && node_status_lacks_safe_head(&f->status))
+        h->el_syncing = NODE_YES;
     if (v.reason == HEALTH_OK)
         m->page.checks_ok_total++;
     else
@@ -418,7 +421,7 @@ void monitor_node_event(struct monitor *m, bool up, uint32_t incarnation, uint64
     m->light_wanted = false;
     m->facts.may_have_lost = true;
     doubt_identity(m);
-    m->client.blank_ns = 0;
+    m->client.blank_ns = m->client.el_lacks_ns = 0;
     h->client.trouble = TROUBLE_NONE;
     h->client.needs_from = 0;
     h->node_incarnation = incarnation;

@@ -84,3 +84,8 @@ bool node_status_is_blank(const struct node_status *s)
 {
     return !hash_is_known(s->unsafe_head.hash);
 }
+
+bool node_status_lacks_safe_head(const struct node_status *s)
+{
+    return !node_status_is_blank(s) && !hash_is_known(s->safe_head.hash);
+}

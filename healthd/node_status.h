@@ -31,5 +31,7 @@ uint64_t node_status_read_id(const cJSON *self);
 
 /* Whether op-node has no unsafe head yet. It reports zeros until its engine is initialised. */
 bool node_status_is_blank(const struct node_status *s);
+/* Whether it has only an unsafe head. */
+bool node_status_lacks_safe_head(const struct node_status *s);
 
 #endif

@@ -62,8 +62,9 @@ struct commands {
     size_t next_post, post_end;    /* the records to post */
     bool has_read;                 /* `head` is from this job */
     bool skips_status;             /* seen.own is reported_head */
-    bool has_moved;                /* op-node's head has changed since the first post */
-    bool has_stood;                /* a status that was asked for well after that post shows that it has not */
+    bool lacks_safe_head;
+    bool has_moved; /* op-node's head has changed since the first post */
+    bool has_stood; /* a status that was asked for well after that post shows that it has not */
     uint64_t first_post_ns, asked_ns;
     bool has_stopped;     /* RESTART: op-node has answered a stop with success */
     uint64_t progress_ns; /* time of the last post or change of the head */

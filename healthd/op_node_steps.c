@@ -194,6 +194,7 @@ static void on_read(struct commands *c, const struct rpc_answer *a, uint64_t now
     c->head = c->seen.own = status.unsafe_head;
     c->seen.el = (struct el_look){0};
     c->skips_status = false;
+    c->lacks_safe_head = node_status_lacks_safe_head(&status);
     c->has_read = is_known && !has(c, HABIT_TAKES_ANY);
     if (c->job.cmd.verb == NODE_CMD_RESET || c->job.cmd.verb == NODE_CMD_RESTART)
         act_if_still_there(c, &status, now_ns);
@@ -210,7 +211,11 @@ static void on_look(struct commands *c, const struct rpc_answer *a, uint64_t now
     bool is_latest = c->look_number == CATCH_UP_LATEST;
     bool is_read = rpc_read_block(a, is_latest ? &el->latest : &el->lower);
     el->is_asked = true;
-    if (c->skips_status && is_latest && el->latest.number >= c->seen.own.number) { /* the report is out of date */
+    if (c->skips_status && is_latest && is_read && c->job.cmd.may_go_back == 0 &&
+        el->latest.number < c->job.cmd.head.number) {
+        c->seen.own = el->latest; /* wherever op-node is, its execution client lacks the blocks above this one */
+    } else if (c->skips_status && is_latest &&
+               el->latest.number >= c->seen.own.number) { /* the report is out of date */
         call_now(c, STAGE_READ, now_ns);
         return;
     }
@@ -336,6 +341,8 @@ static void on_start(struct commands *c, const struct rpc_answer *a, uint64_t no
         command_finish(c, a->rc, NODE_DONT_KNOW, a->text, now_ns);
     } else if (error == CLIENT_SAYS_RUNNING) {
         command_finish(c, NODE_ALREADY, NODE_YES, a->text, now_ns);
+    } else if (error == CLIENT_SAYS_OTHER_HEAD && c->lacks_safe_head && !starts_blindly(c)) {
+        command_finish(c, NODE_NO_HEAD, NODE_NO, "op-node waits for a higher block, to end its sync", now_ns);
     } else if (error == CLIENT_SAYS_OTHER_HEAD) { /* try again until the deadline */
         snprintf(c->text, sizeof c->text, "%s", a->text);
         call_later(c, starts_blindly(c) ? STAGE_START : STAGE_READ, now_ns + POLL_LAST_NS);
@@ -429,7 +436,7 @@ void command_begin(struct commands *c, const struct job *job, uint64_t now_ns)
     if (c->stage == STAGE_START)
         c->head = job->cmd.head;
     /* Such a gap closes only if it is filled before gossip brings the next block, and a status may take as long. */
-    c->skips_status = job->cmd.verb == NODE_CMD_FOLLOW && job->cmd.needs_blocks != 0 && has(c, HABIT_TAKES_ANY);
+    c->skips_status = job->cmd.verb == NODE_CMD_FOLLOW && has(c, HABIT_TAKES_ANY);
     if (c->skips_status) {
         c->seen.own = c->reported_head;
         decide(c, now_ns);

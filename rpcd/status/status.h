@@ -31,12 +31,13 @@
  *                   has reorganised; null: it is not so
  *   last_good       L1 has no place for the blocks above this one, and op-node is still on them; null: it is not so
  *   client          {kind, managed, has_engine, gas_limit, trouble, block, block_bytes}: see struct client_report.
- *                   trouble is "", "wedged", "no_head", "too_large", "unaware" or "stuck". null before op-node has
- * answered chain           {l1_id, l2_id, genesis} of the cluster; null while unknown kept            {blocks, bytes,
- * limit_bytes, capped}: the newest blocks that this node can give to op-node; capped: the limit has cost blocks that
- * are not safe yet window          {payloads, bytes} cluster_id      hex, "" before the node is in a cluster level,
- * highest_level    the entries and messages that the cluster uses, and that this release knows election_timeout_ms,
- * disk_ms    --raft.heartbeat-timeout, and how long a durable write takes here lately membership_version children
+ *                   trouble is "", "wedged", "no_head", "too_large", "unaware", "stuck" or "gap". null before op-node
+ * has answered chain           {l1_id, l2_id, genesis} of the cluster; null while unknown kept            {blocks,
+ * bytes, limit_bytes, capped}: the newest blocks that this node can give to op-node; capped: the limit has cost blocks
+ * that are not safe yet window          {payloads, bytes} cluster_id      hex, "" before the node is in a cluster
+ * level, highest_level    the entries and messages that the cluster uses, and that this release knows
+ * election_timeout_ms, disk_ms    --raft.heartbeat-timeout, and how long a durable write takes here lately
+ * membership_version children
  * [{name, state, pid, incarnation, restarts}] for consensus, healthd, rpcd, relay, op-node flashblocks     {state,
  * text, source, addr, port, clients, forwarded, discarded, slow_clients, silence_ms}; null without a relay.
  * flashblocks.h explains the states servers         [{id, addr, suffrage, awaited, forked, contact_age_ms, level,

@@ -252,6 +252,7 @@ static void put_client(struct text *o, const struct client_report *c, const stru
         [TROUBLE_NONE] = "",           [TROUBLE_WEDGED] = "wedged",
         [TROUBLE_NO_HEAD] = "no_head", [TROUBLE_TOO_LARGE] = "too_large",
         [TROUBLE_UNAWARE] = "unaware", [TROUBLE_STUCK] = "stuck",
+        [TROUBLE_GAP] = "gap",
     };
     if (c->kind == CLIENT_AUTO) {
         text_put(o, ",\"client\":null");

@@ -309,6 +309,7 @@ enum client_trouble {
     TROUBLE_TOO_LARGE, /* it lacks a block that does not fit into a request */
     TROUBLE_UNAWARE,   /* its execution client has got that block by the Engine API, but op-node does not look there */
     TROUBLE_STUCK,     /* it has got blocks, and has not moved: see HABIT_STICKS */
+    TROUBLE_GAP,       /* its execution client lacks the blocks below its head, and does not get them */
     TROUBLE_COUNT
 };
 

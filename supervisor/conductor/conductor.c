@@ -107,8 +107,10 @@ static void on_leadership(struct conductor *c, const struct msg_leadership *m)
 static void on_head_event(struct conductor *c, const struct msg_head_event *m)
 {
     events_note_head(c, m);
-    if (m->kind == HEAD_REWOUND)
+    if (m->kind == HEAD_REWOUND) {
         tenure_note_rewind(&c->tenure, c->facts.now_ns);
+        c->remedy_tried.trouble = TROUBLE_NONE; /* the block at which op-node sticks may be gone */
+    }
     sequencer_on_head_event(&c->sequencer, m);
 }
 

@@ -16,6 +16,9 @@ void end_node_on_time(struct conductor *c)
 {
     const struct remedy remedy = remedy_for_trouble(&c->facts, &c->remedy_tried);
     const struct client_report *client = &c->facts.node.health.client;
+    if (c->remedy_tried.trouble == TROUBLE_NO_HEAD && c->facts.node.is_checked && c->facts.node.health.healthy != 0 &&
+        !op_node_needs_blocks(&c->facts.node)) /* it has helped */
+        c->remedy_tried.trouble = TROUBLE_NONE;
     if (remedy.why == NULL)
         return;
     c->remedy_tried = (struct remedy_tried){client->trouble, client->block, c->facts.now_ns};

@@ -121,6 +121,7 @@ def follower_returns(stack, outcome, n):
     if not outcome.wait("back", stack.in_step, time.time(), "the follower is not back"):
         return
     # With execution-layer sync, op-node shows its first head and then resets once.
+    until(lambda: int((sync_status(n) or {}).get("safe_l2", {}).get("hash", "0"), 16), outcome.patience_s)
     if not goes_on(outcome, [n]) or not outcome.wait("steady", stack.in_step, time.time(), "the follower left again"):
         return
     outcome.require(stack.leaders() == outcome.first_leaders, "a follower's fault moved leadership")

@@ -76,6 +76,11 @@ static void judge_trouble(struct doctor_report *r, const cJSON *status, const cJ
         doctor_add(r, DOCTOR_ERROR, "client", restart, "op-node holds on to a refused block, and builds no other");
     else if (strcmp(trouble, "stuck") == 0)
         doctor_add(r, DOCTOR_ERROR, "client", restart, "op-node has got the next block, and does not take it");
+    else if (strcmp(trouble, "gap") == 0)
+        doctor_add(r, DOCTOR_ERROR, "client",
+                   "unless the execution client is syncing, make it a peer of the others, or " SET_ENGINE
+                   ". Or start op-node once with " CLIENT_SYNC_OWN_HEAD_ARGUMENT,
+                   "the execution client lacks the blocks below op-node's head, and op-node does not pass them on");
     else if (strcmp(trouble, "unaware") == 0)
         doctor_add(r, DOCTOR_WARNING, "large_blocks",
                    is_managed ? restart : "wait for the next L1 block, then restart op-node",

@@ -35,14 +35,18 @@ static enum course_way find_way(const struct situation *s)
     return way == WAY_OWN_HEAD && !block_id_equal(&f->cluster.view.placed_head, &h->unsafe_head) ? WAY_WAIT : way;
 }
 
-/* A client that keeps a refused block builds the next one on it. */
+/* A client that keeps a refused block builds the next one on it, or nothing else. */
 static bool must_stop(const struct situation *s)
 {
-    const struct op_node *n = &s->facts->node;
-    bool may_have_kept = !op_node_has(n, HABIT_COMMITS_FIRST) && facts_is_ahead(s->facts) &&
-                         s->facts->place.placement == PLACED_ON_CHAIN;
-    return course_of(s->facts).must_stop ||
-           (s->doing.gives_back && (op_node_has(n, HABIT_GOSSIPS_REFUSED) || may_have_kept));
+    const struct facts *f = s->facts;
+    const struct op_node *n = &f->node;
+    bool may_have_kept =
+        !op_node_has(n, HABIT_COMMITS_FIRST) && facts_is_ahead(f) && f->place.placement == PLACED_ON_CHAIN;
+    /* After one lost commit, the next is refused. So it gets this far only if its commits keep failing. */
+    bool has_gone_on = op_node_has(n, HABIT_GOSSIPS_REFUSED) && facts_is_ahead(f) &&
+                       n->health.unsafe_head.number - facts_head(f)->number > 2;
+    return course_of(f).must_stop || has_gone_on ||
+           (s->doing.gives_back && (op_node_has(n, HABIT_GOSSIPS_REFUSED | HABIT_REPEATS_REFUSED) || may_have_kept));
 }
 
 /* Until when no permit is given, because the execution client has lost its head. */
@@ -88,7 +92,7 @@ static uint64_t first_check_ns(const struct facts *f)
 /* Whether op-node is above the head, and not on blocks that were given up. */
 static bool may_be_adopted(const struct facts *f)
 {
-    return facts_is_ahead(f) && f->place.placement == PLACED_ON_CHAIN;
+    return facts_is_ahead(f) && f->place.placement == PLACED_ON_CHAIN && op_node_answers(&f->node);
 }
 
 /* The first of them that is not over. */

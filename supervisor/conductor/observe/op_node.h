@@ -79,9 +79,9 @@ static inline bool op_node_answers(const struct op_node *n)
     return !n->is_checked || n->health.node_reachable != 0;
 }
 
-static inline bool op_node_has(const struct op_node *n, enum client_habit habit)
+static inline bool op_node_has(const struct op_node *n, uint32_t habits)
 {
-    return client_has(n->health.client.kind, habit);
+    return client_has(n->health.client.kind, habits);
 }
 
 /* Whether it has no head, or one that its execution client lacks, and blocks would help. */

@@ -33,8 +33,7 @@ static struct block_id find_newest(const struct sequencer *q)
         !course_gives_blocks(course_of(f).way) || leader->record.reason == READY_COMPARING)
         return (struct block_id){0};
     /* The leader's report is late. A client that takes any block would go back to it, and miss the next one again. */
-    bool has_gap = op_node_has(&f->node, HABIT_TAKES_ANY) && op_node_needs_blocks(&f->node);
-    return has_gap ? f->cluster.view.head : leader->record.acknowledged;
+    return op_node_has(&f->node, HABIT_TAKES_ANY) ? f->cluster.view.head : leader->record.acknowledged;
 }
 
 static bool has_gossip_failed(const struct sequencer *q)
@@ -66,7 +65,7 @@ void feed_on_time(struct sequencer *q)
         f->cluster.view.head.number < feed->awaited.number || f->now_ns < feed->not_before_ns || !has_gossip_failed(q))
         return;
     const struct msg_export body = {.above_number = bring_above(q, feed->awaited.number, feed->failures),
-                                    .up_to = feed->awaited,
+                                    .up_to = op_node_has(&f->node, HABIT_TAKES_ANY) ? newest : feed->awaited,
                                     .deadline_mono_ns = sequencer_after(q, PACE_ANSWER_MS),
                                     .is_local = 1};
     feed->request_id = ++q->request_count;

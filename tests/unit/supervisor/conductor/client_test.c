@@ -210,7 +210,7 @@ static void test_who_is_stopped_at_a_gap(void **state)
             adopt.body.node_cmd.head = fake_block(head);
             fake_node_result(f, &adopt, NODE_AHEAD, NODE_YES);
         }
-        if (count_commands(NODE_CMD_STOP) != !client_has(kind, HABIT_COMMITS_FIRST))
+        if (count_commands(NODE_CMD_STOP) != !client_has(kind, HABIT_DROPS_REFUSED))
             fail_msg("%s: %u stops", client_of(kind)->name, count_commands(NODE_CMD_STOP));
     }
 }
