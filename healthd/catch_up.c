@@ -1,6 +1,6 @@
 #include "healthd/catch_up.h"
 
-#include "shared/proto/client_kinds.h"
+#include "shared/clients/client_kinds.h"
 
 #include <inttypes.h>
 #include <stdarg.h>

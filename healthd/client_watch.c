@@ -1,6 +1,6 @@
 #include "healthd/client_watch.h"
 
-#include "shared/proto/client_kinds.h"
+#include "shared/clients/client_kinds.h"
 
 /* A status may wait behind those of other callers. */
 #define SLOW_FACTOR 4
@@ -87,7 +87,7 @@ void client_watch_take_result(const struct msg_node_result *result, struct clien
 bool client_watch_is_slow(const struct client_watch *w, const struct client_report *r)
 {
     return client_has(r->kind, HABIT_SLOW_STATUS) ||
-           (r->kind != CLIENT_OP_NODE && w->status_ms > CLIENT_SLOW_STATUS_MS);
+           (!client_has(r->kind, HABIT_QUICK_STATUS) && w->status_ms > CLIENT_SLOW_STATUS_MS);
 }
 
 uint64_t client_watch_timeout_ms(const struct client_watch *w, const struct client_report *r, uint64_t usual_ms)

@@ -4,7 +4,7 @@
 
 #include "healthd/http.h"
 
-#include "shared/proto/client_kinds.h"
+#include "shared/clients/client_kinds.h"
 #include "shared/proto/message_bodies.h"
 
 #include <cJSON.h>

@@ -261,7 +261,7 @@ static void take_full(struct monitor *m, const struct round_facts *f, uint64_t n
     h->client.gas_limit = f->gas_limit != 0 ? f->gas_limit : h->client.gas_limit;
     client_watch_take_el(&m->client, f->el_number, el_lacks, now_ns, &h->client);
     /* op-node has its first block, but its own sync of the execution client has not ended. It cannot start yet. */
-    if (h->client.kind == CLIENT_OP_NODE && f->check.sync.ok && node_status_lacks_safe_head(&f->status))
+    if (client_has(h->client.kind, HABIT_SYNCS_FIRST) && f->check.sync.ok && node_status_lacks_safe_head(&f->status))
         h->el_syncing = NODE_YES;
     if (v.reason == HEALTH_OK)
         m->page.checks_ok_total++;

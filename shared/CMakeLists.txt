@@ -1,6 +1,6 @@
 # Libraries by what they link. This one needs libc only.
-file(GLOB OC_SHARED_SOURCES CONFIGURE_DEPENDS base/*.c config/*.c json/*.c events/*.c ipc/*.c payload/*.c shm/*.c proto/*.c
-     worker/*.c)
+file(GLOB OC_SHARED_SOURCES CONFIGURE_DEPENDS base/*.c clients/*.c config/*.c json/*.c events/*.c ipc/*.c payload/*.c
+     shm/*.c proto/*.c worker/*.c)
 add_library(oc_shared STATIC ${OC_SHARED_SOURCES})
 target_include_directories(oc_shared PUBLIC ${CMAKE_SOURCE_DIR})
 # One file only, so that a new stamp recompiles one file.

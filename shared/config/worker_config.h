@@ -3,9 +3,9 @@
 #ifndef OC_SHARED_CONFIG_WORKER_CONFIG_H
 #define OC_SHARED_CONFIG_WORKER_CONFIG_H
 
+#include "shared/clients/client_kinds.h"
 #include "shared/config/jwt_secret.h"
 #include "shared/config/member_list.h"
-#include "shared/proto/client_kinds.h"
 #include "shared/proto/message_bodies.h"
 
 #include <stdint.h>

@@ -31,7 +31,7 @@ const char *options_find_node_setting(const struct options *opts, const struct g
 void options_read_safe_lag(struct options *opts, const struct given *given)
 {
     static const char flag[] = "sequencer.max-safe-lag";
-    const char *text = options_find_node_setting(opts, given, flag, "OP_NODE_SEQUENCER_MAX_SAFE_LAG");
+    const char *text = options_find_node_setting(opts, given, flag, CLIENT_SAFE_LAG_VARIABLE);
     uint64_t of_node;
     if (text == NULL)
         return;

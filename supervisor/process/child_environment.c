@@ -2,7 +2,7 @@
 #include "supervisor/process/child_environment.h"
 
 #include "shared/base/err.h"
-#include "shared/proto/client_kinds.h"
+#include "shared/clients/client_kinds.h"
 #include "supervisor/config/env.h"
 
 #include <stdio.h>
@@ -95,12 +95,12 @@ char **child_environment_build_node(char *const envp[], const char *rpc_url, boo
 
 int child_environment_check_node(char *const envp[], char *error, size_t error_size)
 {
-    const char *saved = env_find(envp, "OP_NODE_RPC_ADMIN_STATE");
+    const char *saved = env_find(envp, CLIENT_SAVED_STATE_VARIABLE);
     if (saved == NULL || saved[0] == '\0')
         return 0;
-    snprintf(
-        error, error_size,
-        "unset OP_NODE_RPC_ADMIN_STATE: with it, op-node could start to sequence on its own, but a managed op-node "
-        "must always start stopped");
+    snprintf(error, error_size,
+             "unset " CLIENT_SAVED_STATE_VARIABLE
+             ": with it, op-node could start to sequence on its own, but a managed op-node "
+             "must always start stopped");
     return OC_ESYNTAX;
 }

@@ -3,7 +3,7 @@
 #include "healthd/monitor_round.h"
 #include "healthd/node_facts.h"
 #include "shared/base/log.h"
-#include "shared/proto/client_kinds.h"
+#include "shared/clients/client_kinds.h"
 #include "tests/fuzz/op_node_http.h"
 
 enum { ROUNDS_MAX = 4, ASKS_L1 = 16, KNOCKS = 32 };

@@ -2,7 +2,7 @@
 #include "rpcd/ctl/doctor/doctor.h"
 #include "rpcd/ctl/json_field.h"
 #include "rpcd/ctl/member.h"
-#include "shared/proto/client_kinds.h"
+#include "shared/clients/client_kinds.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -2,7 +2,7 @@
 #ifndef OC_SUPERVISOR_CONDUCTOR_OBSERVE_OP_NODE_H
 #define OC_SUPERVISOR_CONDUCTOR_OBSERVE_OP_NODE_H
 
-#include "shared/proto/client_kinds.h"
+#include "shared/clients/client_kinds.h"
 #include "shared/proto/message_bodies.h"
 #include "supervisor/conductor/observe/block_time.h"
 

@@ -4,7 +4,7 @@
 
 #include "healthd/catch_up.h"
 #include "shared/base/fd.h"
-#include "shared/proto/client_kinds.h"
+#include "shared/clients/client_kinds.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,5 +1,5 @@
 /* How a client is named and recognised, and what its errors mean. */
-#include "shared/proto/client_kinds.h"
+#include "shared/clients/client_kinds.h"
 #include "tests/unit/testing.h"
 
 #include <string.h>

@@ -1,6 +1,6 @@
 /* What healthd concludes about the client from its answers. */
 #include "healthd/client_watch.h"
-#include "shared/proto/client_kinds.h"
+#include "shared/clients/client_kinds.h"
 #include "tests/unit/testing.h"
 
 #define THEN (5000 * MS_NS)

@@ -4,7 +4,7 @@
 
 #include "fake_node.h"
 #include "healthd/op_node_commands.h"
-#include "shared/proto/client_kinds.h"
+#include "shared/clients/client_kinds.h"
 
 #define RESULTS_MAX 16
 

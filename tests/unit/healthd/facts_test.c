@@ -5,7 +5,7 @@
 #include "shared/base/clock.h"
 #include "shared/base/fd.h"
 #include "shared/base/log.h"
-#include "shared/proto/client_kinds.h"
+#include "shared/clients/client_kinds.h"
 
 #include <curl/curl.h>
 #include <setjmp.h>

@@ -1,7 +1,7 @@
 /* What doctor says about the client. Each case goes from the pages through conductor_status. */
 #include "rpcd/ctl/doctor/doctor.h"
 #include "rpcd/status/status.h"
-#include "shared/proto/client_kinds.h"
+#include "shared/clients/client_kinds.h"
 #include "tests/unit/shared/testing.h"
 
 #include <stdlib.h>

@@ -2,7 +2,7 @@
 #ifndef OC_TESTS_FAKE_NODE_H
 #define OC_TESTS_FAKE_NODE_H
 
-#include "shared/proto/client_kinds.h"
+#include "shared/clients/client_kinds.h"
 #include "supervisor/conductor/conductor.h"
 
 #include <stddef.h>

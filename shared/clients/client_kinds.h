@@ -1,8 +1,8 @@
 /* All that differs between the consensus clients: how they are recognised, their variables, limits and habits, and what
  * their errors mean. No other file names a client or matches its words. The rest of the program says "op-node" for any
  * of them, and asks for a habit. Pure. tests/contract checks these facts against the real programs. */
-#ifndef OC_SHARED_PROTO_CLIENT_KINDS_H
-#define OC_SHARED_PROTO_CLIENT_KINDS_H
+#ifndef OC_SHARED_CLIENTS_CLIENT_KINDS_H
+#define OC_SHARED_CLIENTS_CLIENT_KINDS_H
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -10,8 +10,8 @@
 
 enum client_kind { CLIENT_AUTO, CLIENT_UNKNOWN, CLIENT_OP_NODE, CLIENT_KONA, CLIENT_BASE, CLIENT_KIND_COUNT };
 
-/* Each is known of a client, or it is not set. So a client of which nothing is known gets neither the trust that the
- * first three allow, nor the remedies for the others. */
+/* Each is known of a client, or it is not set. So a client of which nothing is known gets neither the trust that some
+ * allow, nor any remedy. */
 enum client_habit {
     HABIT_COMMITS_FIRST = 1 << 0,   /* nobody sees a block before its commit has succeeded */
     HABIT_DROPS_REFUSED = 1 << 1,   /* a stop frees it from a block whose commit is refused */
@@ -21,8 +21,10 @@ enum client_habit {
     HABIT_TAKES_ANY = 1 << 5,       /* any block that it gets becomes its head, also an old one */
     HABIT_HIDES_HEAD = 1 << 6,      /* after its start it is on its execution client's head, but reports none */
     HABIT_RESET_HARMS = 1 << 7,
-    HABIT_SLOW_STATUS = 1 << 8, /* each status asks L1 */
-    HABIT_STICKS = 1 << 9,      /* it tries a block that fails again and again, and takes no other until its restart */
+    HABIT_SLOW_STATUS = 1 << 8,  /* each status asks L1 */
+    HABIT_STICKS = 1 << 9,       /* it tries a block that fails again and again, and takes no other until its restart */
+    HABIT_SYNCS_FIRST = 1 << 10, /* with an unsafe head but no safe one, it still syncs and cannot start */
+    HABIT_QUICK_STATUS = 1 << 11, /* its status comes from memory, so a late one means that it hangs */
 };
 
 struct client {
@@ -55,6 +57,11 @@ enum client_kind client_kind_detect(const char *user_agent, const char *version)
 /* The flags in which clients get their L1 endpoint. */
 #define CLIENT_L1_FLAG "l1"
 #define CLIENT_L1_FLAG_LONG "l1-eth-rpc"
+
+#define CLIENT_SAFE_LAG_VARIABLE "OP_NODE_SEQUENCER_MAX_SAFE_LAG"
+
+/* With this, op-node would remember that it sequences, and go on after a restart. */
+#define CLIENT_SAVED_STATE_VARIABLE "OP_NODE_RPC_ADMIN_STATE"
 
 /* In this mode, op-node has no head until it gets a block above block 0. The argument turns the mode off. */
 #define CLIENT_SYNC_FLAG "syncmode"

@@ -1,4 +1,4 @@
-#include "shared/proto/client_kinds.h"
+#include "shared/clients/client_kinds.h"
 
 #include <string.h>
 
@@ -8,7 +8,8 @@ static const struct client clients[CLIENT_KIND_COUNT] = {
     [CLIENT_OP_NODE] = {.name = "op-node",
                         .aliases = " opnode follow elsync ",
                         .user_agent = "optimism",
-                        .habits = HABIT_COMMITS_FIRST | HABIT_DROPS_REFUSED | HABIT_CHECKS_START,
+                        .habits = HABIT_COMMITS_FIRST | HABIT_DROPS_REFUSED | HABIT_CHECKS_START | HABIT_SYNCS_FIRST |
+                                  HABIT_QUICK_STATUS,
                         .request_max_bytes = (size_t)5 << 20,
                         .caveat = "",
                         .stopped_variable = "OP_NODE_SEQUENCER_STOPPED",
