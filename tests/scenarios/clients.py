@@ -2,6 +2,7 @@
 import contextlib
 import re
 import signal
+import subprocess
 import time
 
 from blocks import journal, replaced, resets_asked, wait_acknowledged
@@ -224,6 +225,52 @@ def base_leads_again(s):
     s.wait_caught_up(old)
     s.wait_ready(old)
     can_lead(s, old)
+    assert_one_history(s)
+
+
+@contextlib.contextmanager
+def client_by_hand(node):
+    """Without --conductor.rpc and without --sequencer.stopped."""
+    whole = node.command()
+    with open(node.dir / "by-hand.log", "ab") as log:
+        client = subprocess.Popen(whole[whole.index("--") + 1:], stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+    try:
+        yield
+    finally:
+        client.terminate()
+        client.wait(10)
+
+
+@variants(kona={"like": "kona"}, base={"like": "base"})
+def sequencing_without_a_majority(s):
+    """The procedure of docs/clients.md: two machines are down, and an operator runs the third client without its
+    conductor. Afterwards the cluster adopts those blocks."""
+    lead = s.c.wait_sequencer()
+    others = s.others(lead)
+    wait_acknowledged(s, 3)
+    for n in others:
+        n.kill_tree()
+    cl.wait_for(lambda: not cl.answers(lead, "conductor_leader"), 10, "the survivor to know that it leads no majority")
+    lead.ctl("pause")
+    lead.ctl("--yes", "node", "stop")
+    cl.wait_for(lambda: lead.status()["children"][-1]["pid"] == 0, 15, "its client to exit")
+    last = max(e["number"] for e in journal(s, "acknowledged"))
+    with client_by_hand(lead):
+        cl.wait_for(lambda: any(e["number"] > last + 10 for e in journal(s, "gossiped")), 20, "blocks by hand")
+        for n in others:
+            s.start(n)
+        for n in others:
+            n.wait_rpc()
+            n.ctl("pause")
+        top = s.el_head(lead)
+        cl.wait_for(lambda: all(s.el_head(n) > top for n in others), 30, "all clients to have the head")
+
+    def end():
+        lead.ctl("node", "start")
+        for n in s.c.nodes:
+            n.ctl("resume")
+
+    s.cost("the others are back", end, lambda: (s.wait_moving(3, 40), s.c.wait_sequencer(30))[1], 45)
     assert_one_history(s)
 
 

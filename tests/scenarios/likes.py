@@ -12,9 +12,7 @@ FOR_ALL = """
 
 # The first wants a stop where a restart is right. The second wants a sequencer to outlive refused commits.
 NOT_FOR_RUST = ("old_leader_does_not_stop", "conductors_restarted_beside_a_live_sequencer")
-# There the execution client has no peers, and op-node drops the posted blocks once gossip has brought a higher one.
-NOT_FOR_ELSYNC = ("client_back_30_blocks_behind",)
-LEFT_OUT = {"kona": NOT_FOR_RUST, "base": NOT_FOR_RUST, "elsync": NOT_FOR_ELSYNC}
+LEFT_OUT = {"kona": NOT_FOR_RUST, "base": NOT_FOR_RUST}
 
 
 def default_names(kind, scenarios):
