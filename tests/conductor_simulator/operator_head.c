@@ -188,6 +188,17 @@ static bool is_beyond_choice(const struct world *w, const struct host *leader)
            block_is_ancestor(w, w->chain_head, head) && !has_majority_on(w, head);
 }
 
+/* A client that is not managed may have gossiped its refused blocks, so the conductor does not lead it off them. The
+ * leader asks for adopt-head. */
+static bool has_kept_refused(const struct world *w, const struct host *leader)
+{
+    uint32_t head = leader->opnode.head;
+    return w->like->after_failed_commit == FAILED_GOES_ON && !leader->managed && can_sequence(leader) && w->has_chain &&
+           head != w->chain_head && block_is_ancestor(w, w->chain_head, head) && block_is_good(w, head) &&
+           !leader->opnode.active && !has_majority_on(w, head) &&
+           w->now_ms > later(w->last_acked_ms, leader->truth.since_ms[FLAW_ASTRAY]) + STRANDED_MS;
+}
+
 /* A new cluster does not begin below the newest block of all members. Only a standby has it, and cannot lead. */
 static bool is_standby_ahead(const struct world *w)
 {
@@ -231,7 +242,7 @@ void operator_choose_head(struct world *w)
         operator_force_head(leader, &unproven);
     else if (is_unproven(w, &leader->cons_page.body.majority_head)) /* "No op-node has the newest blocks" */
         operator_force_head(leader, &leader->cons_page.body.majority_head);
-    else if (has_returned(w, leader) || is_beyond_choice(w, leader) ||
+    else if (has_returned(w, leader) || is_beyond_choice(w, leader) || has_kept_refused(w, leader) ||
              (!w->has_chain && leader->opnode.up && is_standby_ahead(w)))
         operator_force_head(leader, &w->blocks[leader->opnode.head].id);
 }
