@@ -108,6 +108,10 @@ void command_finish(struct commands *c, enum node_rc rc, enum node_tristate acti
         r.large = c->head;
     /* Some servers close the connection of a call that takes long. */
     bool is_unanswered = c->stage == STAGE_STOP && (rc == NODE_TIMEOUT || rc == NODE_UNREACHABLE);
+    bool has_waited = now_ns >= c->asked_ns + SECOND_STOP_TIMEOUT_MS * MS_NS;
+    if (is_unanswered && has_waited && c->stop_state == STOP_UNANSWERED &&
+        client_has(job.cmd.client_kind, HABIT_REPEATS_REFUSED | HABIT_STICKS))
+        c->stop_state = STOP_WEDGED;
     if (is_unanswered && !client_has(job.cmd.client_kind, HABIT_DROPS_REFUSED) && c->stop_state == STOP_ANSWERED)
         c->stop_state = STOP_UNANSWERED;
     snprintf(r.text, sizeof r.text, "%s", text);

@@ -304,7 +304,7 @@ enum node_tristate { NODE_NO, NODE_YES, NODE_DONT_KNOW };
 /* What keeps op-node from going on, until it is restarted or an operator acts. */
 enum client_trouble {
     TROUBLE_NONE,
-    TROUBLE_WEDGED,    /* its sequencer is not active, but does not answer a stop: it holds on to a refused block */
+    TROUBLE_WEDGED,    /* it has answered neither of two stops: its sequencer holds on to a block */
     TROUBLE_NO_HEAD,   /* it has no head, and consensus has no block that would give it one */
     TROUBLE_TOO_LARGE, /* it lacks a block that does not fit into a request */
     TROUBLE_UNAWARE,   /* its execution client has got that block by the Engine API, but op-node does not look there */

@@ -370,8 +370,11 @@ static int check_engine(const struct check *c)
         return 0;
     if (strncmp(o->engine_rpc, "http://", 7) != 0 && strncmp(o->engine_rpc, "https://", 8) != 0)
         return FAIL_CONFIG(c, "invalid engine config: --engine.rpc must start with http:// or https://");
-    if (jwt_secret_read(o->engine_secret_path, o->engine_secret, error, sizeof error) < 0)
-        return FAIL_CONFIG(c, "invalid engine config: --engine.jwt-secret: %s", error);
+    /* `error` repeats the value, which may be the secret itself. */
+    int rc = jwt_secret_read(o->engine_secret_path, o->engine_secret, error, sizeof error);
+    if (rc < 0)
+        return FAIL_CONFIG(c, "invalid engine config: --engine.jwt-secret: cannot read 64 hex digits from that file (%s). "
+                              "Name the file that the execution client has its secret in", err_text(rc));
     return check_url(c, "engine.rpc", "invalid engine config", o->engine_rpc, true);
 }
 

@@ -87,6 +87,8 @@ class Commands:
         if self.s.flashblocks:
             return self.reth("op-rbuilder", f"builder-{n}", rpc, engine, p2p) + f""" --flashblocks.enabled
                 --flashblocks.port={port("builder_ws", n)} --rollup.chain-block-time={1000 * self.s.block_time}"""
+        if self.s.client == "reth":  # op-geth makes other payload ids, so its blocks would never be taken
+            return self.reth("op-reth", f"builder-{n}", rpc, engine, p2p)
         return self.geth(f"builder-{n}", "l2-genesis.json", rpc, engine, f"127.0.0.1:{p2p}") + f" --networkid={L2_ID}"
 
     def boost(self, n):

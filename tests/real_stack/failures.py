@@ -121,7 +121,7 @@ def follower_returns(stack, outcome, n):
     if not outcome.wait("back", stack.in_step, time.time(), "the follower is not back"):
         return
     # With execution-layer sync, op-node shows its first head and then resets once.
-    until(lambda: int((sync_status(n) or {}).get("safe_l2", {}).get("hash", "0"), 16), outcome.patience_s)
+    until(lambda: int(((sync_status(n) or {}).get("current_l1") or {}).get("hash", "0"), 16), outcome.patience_s)
     if not goes_on(outcome, [n]) or not outcome.wait("steady", stack.in_step, time.time(), "the follower left again"):
         return
     outcome.require(stack.leaders() == outcome.first_leaders, "a follower's fault moved leadership")
@@ -193,7 +193,7 @@ def build_large_block(stack, leader, others):
 def large_block(stack, outcome):
     for _ in range(LARGE_TRIES):
         leader, followers = begin(stack, outcome)
-        others = [n for n in stack.nodes if n != leader]
+        others = followers  # not the source of follow mode: the leader's op-node would wait for it
         stack.processes.kill("batcher")
         if large := build_large_block(stack, leader, others):
             break

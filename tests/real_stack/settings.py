@@ -16,7 +16,7 @@ class Settings:
     managed: int = setting(1, "our conductor runs op-node")
     l1_rpc: str = setting("own", "--l1.rpc: own (op-node's endpoint), none, or empty to leave the flag out")
     engine_rpc: int = setting(0, "--engine.rpc: the conductors can give blocks to their execution clients themselves")
-    boost: int = setting(0, "rollup-boost before each execution client, with one more op-geth as its builder")
+    boost: int = setting(0, "rollup-boost before each execution client, with one more of its kind as its builder")
     boost_poll: int = setting(1, "rollup-boost's --health-check-interval. With its own 60, a follower heals that late")
     flashblocks: int = setting(0, "with boost=1: op-rbuilder, the conductors' relays, and flashblocks-websocket-proxy")
     by_hand: int = setting(0, "the runner starts the first sequencer itself, as it does for the Go conductor")

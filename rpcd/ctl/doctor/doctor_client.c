@@ -73,7 +73,7 @@ static void judge_trouble(struct doctor_report *r, const cJSON *status, const cJ
     if (strcmp(trouble, "too_large") == 0)
         judge_too_large(r, status, client);
     else if (strcmp(trouble, "wedged") == 0)
-        doctor_add(r, DOCTOR_ERROR, "client", restart, "op-node holds on to a refused block, and builds no other");
+        doctor_add(r, DOCTOR_ERROR, "client", restart, "op-node holds on to a refused block or one that fails, and builds no other");
     else if (strcmp(trouble, "stuck") == 0)
         doctor_add(r, DOCTOR_ERROR, "client", restart, "op-node has got the next block, and does not take it");
     else if (strcmp(trouble, "gap") == 0)

@@ -40,7 +40,7 @@ static struct course choose_by_place(const struct course_input *in)
 /* Such a client leaves no block by itself, and its going back proves nothing. But it can be led anywhere. */
 static struct course lead_by_posts(const struct course_input *in)
 {
-    switch (in->placement) {
+    switch (in->placement == PLACED_ON_CHAIN && in->is_off_the_head ? PLACED_ELSEWHERE : in->placement) {
     case PLACED_LEFT:
         return (struct course){.way = WAY_WAIT};
     case PLACED_DOOMED:
@@ -58,6 +58,7 @@ struct course course_choose(const struct course_input *in)
 {
     struct course course = client_has(in->client_kind, HABIT_TAKES_ANY) ? lead_by_posts(in) : choose_by_place(in);
     course.must_reset &= !client_has(in->client_kind, HABIT_RESET_HARMS);
+    course.may_go_back &= !in->is_safe_above; /* its execution client would refuse that for ever */
     /* On its own head, its commit is refused. */
     if (course.way == WAY_OWN_HEAD && client_has(in->client_kind, HABIT_GOSSIPS_REFUSED | HABIT_REPEATS_REFUSED))
         course.way = WAY_WAIT;
@@ -79,6 +80,7 @@ static bool is_alone_ahead(const struct facts *f)
 struct course course_of(const struct facts *f)
 {
     const struct msg_health *h = &f->node.health;
+    const struct block_id *head = &f->cluster.view.head, *last_good = &f->cluster.view.last_good;
     const struct course_input in = {
         .now_ns = f->now_ns,
         .placement = f->place.placement,
@@ -91,6 +93,9 @@ struct course course_of(const struct facts *f)
         .is_outdated = place_is_outdated(&f->place, h),
         .has_new_l1_head = !block_id_equal(&f->place.began_on, &h->facts.node_l1.head),
         .is_alone_ahead = is_alone_ahead(f),
+        .is_off_the_head = facts_is_ahead(f) && hash_is_known(h->facts.ancestor.hash) &&
+                           h->facts.ancestor.number == head->number && !block_id_equal(&h->facts.ancestor, head),
+        .is_safe_above = h->safe_head.number > (hash_is_known(last_good->hash) ? last_good : head)->number,
         .client_kind = h->client.kind,
     };
     return course_choose(&in);

@@ -27,6 +27,8 @@ struct course_input {
     bool is_outdated;     /* see place_is_outdated */
     bool has_new_l1_head; /* since its sequencer was last started on its own head */
     bool is_alone_ahead;  /* with one block whose commit has not succeeded, and that gossip has brought to nobody */
+    bool is_off_the_head; /* above it, on blocks that do not build on it */
+    bool is_safe_above;   /* it calls a block safe that it would have to leave */
     uint32_t client_kind;
 };
 

@@ -76,7 +76,8 @@ bool fitness_needs_time(const struct situation *s)
 
 uint64_t fitness_due_from_ns(const struct situation *s)
 {
-    return limit_longer(s->facts->progress.block_ns, s->tenure->allowed_ns);
+    uint64_t start_ms = s->tenure->has_started ? 0 : limit_statuses_ms(s->facts->node.health.client.status_ms);
+    return limit_longer(s->facts->progress.block_ns, s->tenure->allowed_ns + start_ms * MS_NS);
 }
 
 uint64_t fitness_tried_ns(const struct situation *s)

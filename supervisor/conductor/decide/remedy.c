@@ -20,7 +20,7 @@ struct remedy remedy_for_trouble(const struct facts *f, const struct remedy_trie
         return (struct remedy){0};
     switch (client->trouble) {
     case TROUBLE_WEDGED:
-        return (struct remedy){.why = "it holds on to a refused block"};
+        return (struct remedy){.why = "it holds on to a block, and answers no stop"};
     case TROUBLE_STUCK:
         return (struct remedy){.why = "it takes no more blocks"};
     case TROUBLE_UNAWARE:
