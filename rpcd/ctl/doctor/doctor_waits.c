@@ -22,8 +22,9 @@ static const struct remedy remedies[WAIT_REASON_COUNT] = {
     [WAIT_OP_NODE] = {DOCTOR_ERROR, "check that op-node runs with --conductor.enabled and the admin API, and that "
                                     "--node.rpc is right. If this is a witness, start a voter that has an op-node"},
     [WAIT_RETRY] = {DOCTOR_WARNING, "conductorctl events shows what failed, and op-node's log why"},
-    [WAIT_EVIDENCE] = {DOCTOR_WARNING, "wait a minute. If it stays so, start the voters that are down, and compare the "
-                                       "L1 endpoints of the op-nodes"},
+    [WAIT_EVIDENCE] = {DOCTOR_WARNING,
+                       "wait a minute. If it stays so, start the voters that are down, and compare the "
+                       "L1 endpoints of the op-nodes. conductorctl doctor on the other voters may know more"},
     [WAIT_ADOPTION] = {DOCTOR_WARNING, "wait half a minute. If it stays so, start the voters that are down. If "
                                        "op-node's blocks are right, give its head to conductorctl adopt-head"},
     [WAIT_CLIENT_HEAD] = {DOCTOR_WARNING, "wait while the execution client starts or syncs. If it stays so, read its "

@@ -229,6 +229,17 @@ static void test_two_unanswered_stops_show_it_until_it_exits(void **state)
     assert_false(commands_is_wedged(b->commands));
 }
 
+/* Its sequencer does not say whether it is active either. */
+static void test_a_client_that_sticks_may_answer_no_stop_at_all(void **state)
+{
+    struct bench *b = *state;
+    leave_a_stop_unanswered(b, CLIENT_KONA);
+    assert_int_equal(stop(b, 50), NODE_TIMEOUT); /* too short to tell */
+    assert_false(commands_is_wedged(b->commands));
+    assert_int_equal(stop(b, 1200), NODE_TIMEOUT);
+    assert_true(commands_is_wedged(b->commands));
+}
+
 static void test_op_node_gets_no_second_stop(void **state)
 {
     struct bench *b = *state;
@@ -335,6 +346,7 @@ int main(void)
         T(test_a_gap_is_filled_without_waiting_for_a_status),
         T(test_a_client_that_sticks_is_named_when_posts_do_not_move_it),
         T(test_two_unanswered_stops_show_it_until_it_exits),
+        T(test_a_client_that_sticks_may_answer_no_stop_at_all),
         T(test_op_node_gets_no_second_stop),
         T(test_no_second_stop_beside_a_start),
         T(test_without_the_engine_api_the_block_is_named),

@@ -122,6 +122,31 @@ static void test_what_a_result_does_to_a_trouble(void **state)
     }
 }
 
+static void test_an_unsafe_head_alone_is_no_head_to_start_on(void **state)
+{
+    const struct node_status s = at(7);
+    struct client_report r = {.trouble = TROUBLE_NO_HEAD};
+    (void)state;
+    client_watch_take_status(&(struct client_watch){0}, &s, THEN, &r);
+    assert_int_equal(r.trouble, TROUBLE_NO_HEAD);
+}
+
+static void test_a_gap_is_a_trouble_while_nothing_fills_it(void **state)
+{
+    const uint64_t limit_ns = LIMIT_NO_BLOCK_MS * MS_NS;
+    struct client_watch w = {0};
+    struct client_report r = {.kind = CLIENT_OP_NODE};
+    (void)state;
+    client_watch_take_el(&w, 50, true, THEN, &r);
+    client_watch_take_el(&w, 51, true, THEN + limit_ns, &r); /* it syncs */
+    assert_int_equal(r.trouble, TROUBLE_NONE);
+    client_watch_take_el(&w, 51, true, THEN + 2 * limit_ns, &r);
+    assert_int_equal(r.trouble, TROUBLE_GAP);
+    assert_int_equal(r.block.number, 51);
+    client_watch_take_el(&w, 60, false, THEN + 3 * limit_ns, &r);
+    assert_int_equal(r.trouble, TROUBLE_NONE);
+}
+
 static void test_what_a_status_does_to_a_trouble(void **state)
 {
     static const struct {
@@ -135,7 +160,8 @@ static void test_what_a_status_does_to_a_trouble(void **state)
     };
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        const struct node_status s = rows[i].head != 0 ? at(rows[i].head) : BLANK;
+        struct node_status s = rows[i].head != 0 ? at(rows[i].head) : BLANK;
+        s.safe_head = s.unsafe_head;
         struct client_report r = {.trouble = rows[i].before, .block = at(rows[i].block).unsafe_head};
         client_watch_take_status(&(struct client_watch){0}, &s, THEN, &r);
         if (r.trouble != (rows[i].stays ? rows[i].before : TROUBLE_NONE))
@@ -175,6 +201,8 @@ int main(void)
         cmocka_unit_test(test_lacking_blocks_are_needed_only_where_they_can_be_brought),
         cmocka_unit_test(test_which_status_is_filled_in),
         cmocka_unit_test(test_what_a_result_does_to_a_trouble),
+        cmocka_unit_test(test_an_unsafe_head_alone_is_no_head_to_start_on),
+        cmocka_unit_test(test_a_gap_is_a_trouble_while_nothing_fills_it),
         cmocka_unit_test(test_what_a_status_does_to_a_trouble),
         cmocka_unit_test(test_who_may_take_long_for_a_status),
     };

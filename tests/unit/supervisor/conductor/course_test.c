@@ -156,9 +156,23 @@ static void test_no_client_gets_what_harms_it(void **state)
             }
 }
 
+static void test_posts_lead_off_a_branch_but_never_below_the_safe_head(void **state)
+{
+    struct course_input in = {.placement = PLACED_ON_CHAIN, .leads = true, .client_kind = CLIENT_KONA};
+    (void)state;
+    assert_false(course_choose(&in).may_go_back);
+    in.is_off_the_head = true;
+    assert_true(course_choose(&in).may_go_back);
+    in.placement = PLACED_DOOMED;
+    in.is_safe_above = true;
+    assert_false(course_choose(&in).may_go_back);
+    assert_true(course_choose(&in).must_stop);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_posts_lead_off_a_branch_but_never_below_the_safe_head),
         cmocka_unit_test(test_the_table),
         cmocka_unit_test(test_only_proof_resets_and_only_a_leader_sequences),
         cmocka_unit_test(test_what_a_new_l1_head_changes),
