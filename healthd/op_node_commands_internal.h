@@ -1,4 +1,4 @@
-/* Shared by op_node_commands.c, which queues commands, and by op_node_steps.c and op_node_calls.c, which carry them
+/* Shared by op_node_commands.c, which queues commands, and by the files that carry them
  * out.
  */
 #ifndef OC_HEALTHD_OP_NODE_COMMANDS_INTERNAL_H
@@ -50,8 +50,9 @@ struct commands {
     struct rpc_call *call;   /* NULL: the next call is made at next_call_ns */
     struct rpc_call *waking; /* see wake_sequencer. Independent of `job` */
     uint64_t next_call_ns;
-    uint64_t cancel_ns;   /* when to cancel the job, because a STOP waits; 0: never */
-    struct block_id head; /* op-node's last known unsafe head */
+    uint64_t cancel_ns;         /* when to cancel the job, because a STOP waits; 0: never */
+    struct block_id head;       /* op-node's last known unsafe head */
+    struct block_id shown_head; /* in its last status; `head` may be its execution client's instead */
     struct block_id first_posted;
     struct catch_up_case seen;
     uint64_t look_number;
@@ -81,6 +82,16 @@ void command_finish(struct commands *c, enum node_rc rc, enum node_tristate acti
 /* ---- op_node_steps.c ---- */
 void command_begin(struct commands *c, const struct job *job, uint64_t now_ns);
 void command_on_answer(void *ctx, const struct rpc_answer *a);
+bool command_has(const struct commands *c, enum client_habit habit);
+void command_call_now(struct commands *c, enum stage stage, uint64_t now_ns);
+void command_call_later(struct commands *c, enum stage stage, uint64_t at_ns);
+void command_retry_or_fail(struct commands *c, enum node_rc rc, const char *text, enum stage again, uint64_t now_ns);
+
+/* ---- op_node_starts.c ---- */
+bool command_starts_blindly(const struct commands *c);
+void command_on_start(struct commands *c, const struct rpc_answer *a, uint64_t now_ns);
+void command_on_stop(struct commands *c, const struct rpc_answer *a, uint64_t now_ns);
+void command_on_active(struct commands *c, const struct rpc_answer *a, uint64_t now_ns);
 
 /* ---- op_node_calls.c ---- */
 /* Makes the call of the current stage. */

@@ -1,10 +1,10 @@
-/* Carries out one command: decides from each answer which call comes next. */
+/* Carries out one command: decides from each answer which call comes next. op_node_starts.c takes the answers to
+ * starts and stops. */
 #include "healthd/op_node_commands_internal.h"
 
 #include "healthd/engine_api.h"
 #include "shared/base/clock.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -18,19 +18,18 @@
 /* Pause before a failed call is repeated. */
 #define RETRY_NS (50 * MS_NS)
 #define FAILURES_MAX 5
-#define WAKE_TIMEOUT_MS 1000
 /* Somebody may have raised the limit by then. */
 #define LARGE_AGAIN_NS (60000 * MS_NS)
 #define HTTP_TOO_LARGE 413
 /* Of the JSON of a post, besides the hex digits of the block. */
 #define POST_OVERHEAD_BYTES 2048
 
-static bool has(const struct commands *c, enum client_habit habit)
+bool command_has(const struct commands *c, enum client_habit habit)
 {
     return client_has(c->job.cmd.client_kind, habit);
 }
 
-static void call_later(struct commands *c, enum stage stage, uint64_t at_ns)
+void command_call_later(struct commands *c, enum stage stage, uint64_t at_ns)
 {
     c->stage = stage;
     c->next_call_ns = at_ns;
@@ -40,21 +39,21 @@ static void read_later(struct commands *c, uint64_t now_ns)
 {
     uint64_t quiet_ns = now_ns - c->progress_ns;
     uint64_t wait_ns = quiet_ns < POLL_FIRST_NS ? POLL_FIRST_NS : quiet_ns > POLL_LAST_NS ? POLL_LAST_NS : quiet_ns;
-    call_later(c, STAGE_READ, now_ns + wait_ns);
+    command_call_later(c, STAGE_READ, now_ns + wait_ns);
 }
 
 /* For failures that may be temporary. */
-static void retry_or_fail(struct commands *c, enum node_rc rc, const char *text, enum stage again, uint64_t now_ns)
+void command_retry_or_fail(struct commands *c, enum node_rc rc, const char *text, enum stage again, uint64_t now_ns)
 {
     if (++c->failures >= FAILURES_MAX) {
         command_finish(c, rc, NODE_DONT_KNOW, text, now_ns);
         return;
     }
     snprintf(c->text, sizeof c->text, "%s", text);
-    call_later(c, again, now_ns + RETRY_NS);
+    command_call_later(c, again, now_ns + RETRY_NS);
 }
 
-static void call_now(struct commands *c, enum stage stage, uint64_t now_ns)
+void command_call_now(struct commands *c, enum stage stage, uint64_t now_ns)
 {
     c->stage = stage;
     command_make_call(c, now_ns);
@@ -92,7 +91,7 @@ static void post_next(struct commands *c, uint64_t now_ns)
     if (is_too_large) /* the next decision finds another way, when op-node has the blocks before it */
         c->seen.too_large = next.number;
     if (c->next_post < c->post_end && !is_too_large)
-        call_now(c, STAGE_POST, now_ns);
+        command_call_now(c, STAGE_POST, now_ns);
     else
         read_later(c, now_ns);
 }
@@ -103,7 +102,7 @@ static void post_next(struct commands *c, uint64_t now_ns)
 static void on_adopted(struct commands *c, uint64_t now_ns)
 {
     if (c->job.cmd.verb == NODE_CMD_TAKEOVER || c->job.cmd.verb == NODE_CMD_START) {
-        call_now(c, STAGE_START, now_ns);
+        command_call_now(c, STAGE_START, now_ns);
         return;
     }
     if (c->job.cmd.verb == NODE_CMD_ADOPT) /* this is for an op-node whose sequencer is already running */
@@ -119,17 +118,17 @@ static void act_if_still_there(struct commands *c, const struct node_status *sta
         !block_id_equal(is_reset ? &status->unsafe_origin : &status->unsafe_head, &c->job.cmd.head))
         command_finish(c, NODE_LEFT_BLOCKS, NODE_DONT_KNOW, "op-node has moved meanwhile", now_ns);
     else
-        call_now(c, is_reset ? STAGE_RESET : STAGE_START, now_ns);
+        command_call_now(c, is_reset ? STAGE_RESET : STAGE_START, now_ns);
 }
 
 /* The execution client has a block that op-node lacks. op-node looks there when it starts, and when it resets. */
 static void point_out(struct commands *c, const char *text, uint64_t now_ns)
 {
     snprintf(c->text, sizeof c->text, "%s", text);
-    if (c->config->node_managed || has(c, HABIT_RESET_HARMS))
+    if (c->config->node_managed || command_has(c, HABIT_RESET_HARMS))
         command_finish(c, NODE_UNAWARE, NODE_DONT_KNOW, text, now_ns);
     else
-        call_now(c, STAGE_RESET, now_ns);
+        command_call_now(c, STAGE_RESET, now_ns);
 }
 
 static void decide(struct commands *c, uint64_t now_ns)
@@ -149,16 +148,16 @@ static void decide(struct commands *c, uint64_t now_ns)
         return;
     case CATCH_UP_WAIT:
         snprintf(c->text, sizeof c->text, "op-node has no unsafe head yet");
-        call_later(c, STAGE_READ, now_ns + RETRY_NS);
+        command_call_later(c, STAGE_READ, now_ns + RETRY_NS);
         return;
     case CATCH_UP_LOOK:
         c->look_number = step.number;
-        call_now(c, STAGE_LOOK, now_ns);
+        command_call_now(c, STAGE_LOOK, now_ns);
         return;
     case CATCH_UP_GIVE:
         c->next_post = step.first_needed;
         c->post_end = step.needed_end;
-        call_now(c, STAGE_EXECUTE, now_ns);
+        command_call_now(c, STAGE_EXECUTE, now_ns);
         return;
     case CATCH_UP_POST:
     default:
@@ -174,18 +173,20 @@ static void on_read(struct commands *c, const struct rpc_answer *a, uint64_t now
 {
     struct node_status status;
     if (a->rc != NODE_OK) {
-        retry_or_fail(c, a->rc == NODE_REFUSED ? NODE_REFUSED : NODE_UNREACHABLE, a->text, STAGE_READ, now_ns);
+        command_retry_or_fail(c, a->rc == NODE_REFUSED ? NODE_REFUSED : NODE_UNREACHABLE, a->text, STAGE_READ, now_ns);
         return;
     }
     if (node_status_parse(a->result, &status) != 0) {
-        retry_or_fail(c, NODE_REFUSED, "optimism_syncStatus has no usable unsafe_l2", STAGE_READ, now_ns);
+        command_retry_or_fail(c, NODE_REFUSED, "optimism_syncStatus has no usable unsafe_l2", STAGE_READ, now_ns);
         return;
     }
     c->events.status(c->events.ctx, &status);
     c->failures = 0;
     if (status.unsafe_head.number != c->seen.own.number)
         c->progress_ns = now_ns;
-    c->has_moved |= c->posted_count > 0 && !block_id_equal(&status.unsafe_head, &c->seen.own);
+    c->has_moved |= c->posted_count > 0 && hash_is_known(c->shown_head.hash) &&
+                    !block_id_equal(&status.unsafe_head, &c->shown_head);
+    c->shown_head = status.unsafe_head;
     c->has_stood = c->posted_count > 0 && !c->has_moved && c->asked_ns >= c->first_post_ns + STUCK_NS;
     if (c->has_moved) /* it has left the blocks that it had to leave */
         c->job.cmd.may_go_back = 0;
@@ -195,7 +196,7 @@ static void on_read(struct commands *c, const struct rpc_answer *a, uint64_t now
     c->seen.el = (struct el_look){0};
     c->skips_status = false;
     c->lacks_safe_head = node_status_lacks_safe_head(&status);
-    c->has_read = is_known && !has(c, HABIT_TAKES_ANY);
+    c->has_read = is_known && !command_has(c, HABIT_TAKES_ANY);
     if (c->job.cmd.verb == NODE_CMD_RESET || c->job.cmd.verb == NODE_CMD_RESTART)
         act_if_still_there(c, &status, now_ns);
     else if (went_back || (c->job.records != NULL && c->left_count > c->job.cmd.left_count))
@@ -216,15 +217,16 @@ static void on_look(struct commands *c, const struct rpc_answer *a, uint64_t now
         c->seen.own = el->latest; /* wherever op-node is, its execution client lacks the blocks above this one */
     } else if (c->skips_status && is_latest &&
                el->latest.number >= c->seen.own.number) { /* the report is out of date */
-        call_now(c, STAGE_READ, now_ns);
+        command_call_now(c, STAGE_READ, now_ns);
         return;
     }
-    if ((is_read && (is_latest || el->lower.number == c->look_number)) || (is_latest && !has(c, HABIT_TAKES_ANY))) {
+    if ((is_read && (is_latest || el->lower.number == c->look_number)) ||
+        (is_latest && !command_has(c, HABIT_TAKES_ANY))) {
         decide(c, now_ns);
         return;
     }
     snprintf(c->text, sizeof c->text, "the execution client does not say which blocks it has");
-    call_later(c, STAGE_READ, now_ns + RETRY_NS);
+    command_call_later(c, STAGE_READ, now_ns + RETRY_NS);
 }
 
 /* A server may also close the connection while the request is still being sent. */
@@ -260,7 +262,7 @@ static void on_post(struct commands *c, const struct rpc_answer *a, uint64_t now
         note_large(c, now_ns);
         post_next(c, now_ns);
     } else {
-        retry_or_fail(c, a->rc == NODE_REFUSED ? NODE_REFUSED : NODE_UNREACHABLE, a->text, STAGE_POST, now_ns);
+        command_retry_or_fail(c, a->rc == NODE_REFUSED ? NODE_REFUSED : NODE_UNREACHABLE, a->text, STAGE_POST, now_ns);
     }
 }
 
@@ -270,12 +272,12 @@ static void on_engine(struct commands *c, const struct rpc_answer *a, uint64_t n
     if (!engine_read_answer(a, text, sizeof text)) {
         command_finish(c, c->seen.too_large != 0 ? NODE_TOO_LARGE : NODE_REFUSED, NODE_DONT_KNOW, text, now_ns);
     } else if (c->stage == STAGE_EXECUTE) {
-        call_now(c, STAGE_CHOOSE, now_ns);
+        command_call_now(c, STAGE_CHOOSE, now_ns);
     } else {
         note_posted(c, now_ns);
         c->seen.has_given = c->next_post == c->post_end;
         if (!c->seen.has_given)
-            call_now(c, STAGE_EXECUTE, now_ns);
+            command_call_now(c, STAGE_EXECUTE, now_ns);
         else
             read_later(c, now_ns);
     }
@@ -290,124 +292,12 @@ static void on_reset(struct commands *c, const struct rpc_answer *a, uint64_t no
         command_finish(c, NODE_UNAWARE, NODE_DONT_KNOW, c->text, now_ns);
 }
 
-/* ---- starts and stops ---- */
-
-static void on_woken(void *ctx, const struct rpc_answer *a)
-{
-    struct commands *c = ctx;
-    (void)a;
-    c->waking = NULL;
-}
-
-/* After admin_startSequencer, op-node builds no block until its event loop gets an event, which can take two block
- * times. This call is such an event, and has no other effect. */
-static void wake_sequencer(struct commands *c)
-{
-    char params[32];
-    rpc_cancel(c->waking);
-    snprintf(params, sizeof params, "[\"0x%" PRIx64 "\"]", c->head.number);
-    c->waking = rpc_start(c->http, c->config->node_rpc, "optimism_outputAtBlock", params, WAKE_TIMEOUT_MS, on_woken, c);
-}
-
-static void ask_active(struct commands *c, const struct rpc_answer *a, uint64_t now_ns)
-{
-    snprintf(c->text, sizeof c->text, "%s", a->text);
-    c->refused_stage = c->stage;
-    c->refused_for = rpc_read_error(a);
-    call_now(c, STAGE_ASK_ACTIVE, now_ns);
-}
-
-/* A start that needs no look at op-node's head, because op-node checks that itself. */
-static bool starts_blindly(const struct commands *c)
-{
-    return c->job.cmd.verb == NODE_CMD_START && c->job.cmd.head_valid && has(c, HABIT_CHECKS_START);
-}
-
-/* A client that does not check the head itself may have moved by the next try. */
-static void retry_start(struct commands *c, const char *text, uint64_t now_ns)
-{
-    c->failures = c->start_failures++;
-    retry_or_fail(c, NODE_REFUSED, text, has(c, HABIT_CHECKS_START) ? STAGE_START : STAGE_READ, now_ns);
-}
-
-static void on_start(struct commands *c, const struct rpc_answer *a, uint64_t now_ns)
-{
-    enum client_error error = rpc_read_error(a);
-    if (a->rc == NODE_OK) {
-        wake_sequencer(c);
-        command_finish(c, NODE_OK, NODE_YES, "", now_ns);
-    } else if (a->rc != NODE_REFUSED) {
-        /* op-node may have started its sequencer anyway. The next health check will tell. */
-        command_finish(c, a->rc, NODE_DONT_KNOW, a->text, now_ns);
-    } else if (error == CLIENT_SAYS_RUNNING) {
-        command_finish(c, NODE_ALREADY, NODE_YES, a->text, now_ns);
-    } else if (error == CLIENT_SAYS_OTHER_HEAD && c->lacks_safe_head && !starts_blindly(c)) {
-        command_finish(c, NODE_NO_HEAD, NODE_NO, "op-node waits for a higher block, to end its sync", now_ns);
-    } else if (error == CLIENT_SAYS_OTHER_HEAD) { /* try again until the deadline */
-        snprintf(c->text, sizeof c->text, "%s", a->text);
-        call_later(c, starts_blindly(c) ? STAGE_START : STAGE_READ, now_ns + POLL_LAST_NS);
-    } else if (error == CLIENT_SAYS_NOT_LEADER) {
-        retry_start(c, a->text, now_ns);
-    } else {
-        ask_active(c, a, now_ns);
-    }
-}
-
-static void go_on_with_restart(struct commands *c, bool was_idle, uint64_t now_ns)
-{
-    bool has_stopped = c->has_stopped, bears_it = was_idle || has(c, HABIT_DROPS_REFUSED);
-    c->has_stopped = true;
-    if (bears_it || !has_stopped)
-        call_now(c, bears_it ? STAGE_READ : STAGE_STOP, now_ns);
-    else
-        command_finish(c, NODE_REFUSED, NODE_NO, "this client may not sequence on another head than consensus has",
-                       now_ns);
-}
-
-static void on_stop(struct commands *c, const struct rpc_answer *a, uint64_t now_ns)
-{
-    struct block_id stopped_at = {0};
-    bool was_idle = rpc_read_error(a) == CLIENT_SAYS_STOPPED;
-    if (a->rc == NODE_OK || was_idle)
-        c->stop_state = STOP_ANSWERED;
-    if (c->job.cmd.verb == NODE_CMD_RESTART && (a->rc == NODE_OK || was_idle)) {
-        go_on_with_restart(c, was_idle, now_ns);
-    } else if (a->rc == NODE_OK) {
-        if (rpc_get_hash(a->result, stopped_at.hash) == 0 &&
-            memcmp(stopped_at.hash, c->head.hash, sizeof stopped_at.hash) == 0)
-            stopped_at.number = c->head.number;
-        c->head = stopped_at;
-        command_finish(c, NODE_OK, NODE_NO, "", now_ns);
-    } else if (was_idle) {
-        command_finish(c, NODE_ALREADY, NODE_NO, a->text, now_ns);
-    } else if (a->rc == NODE_REFUSED && c->job.cmd.verb == NODE_CMD_STOP) {
-        ask_active(c, a, now_ns);
-    } else {
-        command_finish(c, a->rc, NODE_DONT_KNOW, a->text, now_ns);
-    }
-}
-
-static void on_active(struct commands *c, const struct rpc_answer *a, uint64_t now_ns)
-{
-    char text[TEXT_SIZE];
-    bool was_start = c->refused_stage == STAGE_START;
-    bool is_told = a->rc == NODE_OK && cJSON_IsBool(a->result), is_active = cJSON_IsTrue(a->result);
-    enum node_tristate active = !is_told ? NODE_DONT_KNOW : is_active ? NODE_YES : NODE_NO;
-    memcpy(text, c->text, sizeof text);
-    if (is_told && is_active == was_start)
-        command_finish(c, NODE_ALREADY, active, text, now_ns);
-    else if (was_start && c->refused_for == CLIENT_SAYS_NO_REASON) /* it may only have come a moment too early */
-        retry_start(c, text, now_ns);
-    else
-        command_finish(c, NODE_REFUSED, active, text, now_ns);
-}
-
 void command_on_answer(void *ctx, const struct rpc_answer *a)
 {
     static void (*const takers[STAGE_COUNT])(struct commands *, const struct rpc_answer *, uint64_t) = {
-        [STAGE_READ] = on_read,      [STAGE_LOOK] = on_look,     [STAGE_POST] = on_post,
-        [STAGE_EXECUTE] = on_engine, [STAGE_CHOOSE] = on_engine, [STAGE_RESET] = on_reset,
-        [STAGE_START] = on_start,    [STAGE_STOP] = on_stop,     [STAGE_ASK_ACTIVE] = on_active,
+        [STAGE_READ] = on_read,           [STAGE_LOOK] = on_look,         [STAGE_POST] = on_post,
+        [STAGE_EXECUTE] = on_engine,      [STAGE_CHOOSE] = on_engine,     [STAGE_RESET] = on_reset,
+        [STAGE_START] = command_on_start, [STAGE_STOP] = command_on_stop, [STAGE_ASK_ACTIVE] = command_on_active,
     };
     struct commands *c = ctx;
     c->call = NULL;
@@ -427,16 +317,17 @@ void command_begin(struct commands *c, const struct job *job, uint64_t now_ns)
     c->text[0] = '\0';
     c->has_read = c->has_stopped = c->has_moved = c->has_stood = false;
     c->start_failures = 0;
+    c->shown_head = c->reported_head;
     c->seen = (struct catch_up_case){
         .cmd = &c->job.cmd, .records = job->records, .own = c->head, .has_engine = c->config->engine_rpc[0] != '\0'};
     if (job->cmd.verb == NODE_CMD_STOP || job->cmd.verb == NODE_CMD_RESTART)
         c->stage = STAGE_STOP;
     else
-        c->stage = starts_blindly(c) ? STAGE_START : STAGE_READ;
+        c->stage = command_starts_blindly(c) ? STAGE_START : STAGE_READ;
     if (c->stage == STAGE_START)
         c->head = job->cmd.head;
     /* Such a gap closes only if it is filled before gossip brings the next block, and a status may take as long. */
-    c->skips_status = job->cmd.verb == NODE_CMD_FOLLOW && has(c, HABIT_TAKES_ANY);
+    c->skips_status = job->cmd.verb == NODE_CMD_FOLLOW && command_has(c, HABIT_TAKES_ANY);
     if (c->skips_status) {
         c->seen.own = c->reported_head;
         decide(c, now_ns);

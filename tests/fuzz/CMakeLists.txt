@@ -38,7 +38,7 @@ oc_add_fuzz_target(op_node_answers SOURCES op_node_http.c
                    LIBS oc_shared PkgConfig::CJSON)
 oc_add_fuzz_target(op_node_commands SOURCES op_node_http.c ../unit/healthd/fake_blocks.c
                    PRODUCT healthd/catch_up.c healthd/engine_api.c healthd/jsonrpc.c healthd/node_status.c
-                           healthd/op_node_calls.c
+                           healthd/op_node_calls.c healthd/op_node_starts.c
                            healthd/op_node_commands.c healthd/op_node_steps.c healthd/payloads.c
                    LIBS oc_shared PkgConfig::CJSON PkgConfig::CMOCKA)
 oc_add_fuzz_target(payload LIBS oc_consensus_core)

@@ -7,6 +7,7 @@ from beacon import in_background
 from network import SEQUENCERS, ask, block, sync_status
 
 PAUSE_S = 0.2
+HOLE_S = 10
 Block = collections.namedtuple("Block", "seen number hash parent origin")  # origin: (number, hash)
 
 
@@ -124,9 +125,15 @@ class Watch:
 
     def left_behind(self):
         """The blocks that are not on the branch of the newest one. Only meaningful while the nodes are in step."""
-        blocks = self.blocks()
-        left = {b.hash: b for b in blocks}
-        hash_ = blocks[-1].hash if blocks else None
-        while hash_ in left:
-            hash_ = left.pop(hash_).parent
-        return set(left.values())
+        deadline = time.time() + HOLE_S
+        while True:
+            blocks = self.blocks()
+            left = {b.hash: b for b in blocks}
+            lowest, hash_ = None, blocks[-1].hash if blocks else None
+            while hash_ in left:
+                lowest = left.pop(hash_)
+                hash_ = lowest.parent
+            # A branch is read from its top. All below the part that is read so far would count as replaced.
+            if not lowest or lowest.number <= 1 or time.time() > deadline:
+                return set(left.values())
+            time.sleep(PAUSE_S)

@@ -73,7 +73,8 @@ static void judge_trouble(struct doctor_report *r, const cJSON *status, const cJ
     if (strcmp(trouble, "too_large") == 0)
         judge_too_large(r, status, client);
     else if (strcmp(trouble, "wedged") == 0)
-        doctor_add(r, DOCTOR_ERROR, "client", restart, "op-node holds on to a refused block or one that fails, and builds no other");
+        doctor_add(r, DOCTOR_ERROR, "client", restart,
+                   "op-node holds on to a refused block or one that fails, and builds no other");
     else if (strcmp(trouble, "stuck") == 0)
         doctor_add(r, DOCTOR_ERROR, "client", restart, "op-node has got the next block, and does not take it");
     else if (strcmp(trouble, "gap") == 0)
@@ -107,8 +108,8 @@ static void judge_lost_origin(struct doctor_report *r, const cJSON *status, enum
     if (!cJSON_IsObject(good))
         return;
     snprintf(fix, sizeof fix,
-             "the leader leads its client back by itself. If this stays, stop the clients, put their execution clients "
-             "back to block %" PRIu64 " or lower, and start them again: see docs/clients.md",
+             "the leader leads its client back by itself. If this stays, stop the clients, copy the data of their "
+             "execution clients, and put that back to block %" PRIu64 ": see docs/clients.md",
              field_number(good, "number"));
     doctor_add(r, DOCTOR_ERROR, "client", fix,
                "L1 has reorganised, and has no place for the blocks above %" PRIu64

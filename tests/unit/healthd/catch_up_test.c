@@ -188,6 +188,7 @@ static void a_client_that_takes_any_block(void **state)
         {"posts fill it, not the Engine API", 100, 96, 0, 0, ENGINE, CATCH_UP_POST, 97},
         {"below gossip", 103, 97, 0, 0, NEEDS, CATCH_UP_POST, 98},
         {"only above the head", 103, 100, 0, 0, NEEDS, CATCH_UP_FAIL, NODE_AHEAD},
+        {"its execution client is on a branch", FORK + 98, FORK + 98, 0, 0, NEEDS, CATCH_UP_LOOK, 97},
         {"too many, but nobody has asked for them yet", 100, 90, 0, 0, 0, CATCH_UP_FAIL, NODE_GAP},
         {"too many: only a restart helps", 100, 90, 0, 0, NEEDS, CATCH_UP_FAIL, NODE_STUCK},
         {"on a fork", 100, FORK + 98, 0, 0, NEEDS, CATCH_UP_LOOK, 97},
