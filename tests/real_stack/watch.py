@@ -62,6 +62,8 @@ class Watch:
         while answer and answer["transactions"] and answer["hash"] not in self.by_hash:
             new = read_block(seen, answer)
             with self.lock:
+                if new.parent in self.by_hash:  # another thread may have seen the parent later, and noted it first
+                    new = new._replace(seen=max(seen, self.by_hash[new.parent].seen))
                 self.by_hash.setdefault(new.hash, new)
                 self.missing.pop(new.hash, None)
                 if new.number <= 1 or new.parent in self.by_hash:
