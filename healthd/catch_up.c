@@ -126,14 +126,13 @@ static void lead(const struct catch_up_case *c, const struct block_id *own, stru
     const struct block_id *head = &c->cmd->head;
     const struct block_id *at = hash_is_known(c->el.lower.hash) ? &c->el.lower : lacks_blocks(c) ? &c->el.latest : own;
     bool has_gap = lacks_blocks(c) || (c->cmd->needs_blocks != 0 && own->number < head->number);
+    /* Then the next command brings more. */
+    bool is_gossip_ahead = own->number > head->number && (at->number > head->number || block_id_equal(at, head));
     size_t index;
     if (c->cmd->verb == NODE_CMD_ADOPT && own->number <= head->number)
         fail(s, NODE_MISMATCH, "op-node sequences, but not on the consensus head %" PRIu64, head->number);
-    else if (c->cmd->verb == NODE_CMD_ADOPT || (c->cmd->may_go_back == 0 && !has_gap))
+    else if (c->cmd->verb == NODE_CMD_ADOPT || (c->cmd->may_go_back == 0 && (!has_gap || is_gossip_ahead)))
         go_forwards(c, CATCH_UP_POST, own, s);
-    else if (c->cmd->may_go_back == 0 && own->number > head->number &&
-             (at->number > head->number || block_id_equal(at, head)))
-        go_forwards(c, CATCH_UP_POST, own, s); /* gossip is ahead, and the next command brings more */
     else if (at->number > head->number)
         *s = (struct catch_up_step){.act = CATCH_UP_LOOK, .number = head->number};
     else if (block_id_equal(at, head))

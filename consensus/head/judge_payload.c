@@ -132,6 +132,19 @@ static void judge_first(const struct judge_input *in, struct judge_verdict *v)
     judge_extension(in, v);
 }
 
+/* OC_EGAP lets the block go out, so that consensus can adopt it. That would bring back a parent that was given up. */
+static void judge_gap(const struct judge_input *in, struct judge_verdict *v, const struct block_id *head)
+{
+    struct block_id parent = {.number = in->block.number - 1};
+    memcpy(parent.hash, in->parent_hash, HASH_SIZE);
+    enum rewind_reason gone = chain_record_gave_up(in->chain->record, &parent);
+    if (gone != REWIND_NONE && gone != REWIND_OPERATOR)
+        answer(v, JUDGE_GAP, OC_ECONFLICT, "payload %" PRIu64 " builds on a block that was given up", in->block.number);
+    else
+        answer(v, JUDGE_GAP, OC_EGAP, "payload %" PRIu64 " leaves a gap after the unsafe head %" PRIu64,
+               in->block.number, head->number);
+}
+
 void judge_payload(const struct judge_input *in, struct judge_verdict *v)
 {
     const struct block_id *head = chain_head(in->chain);
@@ -153,8 +166,7 @@ void judge_payload(const struct judge_input *in, struct judge_verdict *v)
     else if (in->block.number <= head->number)
         judge_conflicting(in, v, head);
     else if (in->block.number - 1 > head->number)
-        answer(v, JUDGE_GAP, OC_EGAP, "payload %" PRIu64 " leaves a gap after the unsafe head %" PRIu64,
-               in->block.number, head->number);
+        judge_gap(in, v, head);
     else if (memcmp(in->parent_hash, head->hash, HASH_SIZE) == 0)
         judge_extension(in, v);
     else

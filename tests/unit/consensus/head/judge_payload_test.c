@@ -193,6 +193,18 @@ static void gaps_and_other_branches(void **state)
     assert_int_equal(ask(&in).answer, JUDGE_CONFLICT);
 }
 
+/* A client that has fallen back on lost blocks must not gossip the next one: a majority would have it adopted. */
+static void a_block_on_lost_ones_is_no_mere_gap(void **state)
+{
+    (void)state;
+    struct judge_input in = question(105, 1, 1);
+    give_up_104(REWIND_L1_REORG);
+    assert_int_equal(ask(&in).rc, OC_ECONFLICT);
+    assert_non_null(strstr(ask(&in).text, "given up"));
+    in = question(105, 2, 2);
+    assert_int_equal(ask(&in).rc, OC_EGAP);
+}
+
 static void the_first_head(void **state)
 {
     (void)state;
@@ -363,6 +375,7 @@ int main(void)
         cmocka_unit_test_setup(given_up_ones_do_not_come_back, setup),
         cmocka_unit_test_setup(given_up_ones_may_be_built_again, setup),
         cmocka_unit_test_setup(gaps_and_other_branches, setup),
+        cmocka_unit_test_setup(a_block_on_lost_ones_is_no_mere_gap, setup),
         cmocka_unit_test_setup(the_first_head, setup),
         cmocka_unit_test_setup(a_new_cluster_takes_no_blocks_of_another_one, setup),
         cmocka_unit_test_setup(not_while_not_leading, setup),
