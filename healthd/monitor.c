@@ -279,7 +279,8 @@ static void on_round(void *ctx, enum round_kind kind, const struct round_facts *
     m->round = NULL;
     m->next_light_ns = now_ns + MONITOR_LIGHT_MS * MS_NS;
     m->next_probe_ns = now_ns + (fast ? MONITOR_PROBE_FAST_MS : MONITOR_PROBE_SLOW_MS) * MS_NS;
-    if (f->check.sync.ok || (client_has(h->client.kind, HABIT_SLOW_STATUS) && f->active != NODE_DONT_KNOW)) /* else it may as well hang */
+    if (f->check.sync.ok ||
+        (client_has(h->client.kind, HABIT_SLOW_STATUS) && f->active != NODE_DONT_KNOW)) /* else it may as well hang */
         m->client.status_ms = f->status_ms;
     h->client.status_ms = client_watch_is_slow(&m->client, &h->client) ? m->client.status_ms : 0;
     m->el_latest = f->el_head;

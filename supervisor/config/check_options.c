@@ -373,8 +373,10 @@ static int check_engine(const struct check *c)
     /* `error` repeats the value, which may be the secret itself. */
     int rc = jwt_secret_read(o->engine_secret_path, o->engine_secret, error, sizeof error);
     if (rc < 0)
-        return FAIL_CONFIG(c, "invalid engine config: --engine.jwt-secret: cannot read 64 hex digits from that file (%s). "
-                              "Name the file that the execution client has its secret in", err_text(rc));
+        return FAIL_CONFIG(c,
+                           "invalid engine config: --engine.jwt-secret: cannot read 64 hex digits from that file (%s). "
+                           "Name the file that the execution client has its secret in",
+                           err_text(rc));
     return check_url(c, "engine.rpc", "invalid engine config", o->engine_rpc, true);
 }
 

@@ -45,6 +45,14 @@ static int on_node(void *ctx)
     return 0;
 }
 
+static void on_kill(void *ctx, const char *why, bool finds_own_head)
+{
+    (void)ctx;
+    (void)finds_own_head;
+    if (why == NULL)
+        fail("op-node is killed without a reason", 0, 0);
+}
+
 static int on_worker_restart(void *ctx, enum proc_role role)
 {
     (void)ctx;
@@ -143,9 +151,9 @@ static void step(struct input *in)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    static const struct conductor_io IO = {NULL,       on_send,           on_node,    on_node,
-                                           on_node,    on_worker_restart, on_publish, on_stop_finished,
-                                           on_wall_ms, on_record};
+    static const struct conductor_io IO = {NULL,     on_send,           on_node,    on_node,          on_node,
+                                           on_kill,  on_worker_restart, on_publish, on_stop_finished, on_wall_ms,
+                                           on_record};
     static char *argv[] = {(char *)"op-node", NULL};
     struct options options = {.server_id = "a",
                               .election_timeout_ms = 300,

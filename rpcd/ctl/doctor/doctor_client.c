@@ -44,10 +44,9 @@ static void judge_size(struct doctor_report *r, const cJSON *client, enum client
              "op-node's RPC cannot take a block of more than %.1f MB. If the leader fails before it has gossiped one, "
              "the chain waits for you",
              (double)max_bytes / 1e6);
-    if (gas_limit != 0)
-        doctor_add(r, DOCTOR_WARNING, "large_blocks", SET_ENGINE, "%s", text);
-    else
-        doctor_advise(r, "large_blocks", "if the gas limit allows such blocks, " SET_ENGINE, text);
+    /* Advice, because scripts count on the exit code 0 from a sound cluster, and most chains have such a gas limit. */
+    doctor_advise(r, "large_blocks", gas_limit != 0 ? SET_ENGINE : "if the gas limit allows such blocks, " SET_ENGINE,
+                  text);
 }
 
 static void judge_too_large(struct doctor_report *r, const cJSON *status, const cJSON *client)

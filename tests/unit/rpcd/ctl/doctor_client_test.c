@@ -100,7 +100,7 @@ static void test_large_blocks_are_mentioned_where_gas_allows_them(void **state)
              true, 0);
         assert_int_equal(report.count, 1 + (rows[i].text != NULL));
         if (rows[i].text != NULL)
-            expect_last(2, rows[i].gas_limit != 0 ? DOCTOR_WARNING : DOCTOR_OK, rows[i].text, "--engine.rpc");
+            expect_last(2, DOCTOR_OK, rows[i].text, "--engine.rpc");
     }
 }
 
