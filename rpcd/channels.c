@@ -216,6 +216,7 @@ static int on_supervisor_message(void *ctx, struct chan_msg *msg)
     case MSG_LISTENER:
         return http_servers_take(app, msg);
     case MSG_ADMIN_RESULT:
+    case MSG_ASK_SETTINGS_RESULT:
     case MSG_NODE_LOG_RESULT:
         take_answer(l, ROLE_SUPERVISOR, msg);
         return 0;

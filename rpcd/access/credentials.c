@@ -10,10 +10,10 @@
 void credentials_init(struct credentials *c, const struct config_rpcd *config)
 {
     memset(c, 0, sizeof *c);
-    c->is_needed = config->has_jwt_secret != 0;
+    c->is_needed = config->jwt_secret_count != 0;
     if (!c->is_needed)
         return;
-    memcpy(c->secret, config->jwt_secret, sizeof c->secret);
+    memcpy(c->secret, config->jwt_secrets[0], sizeof c->secret);
     for (size_t i = 0; i < TOKEN_KIND_COUNT; i++) {
         token_make(c->secret, &token_kinds[i], c->tokens[i].text);
         c->tokens[i].access = token_kinds[i].access;

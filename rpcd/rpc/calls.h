@@ -7,6 +7,7 @@
 #include "rpcd/rpc/client_queue.h"
 #include "rpcd/rpc/jsonrpc.h"
 #include "rpcd/status/text_buffer.h"
+#include "shared/proto/message_bodies.h"
 
 struct metrics;
 struct rpcd;
@@ -17,7 +18,8 @@ struct rpc_call {
     struct rpcd *app;
     struct jsonrpc_message msg;
     struct jsonrpc_args args;
-    uint64_t start_ns; /* CLOCK_MONOTONIC */
+    uint64_t start_ns;  /* CLOCK_MONOTONIC */
+    char who[WHO_SIZE]; /* the caller of a method that operates, for the event record */
 };
 typedef void (*rpc_handler_fn)(struct rpc_call *call);
 

@@ -29,6 +29,9 @@ enum method_kind {
     X(NODE_LOGS, "conductor_nodeLogs", "?uu", KIND_OWN, READ, answer_node_logs)                                        \
     X(HEALTH_STATUS, "health_status", "", KIND_OWN, READ, answer_version)                                              \
     X(RPC_MODULES, "rpc_modules", "", KIND_OWN, READ, answer_modules)                                                  \
+    X(DISCOVER, "rpc.discover", "", KIND_OWN, READ, answer_discover)                                                   \
+    X(SETTINGS, "conductor_settings", "", KIND_OWN, READ, ask_settings)                                                \
+    X(RELOAD, "conductor_reload", "", KIND_OWN, OPERATE, ask_settings)                                                 \
     X(OVERRIDE_LEADER, "conductor_overrideLeader", "?b", KIND_OWN, OPERATE, ask_supervisor)                            \
     X(PAUSE, "conductor_pause", "", KIND_OWN, OPERATE, ask_supervisor)                                                 \
     X(RESUME, "conductor_resume", "", KIND_OWN, OPERATE, ask_supervisor)                                               \

@@ -12,16 +12,10 @@
 #include <unistd.h>
 
 /* Leaves room for white space. */
-#define FILE_MAX_BYTES 256
+#define FILE_MAX_BYTES 512
 
-static int parse(const char *text, size_t len, uint8_t ret[JWT_SECRET_BYTES])
+static int parse_word(const char *text, size_t len, uint8_t ret[JWT_SECRET_BYTES])
 {
-    while (len > 0 && isspace((unsigned char)text[len - 1]))
-        len--;
-    while (len > 0 && isspace((unsigned char)*text)) {
-        text++;
-        len--;
-    }
     if (len > 2 && text[0] == '0' && (text[1] | 0x20) == 'x') {
         text += 2;
         len -= 2;
@@ -29,18 +23,42 @@ static int parse(const char *text, size_t len, uint8_t ret[JWT_SECRET_BYTES])
     return len == (size_t)2 * JWT_SECRET_BYTES ? hex_decode(text, len, ret) : OC_ESYNTAX;
 }
 
-int jwt_secret_read(const char *path, uint8_t ret[JWT_SECRET_BYTES], char *error, size_t error_size)
+static int parse(const char *text, size_t len, uint8_t (*ret)[JWT_SECRET_BYTES], int max)
+{
+    int count = 0;
+    for (size_t at = 0, end = 0; at < len; at = ++end) {
+        while (end < len && !isspace((unsigned char)text[end]))
+            end++;
+        if (end > at && (count == max || parse_word(text + at, end - at, ret[count++]) < 0))
+            return OC_ESYNTAX;
+    }
+    return count > 0 ? count : OC_ESYNTAX;
+}
+
+static int read_secrets(const char *path, uint8_t (*ret)[JWT_SECRET_BYTES], int max, char *error, size_t error_size)
 {
     char text[FILE_MAX_BYTES];
     int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC); /* do not wait for the writer of a pipe */
     ssize_t len = fd < 0 ? -1 : read(fd, text, sizeof text);
-    int rc = len < 0 ? -errno : parse(text, (size_t)len, ret);
+    int rc = len < 0 ? -errno : parse(text, (size_t)len, ret, max);
     fd_close(&fd);
     explicit_bzero(text, sizeof text);
     if (rc == OC_ESYNTAX)
-        snprintf(error, error_size, "%.300s must contain 64 hex digits; make it with: openssl rand -hex 32", path);
+        snprintf(error, error_size, "%.300s must contain 64 hex digits%s; make it with: openssl rand -hex 32", path,
+                 max > 1 ? ", or two such lines" : "");
     else if (rc < 0)
         snprintf(error, error_size, "cannot read %.300s: %s%s", path, err_text(rc),
                  rc == -EACCES ? "; it must belong to the user of op-conductor" : "");
     return rc;
+}
+
+int jwt_secret_read(const char *path, uint8_t ret[JWT_SECRET_BYTES], char *error, size_t error_size)
+{
+    int rc = read_secrets(path, (uint8_t(*)[JWT_SECRET_BYTES])ret, 1, error, error_size);
+    return rc < 0 ? rc : 0;
+}
+
+int jwt_secrets_read(const char *path, uint8_t ret[JWT_SECRETS_MAX][JWT_SECRET_BYTES], char *error, size_t error_size)
+{
+    return read_secrets(path, ret, JWT_SECRETS_MAX, error, error_size);
 }

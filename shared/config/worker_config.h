@@ -110,10 +110,11 @@ struct config_rpcd {
     uint64_t commit_hold_ms;    /* how long a commit may wait for a leader */
     uint32_t enable_proxy;
     uint32_t status_page;
-    uint32_t has_jwt_secret;
-    uint8_t jwt_secret[JWT_SECRET_BYTES];
+    uint32_t jwt_secret_count; /* 0: no tokens. The first one makes tokens, and all are accepted */
+    uint8_t jwt_secrets[JWT_SECRETS_MAX][JWT_SECRET_BYTES];
     char node_token[RPC_TOKEN_SIZE]; /* of the managed op-node */
     struct origin_list allowed_origins;
+    struct config_tls tls; /* of the RPC port; has no authority */
 };
 
 struct config_relay {

@@ -78,6 +78,8 @@ bool http_request_client_closed(const struct http_request *req);
 bool http_request_is_guarded(const struct http_request *req);
 /* The client's address, without its port; "" if it has none. */
 void http_request_peer(const struct http_request *req, char *ret, size_t size);
+/* The user at the other end of a Unix socket. Returns false for other connections. */
+bool http_request_peer_uid(const struct http_request *req, uint32_t *ret_uid);
 /* Whether the connection is closed, so that no answer can be sent. */
 bool http_request_is_orphaned(const struct http_request *req);
 /* A pointer for the handler's own use. */

@@ -129,6 +129,19 @@ void http_request_peer(const struct http_request *req, char *ret, size_t size)
         (void)uv_ip_name((const struct sockaddr *)&addr, ret, size);
 }
 
+bool http_request_peer_uid(const struct http_request *req, uint32_t *ret_uid)
+{
+    struct ucred peer;
+    socklen_t len = sizeof peer;
+    uv_os_fd_t fd;
+    const struct http_conn *c = req->conn;
+    if (c == NULL || c->uv.handle.type != UV_NAMED_PIPE || uv_fileno(&c->uv.handle, &fd) != 0 ||
+        getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &len) < 0)
+        return false;
+    *ret_uid = peer.uid;
+    return true;
+}
+
 bool http_request_is_orphaned(const struct http_request *req)
 {
     return req->conn == NULL;

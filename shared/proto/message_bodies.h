@@ -16,6 +16,7 @@
 #define SERVER_ADDR_SIZE 264 /* host:port */
 #define BUILD_ID_SIZE 64
 #define TEXT_SIZE 256 /* an error message */
+#define WHO_SIZE 128  /* who has asked for something, for people */
 
 struct msg_empty {
     uint64_t reserved; /* a body cannot be empty */
@@ -455,6 +456,11 @@ struct msg_admin_result {
     int32_t rc;
     uint32_t reserved;
     char text[TEXT_SIZE];
+};
+
+struct msg_ask_settings {
+    uint64_t is_reload; /* 0: only show them */
+    char who[WHO_SIZE];
 };
 
 /* An operator's request to consensus and its result, for the event record. */

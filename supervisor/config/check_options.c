@@ -352,8 +352,10 @@ static int check_secret(const struct check *c)
                      o->rpc_port);
     if (o->jwt_secret_path[0] == '\0')
         return 0;
-    if (jwt_secret_read(o->jwt_secret_path, o->jwt_secret, error, sizeof error) < 0)
+    int count = jwt_secrets_read(o->jwt_secret_path, o->jwt_secrets, error, sizeof error);
+    if (count < 0)
         return FAIL_CONFIG(c, "invalid rpc config: --rpc.jwt-secret: %s", error);
+    o->jwt_secret_count = (uint32_t)count;
     if (stat(o->jwt_secret_path, &st) == 0 && (st.st_mode & S_IROTH) != 0)
         options_warn(o, "", "Every user of this machine can read the RPC secret %.300s: run chmod o-r on it",
                      o->jwt_secret_path);

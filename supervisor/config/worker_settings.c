@@ -104,8 +104,8 @@ void worker_settings_for_rpcd(const struct options *opts, uint32_t incarnation, 
     ret->enable_proxy = opts->rpc_enable_proxy;
     ret->status_page = opts->rpc_status_page;
     ret->allowed_origins = opts->allowed_origins;
-    ret->has_jwt_secret = opts->jwt_secret_path[0] != '\0';
-    memcpy(ret->jwt_secret, opts->jwt_secret, sizeof ret->jwt_secret);
+    ret->jwt_secret_count = opts->jwt_secret_count;
+    memcpy(ret->jwt_secrets, opts->jwt_secrets, sizeof ret->jwt_secrets);
 }
 
 void worker_settings_for_relay(const struct options *opts, uint32_t incarnation, struct config_relay *ret)

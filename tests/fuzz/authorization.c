@@ -25,7 +25,7 @@ static void sign(const struct credentials *c, char *text, size_t len)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    static const struct config_rpcd config = {.has_jwt_secret = 1, .jwt_secret = {1, 2, 3}, .node_token = "x"};
+    static const struct config_rpcd config = {.jwt_secret_count = 1, .jwt_secrets = {{1, 2, 3}}, .node_token = "x"};
     struct credentials c;
     const char *problem;
     char signed_text[sizeof HEADER + TEXT_MAX_BYTES + 64];

@@ -59,11 +59,13 @@ MAY_KNOW = {
     "rpcd/access": set(),
     "rpcd/rpc": {"rpcd/access", "rpcd/status"},
     "rpcd/metrics": {"rpcd/access", "rpcd/status", "rpcd/rpc"},
-    "rpcd/status_page": {"rpcd/status"},
+    "rpcd/findings": set(),
+    "rpcd/status_page": {"rpcd/status", "rpcd/findings"},
     "rpcd/methods": {"rpcd/status", "rpcd/rpc", "rpcd/metrics"},
     "rpcd/relay": {"rpcd/status"},
     "rpcd/ctl": {"rpcd/access", "rpcd/rpc"},
-    "rpcd/ctl/doctor": {"rpcd/ctl"},
+    "rpcd/ctl/cluster": {"rpcd/ctl", "rpcd/ctl/doctor", "rpcd/findings", "rpcd/rpc"},
+    "rpcd/ctl/doctor": {"rpcd/ctl", "rpcd/findings"},
     "rpcd/ctl/pki": {"rpcd/ctl"},
     "rpcd/ctl/show": {"rpcd/ctl"},
 }
@@ -72,6 +74,7 @@ UPWARDS = {
     "consensus/requests": {"consensus/node.h", "consensus/dispatch_messages.h"},
     "consensus/formation": {"consensus/node.h", "consensus/dispatch_messages.h"},
     "consensus/kept": {"consensus/node.h"},
+    "rpcd/findings": {"rpcd/ctl/json_field.h", "rpcd/ctl/member.h"},
     "rpcd/methods": {"rpcd/rpcd.h", "rpcd/channels.h"},
 }
 # These only look and judge: they send nothing, log nothing and read no clock.

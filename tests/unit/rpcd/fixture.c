@@ -319,8 +319,8 @@ static int make_config(const struct fixture *f)
     c.enable_proxy = 1;
     c.status_page = 1;
     if (f->jwt_secret != NULL) {
-        c.has_jwt_secret = 1;
-        memcpy(c.jwt_secret, f->jwt_secret, sizeof c.jwt_secret);
+        c.jwt_secret_count = 1;
+        memcpy(c.jwt_secrets[0], f->jwt_secret, JWT_SECRET_BYTES);
     }
     int fd = fd_make_memfd("config", 0);
     CHECK(fd >= 0 && fd_write_all(fd, &c, sizeof c) == 0 && fd_seal(fd, FD_SEALS_FINAL) == 0);

@@ -14,9 +14,9 @@ static struct credentials keys;
 
 static int make_keys(void **state)
 {
-    struct config_rpcd config = {.has_jwt_secret = 1};
+    struct config_rpcd config = {.jwt_secret_count = 1};
     (void)state;
-    memcpy(config.jwt_secret, secret, sizeof secret);
+    memcpy(config.jwt_secrets[0], secret, sizeof secret);
     memset(config.node_token, 'e', RPC_TOKEN_SIZE - 1);
     credentials_init(&keys, &config);
     return 0;
