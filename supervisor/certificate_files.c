@@ -57,6 +57,17 @@ static int read_files(const struct options *o, struct config_tls *ret, char *err
     return rc;
 }
 
+int certificate_files_read_rpc(const struct options *o, struct config_tls *ret, char *error, size_t error_size)
+{
+    size_t at = 0;
+    memset(ret, 0, sizeof *ret);
+    if (o->rpc_tls_cert[0] == '\0')
+        return 0;
+    ret->allow_plain = o->rpc_tls_allow_plain;
+    int rc = append(ret, &at, "rpc.tls.cert", o->rpc_tls_cert, &ret->cert_bytes, error, error_size);
+    return rc < 0 ? rc : append(ret, &at, "rpc.tls.key", o->rpc_tls_key, &ret->key_bytes, error, error_size);
+}
+
 /* A number that changes with the files. It does not read them, so it does not wait for a disk. */
 static uint64_t stamp(const struct options *o)
 {

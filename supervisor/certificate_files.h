@@ -38,4 +38,7 @@ void certificate_files_on_result(struct certificate_files *f, const void *result
 /* Consensus has ended, and may not have answered. */
 void certificate_files_on_restart(struct certificate_files *f);
 
+/* Reads the certificate and the key of the RPC port; all zero without them. Returns like certificate_files_init. */
+int certificate_files_read_rpc(const struct options *opts, struct config_tls *ret, char *error, size_t error_size);
+
 #endif

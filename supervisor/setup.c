@@ -100,6 +100,8 @@ int setup_make(struct runtime *rt, char *const envp[], char *error, size_t error
     int rc = workers_init(&rt->workers, rt->opts, &rt->users, envp, error, error_size);
     if (rc == 0)
         rc = certificate_files_init(&rt->certificates, rt->opts, error, error_size);
+    if (rc == 0)
+        rc = certificate_files_read_rpc(rt->opts, &rt->workers.rpc_tls, error, error_size);
     rt->workers.tls = &rt->certificates.in_use;
     if (rc == 0)
         rc = open_listeners(rt, error, error_size);

@@ -13,6 +13,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
@@ -108,7 +109,7 @@ int worker_open(struct worker *w, enum proc_role role, void *ret_config, size_t 
     struct config_common common;
     char thread_name[16];
     int rc, config_fd = WORKER_FD_CONFIG;
-    *w = (struct worker){.role = role};
+    *w = (struct worker){.role = role, .config_bytes = config_bytes};
     if (!is_seqpacket_socket(WORKER_FD_CONTROL) || fcntl(WORKER_FD_CONFIG, F_GETFD) < 0)
         return fail(role, WORKER_EXIT_CONFIG,
                     "this is a worker of op-conductor, which starts it with a control socket as fd %d and its "
@@ -156,6 +157,36 @@ void worker_close(struct worker *w)
     w->page = NULL;
 }
 
+static int use_settings(struct worker *w, int fd, char ret_error[TEXT_SIZE])
+{
+    uint64_t bytes;
+    int rc = fd_check_sealed(fd, F_SEAL_SHRINK | F_SEAL_GROW | F_SEAL_WRITE, &bytes);
+    if (rc < 0 || bytes != w->config_bytes)
+        return OC_EPROTO;
+    struct config_common *config = mmap(NULL, bytes, PROT_READ, MAP_PRIVATE, fd, 0);
+    if (config == MAP_FAILED)
+        return -errno;
+    if (config->magic != WORKER_CONFIG_MAGIC || config->bytes != bytes || config->role != (uint32_t)w->role ||
+        config->log_level >= LOG_LEVEL_COUNT)
+        rc = OC_EPROTO;
+    else if (w->take_settings != NULL)
+        rc = w->take_settings(w->ctx, config, ret_error);
+    if (rc == 0)
+        log_set_level((enum log_level)config->log_level);
+    (void)munmap(config, bytes);
+    return rc;
+}
+
+static int answer_settings(struct worker *w, const struct chan_msg *msg)
+{
+    struct msg_admin_result result = {.rc = 0};
+    result.rc = use_settings(w, msg->fd, result.text);
+    if (result.rc < 0 && result.text[0] == '\0')
+        snprintf(result.text, sizeof result.text, "%s cannot take the settings: %s", proc_role_name(w->role),
+                 err_text(result.rc));
+    return chan_send(w->sup, MSG_SETTINGS_RESULT, msg->request_id, &result, -1);
+}
+
 int worker_handle(struct worker *w, const struct chan_msg *msg)
 {
     struct msg_start start;
@@ -164,6 +195,9 @@ int worker_handle(struct worker *w, const struct chan_msg *msg)
     switch (msg->type) {
     case MSG_PING:
         rc = chan_send(w->sup, MSG_PONG, msg->request_id, msg->body, -1);
+        return rc < 0 ? rc : 1;
+    case MSG_SETTINGS:
+        rc = answer_settings(w, msg);
         return rc < 0 ? rc : 1;
     case MSG_DRAIN:
         memcpy(&drain, msg->body, sizeof drain);

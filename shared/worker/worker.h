@@ -31,6 +31,11 @@ struct worker {
     struct page_writer *page;
     bool draining;
     uint64_t drain_deadline_ns;
+    size_t config_bytes;
+    /* Optional; set both after worker_open. Gets new settings: the struct of this role, valid only during the call.
+     * Returns 0, or a negative code with a message of at most TEXT_SIZE bytes, and has then changed nothing. */
+    int (*take_settings)(void *ctx, const void *config, char *ret_error);
+    void *ctx;
 };
 
 /* All executables of a build have the same id. */
@@ -41,8 +46,8 @@ const char *build_id(void);
 int worker_open(struct worker *w, enum proc_role role, void *ret_config, size_t config_bytes, size_t page_body_bytes);
 void worker_close(struct worker *w);
 
-/* Must be called first for each message from the supervisor. Returns 1 if it has handled the message (PING, DRAIN), 0
- * if the worker must handle it (START, among others), or a negative code to end the channel. */
+/* Must be called first for each message from the supervisor. Returns 1 if it has handled the message (PING, DRAIN,
+ * SETTINGS), 0 if the worker must handle it (START, among others), or a negative code to end the channel. */
 int worker_handle(struct worker *w, const struct chan_msg *msg);
 
 /* Tells the supervisor that the worker is ready. Returns 0 or a negative code. */

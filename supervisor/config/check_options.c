@@ -404,6 +404,10 @@ static int check_rpc(const struct check *c)
         return OC_ESYNTAX;
     if (check_host(c, "rpc.addr", "invalid rpc config", o->rpc_host) != 0)
         return OC_ESYNTAX;
+    if ((*o->rpc_tls_cert == '\0') != (*o->rpc_tls_key == '\0'))
+        return FAIL_CONFIG(c, "TLS on the RPC port needs --rpc.tls.cert and --rpc.tls.key: set both, or neither");
+    if (*o->rpc_tls_cert == '\0' && o->rpc_tls_allow_plain)
+        options_warn(o, "", "Flag rpc.tls.allow-plain has no effect without --rpc.tls.cert and --rpc.tls.key");
     o->admin_socket_given = given_text(c->given, "rpc.admin-socket") != NULL;
     if (check_secret(c) != 0 || check_body_limit_mb(c) != 0 ||
         options_read_origins(o, c->given, c->err, c->err_size) != 0)

@@ -152,6 +152,12 @@ const struct flag flag_table[] = {
      "Unix socket for local operators; by default in /run/op-conductor, none if empty.", FIELD(admin_socket)},
     {"rpc.jwt-secret", FLAG_STRING, GROUP_RPC, NEED_NO, "FILE", "",
      "Serve only callers with a token made from the secret in this file; see conductorctl token.", FIELD(jwt_secret_path)},
+    {"rpc.tls.cert", FLAG_STRING, GROUP_RPC, NEED_NO, "FILE", "",
+     "Use TLS on the RPC port, with this certificate; clients on this machine may stay plain.", FIELD(rpc_tls_cert)},
+    {"rpc.tls.key", FLAG_STRING, GROUP_RPC, NEED_NO, "FILE", "",
+     "Private key of this certificate.", FIELD(rpc_tls_key)},
+    {"rpc.tls.allow-plain", FLAG_BOOL, GROUP_RPC, NEED_NO, NULL, "false",
+     "Also serve other machines without TLS, while their clients change over to it.", FIELD(rpc_tls_allow_plain)},
     /* ---- flashblocks ---- */
     {"rollupboost.ws-url", FLAG_STRING, GROUP_FLASHBLOCKS, NEED_NO, "URL", "",
      "Relay the flashblocks from this ws:// or wss:// URL while this node is the leader.", FIELD(relay_source)},

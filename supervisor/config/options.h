@@ -90,9 +90,11 @@ struct options {
     uint64_t commit_timeout_ms;
     char jwt_secret_path[CONFIG_PATH_SIZE]; /* "": none */
     uint32_t jwt_secret_count;
-    uint8_t jwt_secrets[JWT_SECRETS_MAX][JWT_SECRET_BYTES]; /* read from that file */
-    bool admin_socket_given;                                /* false: use the default path */
-    char admin_socket[OPTIONS_SOCKET_SIZE];                 /* "": none */
+    uint8_t jwt_secrets[JWT_SECRETS_MAX][JWT_SECRET_BYTES];             /* read from that file */
+    bool admin_socket_given;                                            /* false: use the default path */
+    char admin_socket[OPTIONS_SOCKET_SIZE];                             /* "": none */
+    char rpc_tls_cert[CONFIG_PATH_SIZE], rpc_tls_key[CONFIG_PATH_SIZE]; /* "": no TLS */
+    bool rpc_tls_allow_plain;
     bool metrics_enabled;
     char metrics_host[OPTIONS_HOST_SIZE];
     uint32_t metrics_port;

@@ -150,6 +150,7 @@ static int make_config(const struct workers *w, enum proc_role role, uint32_t in
     default:
         worker_settings_for_rpcd(w->opts, incarnation, &config.rpcd);
         memcpy(config.rpcd.node_token, w->node_token, sizeof w->node_token);
+        config.rpcd.tls = w->rpc_tls;
         bytes = sizeof config.rpcd;
         break;
     }

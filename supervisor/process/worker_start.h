@@ -14,6 +14,7 @@ struct workers {
     const struct options *opts;     /* borrowed */
     const struct config_tls *tls;   /* borrowed; the certificates to start consensus with */
     const struct role_users *users; /* borrowed */
+    struct config_tls rpc_tls;      /* the certificate of the RPC port */
     char **envp;
     char dir[PATH_MAX]; /* where the executables are */
     int empty_dir_fd;   /* the working directory of workers that keep no files; 0: none */
