@@ -4,7 +4,7 @@ file(GLOB OC_CONSENSUS_CORE_SOURCES CONFIGURE_DEPENDS entries/*.c raft/*.c head/
 add_library(oc_consensus_core STATIC ${OC_CONSENSUS_CORE_SOURCES})
 target_link_libraries(oc_consensus_core PUBLIC oc_shared PRIVATE PkgConfig::RAFT Threads::Threads)
 
-file(GLOB OC_CONSENSUS_PEERS_SOURCES CONFIGURE_DEPENDS peers/*.c tls/*.c)
+file(GLOB OC_CONSENSUS_PEERS_SOURCES CONFIGURE_DEPENDS peers/*.c tls/*.c calls/*.c)
 add_library(oc_consensus_peers STATIC ${OC_CONSENSUS_PEERS_SOURCES})
 target_link_libraries(oc_consensus_peers PUBLIC oc_consensus_core PkgConfig::UV PkgConfig::OPENSSL)
 
@@ -17,6 +17,6 @@ target_link_libraries(oc_consensus_node PUBLIC oc_consensus_core PkgConfig::UV)
 file(GLOB OC_CONSENSUS_OFFLINE_SOURCES CONFIGURE_DEPENDS offline/*.c)
 file(GLOB OC_CONSENSUS_FORMATION_SOURCES CONFIGURE_DEPENDS formation/*.c)
 add_executable(op-conductor-consensus ${OC_CONSENSUS_OFFLINE_SOURCES} ${OC_CONSENSUS_FORMATION_SOURCES}
-               dispatch_messages.c load_certificates.c main.c node.c)
+               dispatch_messages.c load_certificates.c main.c node.c pass_calls.c)
 target_link_libraries(op-conductor-consensus PRIVATE oc_consensus_node oc_consensus_peers oc_loop oc_sandbox)
 install(TARGETS op-conductor-consensus DESTINATION ${CMAKE_INSTALL_LIBEXECDIR}/op-conductor)

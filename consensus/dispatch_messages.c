@@ -3,6 +3,7 @@
 #include "consensus/disk/event_file.h"
 #include "consensus/load_certificates.h"
 #include "consensus/node.h"
+#include "consensus/pass_calls.h"
 #include "consensus/requests/adopt_head.h"
 #include "shared/base/clock.h"
 #include "shared/base/err.h"
@@ -44,6 +45,7 @@ static void close_rpcd(struct channels *l)
     log_wait_cancel(&l->node->waits, &l->node->adoption);
     members_drop_callers(l->node);
     export_drop_callers(l->node);
+    calls_drop_all(&l->node->calls);
 }
 
 static int open_ring(struct channels *l, struct chan_msg *msg)
@@ -93,6 +95,12 @@ static int on_rpcd_message(void *ctx, struct chan_msg *msg)
         return 0;
     case MSG_PAYLOAD_GET:
         export_get_payload(n, msg);
+        return 0;
+    case MSG_CALL:
+        return pass_calls_request(n, msg);
+    case MSG_SERVE_RESULT:
+        calls_answer(&n->calls, msg->request_id, msg->fd);
+        msg->fd = -1;
         return 0;
     default:
         return OC_EPROTO;
@@ -235,6 +243,11 @@ void channels_send_supervisor(struct channels *l, enum msg_type type, uint64_t r
         LOG_CRIT("The supervisor does not read its channel", LOG_E(rc));
         node_exit(l->node, WORKER_EXIT_INTERNAL);
     }
+}
+
+bool channels_have_rpcd(const struct channels *l)
+{
+    return l->rpcd.chan != NULL;
 }
 
 void channels_send_rpcd(struct channels *l, enum msg_type type, uint64_t request_id, const void *body, int fd)

@@ -13,6 +13,7 @@ void channels_free(struct channels *l); /* accepts NULL; worker_close closes the
 /* These send or queue a message. If the other side does not read for long, the channel ends: the supervisor restarts
  * this worker, and rpcd gets a new channel. */
 void channels_send_supervisor(struct channels *l, enum msg_type type, uint64_t request_id, const void *body, int fd);
+bool channels_have_rpcd(const struct channels *l);
 /* Without an rpcd the message is dropped. */
 void channels_send_rpcd(struct channels *l, enum msg_type type, uint64_t request_id, const void *body, int fd);
 

@@ -6,6 +6,7 @@
 #include "consensus/entries/identity.h"
 #include "consensus/entries/level.h"
 #include "consensus/load_certificates.h"
+#include "consensus/pass_calls.h"
 #include "shared/base/clock.h"
 #include "shared/base/err.h"
 #include "shared/base/log.h"
@@ -117,6 +118,7 @@ static void on_prepare(uv_prepare_t *prepare)
     uint64_t deadline = node_deadline_ms(n), peers_deadline = peers_deadline_ms(n->peers);
     if (peers_deadline < deadline)
         deadline = peers_deadline;
+    deadline = limit_shorter(deadline, calls_tick(&n->calls, now));
     if (n->bootstrap_again_ms && n->bootstrap_again_ms < deadline)
         deadline = n->bootstrap_again_ms;
     if (n->spare_ms != 0 && n->spare_ms < deadline)
@@ -190,9 +192,11 @@ static int listen_for_peers(struct node *n)
     struct frame_hello self = {.raft_id = n->raft_id,
                                .election_timeout_ms = n->config.election_timeout_ms,
                                .process_nonce = make_random(),
+                               .features = FEATURE_CALLS,
                                .proposal_level = level_announce(n->config.max_level)};
     struct peers_events events = node_peers_events(n);
     events.probed = formation_on_probed;
+    events.call = pass_calls_on_frame;
     const char *host = n->config.bind_host;
     char text[SERVER_ADDR_SIZE + 16], unused[SERVER_ADDR_SIZE];
     uint16_t port;
@@ -457,6 +461,7 @@ int node_run(void)
     uv_prepare_init(&n->loop, &n->prepare);
     n->timer.data = n->prepare.data = n;
     uv_prepare_start(&n->prepare, on_prepare);
+    pass_calls_init(n);
     n->channels = channels_new(n);
     if (n->channels != NULL)
         uv_run(&n->loop, UV_RUN_DEFAULT);

@@ -2,6 +2,7 @@
 #ifndef OC_CONSENSUS_NODE_H
 #define OC_CONSENSUS_NODE_H
 
+#include "consensus/calls/calls.h"
 #include "consensus/disk/storage.h"
 #include "consensus/formation/formation.h"
 #include "consensus/head/payload_window.h"
@@ -47,6 +48,7 @@ struct node {
     struct block_wishes wishes;
     struct log_wait adoption; /* of a head, requested by an operator */
     struct members members;
+    struct calls calls;
     struct formation formation;
     struct last_block last_block;
     struct transfer transfer;

@@ -9,7 +9,9 @@
 #include <string.h>
 #include <unistd.h>
 
-static unsigned refuse(struct rpcd *app, struct http_request *req, enum refusal refusal, const char *problem)
+static const struct caller NOBODY = {.access = 0};
+
+static struct caller refuse(struct rpcd *app, struct http_request *req, enum refusal refusal, const char *problem)
 {
     char from[64], text[512];
     http_request_peer(req, from, sizeof from);
@@ -18,7 +20,7 @@ static unsigned refuse(struct rpcd *app, struct http_request *req, enum refusal 
         http_request_add_header(req, "WWW-Authenticate: Basic realm=\"op-conductor\"\r\n");
     snprintf(text, sizeof text, "%s\n", problem);
     http_respond_text(req, refusal == REFUSED_TOKEN ? 401 : 403, text);
-    return 0;
+    return NOBODY;
 }
 
 static bool is_own_host(const struct rpcd *app, const struct http_request *req)
@@ -45,11 +47,11 @@ static bool answer_preflight(struct http_request *req)
     return true;
 }
 
-unsigned admit_request(struct rpcd *app, struct http_request *req)
+struct caller admit_request(struct rpcd *app, struct http_request *req)
 {
     const char *problem;
     if (http_request_is_guarded(req))
-        return ACCESS_ALL;
+        return (struct caller){.access = ACCESS_ALL, .keys = app->credentials.keys};
     /* Browsers add this header to what the scripts of a page send, except when a page loads from its own site. Our
      * status page does only that, and other clients do not send the header. */
     const char *origin = http_request_header(req, "origin");
@@ -60,7 +62,7 @@ unsigned admit_request(struct rpcd *app, struct http_request *req)
                           "web pages cannot use this: use conductorctl, or add the page to --rpc.allowed-origins");
         http_request_add_header(req, allowance);
         if (answer_preflight(req))
-            return 0;
+            return NOBODY;
     }
     /* With tokens, a browser has none for a foreign name. */
     if (!app->credentials.is_needed && app->config.status_page != 0 && page_is_wanted(req) && !is_own_host(app, req))
@@ -68,7 +70,7 @@ unsigned admit_request(struct rpcd *app, struct http_request *req)
             app, req, REFUSED_WEB_PAGE,
             "this name may belong to a foreign web page: open the status page by the machine's address, add the "
             "name to --rpc.allowed-origins, or start op-conductor with --rpc.jwt-secret");
-    unsigned access = credentials_check(&app->credentials, http_request_header(req, "authorization"),
-                                        clock_wall_ms() / 1000, &problem);
-    return access != 0 ? access : refuse(app, req, REFUSED_TOKEN, problem);
+    const struct caller caller = credentials_check(&app->credentials, http_request_header(req, "authorization"),
+                                                   clock_wall_ms() / 1000, &problem);
+    return caller.access != 0 ? caller : refuse(app, req, REFUSED_TOKEN, problem);
 }

@@ -4,9 +4,9 @@
 
 #include "rpcd/rpcd.h"
 
-/* Returns what the caller may do (enum access). If that is nothing, it has answered the request: with a refusal, or
+/* Returns the caller. If it may do nothing, it has answered the request: with a refusal, or
  * to a browser's preflight. Everybody may do everything over the admin socket, which checks its users itself, and while
  * there is no --rpc.jwt-secret. */
-unsigned admit_request(struct rpcd *app, struct http_request *req);
+struct caller admit_request(struct rpcd *app, struct http_request *req);
 
 #endif

@@ -2,6 +2,7 @@
 
 #include "rpcd/http_servers.h"
 #include "rpcd/methods/commit_calls.h"
+#include "rpcd/methods/serve_member.h"
 #include "rpcd/rpcd.h"
 #include "shared/base/clock.h"
 #include "shared/base/err.h"
@@ -118,6 +119,11 @@ bool channels_have_consensus(const struct channels *l)
     return l->consensus.chan != NULL;
 }
 
+void channels_answer_consensus(struct channels *l, enum msg_type type, uint64_t request_id, const void *body, int fd)
+{
+    (void)chan_poll_send(&l->consensus, type, request_id, body, fd);
+}
+
 static void close_consensus(struct channels *l)
 {
     struct chan *chan = l->consensus.chan;
@@ -131,7 +137,10 @@ static void close_consensus(struct channels *l)
 
 static int on_consensus_message(void *ctx, struct chan_msg *msg)
 {
-    take_answer(ctx, ROLE_CONSENSUS, msg);
+    struct channels *l = ctx;
+    if (msg->type == MSG_SERVE)
+        return serve_member_call(l->app, msg);
+    take_answer(l, ROLE_CONSENSUS, msg);
     return 0;
 }
 

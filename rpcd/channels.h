@@ -24,6 +24,9 @@ bool channels_have_consensus(const struct channels *l);
 int channels_request(struct channels *l, enum proc_role to, enum msg_type type, const void *body, int fd,
                      uint64_t deadline_ns, channels_answer_fn fn, void *ctx);
 
+/* Answers a request of consensus (fd borrowed, -1: none). Errors are ignored: consensus has a deadline. */
+void channels_answer_consensus(struct channels *l, enum msg_type type, uint64_t request_id, const void *body, int fd);
+
 /* Sends the supervisor a message that has no answer. Errors are ignored. */
 void channels_tell_supervisor(struct channels *l, enum msg_type type, const void *body);
 

@@ -27,7 +27,7 @@ static bool is_json_type(const char *type)
     return false;
 }
 
-static void serve_root(struct rpcd *app, struct http_request *req, unsigned access)
+static void serve_root(struct rpcd *app, struct http_request *req, const struct caller *caller)
 {
     const char *method = http_request_method(req);
     size_t len;
@@ -40,7 +40,7 @@ static void serve_root(struct rpcd *app, struct http_request *req, unsigned acce
     else if (!is_json_type(http_request_header(req, "content-type")))
         http_respond_text(req, 415, "invalid content type, only application/json is supported\n");
     else
-        rpc_serve(&app->rpc, req, access);
+        rpc_serve(&app->rpc, req, caller);
 }
 
 static void serve_version(const struct rpcd *app, struct http_request *req)
@@ -66,7 +66,7 @@ static void serve(void *ctx)
     struct http_request *req = ctx;
     struct rpcd *app = http_request_data(req);
     const char *path = http_request_path(req);
-    unsigned access;
+    struct caller caller;
     if (http_request_is_orphaned(req))
         http_respond_abort(req);
     else if (strcmp(path, "/healthz") == 0 || strcmp(path, "/healthz/") == 0) /* for load balancers, without a token */
@@ -75,14 +75,14 @@ static void serve(void *ctx)
         probes_serve_leader(&app->status, req);
     else if (strcmp(path, "/ready") == 0)
         probes_serve_ready(&app->status, req);
-    else if ((access = admit_request(app, req)) == 0)
+    else if ((caller = admit_request(app, req)).access == 0)
         return;
     else if (app->config.status_page != 0 && page_is_wanted(req))
         page_serve(&app->status, &app->event_stream, req);
     else if (strcmp(path, "/") == 0)
-        serve_root(app, req, access);
+        serve_root(app, req, &caller);
     else if (strcmp(path, COMMIT_PATH) == 0)
-        serve_commit(app, req, access);
+        serve_commit(app, req, caller.access);
     else
         http_respond_text(req, 404, "404 page not found\n");
 }

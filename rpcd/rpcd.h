@@ -3,6 +3,7 @@
 #define OC_RPCD_RPCD_H
 
 #include "rpcd/access/credentials.h"
+#include "rpcd/access/passed_call.h"
 #include "rpcd/access/web_page.h"
 #include "rpcd/rpc/calls.h"
 #include "rpcd/status/status.h"
@@ -21,6 +22,8 @@ struct rpcd {
     struct status status;
     struct event_stream event_stream;
     struct credentials credentials;
+    struct passed_history passed_history;
+    unsigned passing_count; /* calls to other members that are under way */
     struct web_origins origins;
     struct refusals refusals;
     struct rpc_service rpc;

@@ -267,6 +267,15 @@ static int on_kept(const struct conn *c, const struct frame *f)
     return 0;
 }
 
+/* Only members that have proven who they are pass calls on. */
+static int on_call(const struct conn *c, const struct frame_call *call)
+{
+    const struct peers_events *events = &c->peers->events;
+    if (events->call == NULL || !c->is_proven || peers_find(c->peers, c->hello.raft_id) == NULL)
+        return 0;
+    return events->call(events->ctx, c->hello.raft_id, call);
+}
+
 static int on_frame(struct conn *c, struct frame *f)
 {
     struct peers *p = c->peers;
@@ -302,6 +311,8 @@ static int on_frame(struct conn *c, struct frame *f)
         (void)report_progress(peers_find(p, c->hello.raft_id));
     } else if (f->kind == FRAME_WANT || f->kind == FRAME_BLOCK) {
         return on_kept(c, f);
+    } else if (f->kind == FRAME_CALL) {
+        return on_call(c, &f->call);
     } else {
         p->sender = c;
         int rc = p->events.receive(p->events.ctx, c->hello.raft_id, &f->msg);

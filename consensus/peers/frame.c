@@ -322,6 +322,7 @@ void frame_put_hello(struct frame_out *out, const struct frame_hello *hello)
     hello_fields(&l, &h);
     token_fields(&l, &h.token);
     formation_fields(&l, &h.formation);
+    u32(&l, &h.features);
     finish_small(out, (struct frame_fields){.kind = FRAME_HELLO}, &l);
 }
 
@@ -379,6 +380,17 @@ void frame_put_block(struct frame_out *out, uint64_t number, struct entry *e)
         finish(out, f, NULL, 0, 0);
 }
 
+void frame_put_call(struct frame_out *out, const struct frame_call *call)
+{
+    const struct frame_fields f = {.kind = FRAME_CALL,
+                                   .a = call->id,
+                                   .b = call->offset,
+                                   .c = call->total,
+                                   .e = call->step,
+                                   .f = (uint16_t)call->failure};
+    finish(out, f, call->bytes, call->len, call->len > 0 ? crc32c(0, call->bytes, call->len) : 0);
+}
+
 /* ---- reading ---- */
 
 static struct layout reader(const uint8_t *data)
@@ -410,6 +422,8 @@ int frame_get_hello(const uint8_t *data, size_t len, struct frame_hello *ret)
         token_fields(&l, &ret->token);
     if (len >= HELLO_BYTES)
         formation_fields(&l, &ret->formation);
+    if (len >= HELLO_BYTES + FEATURES_BYTES)
+        u32(&l, &ret->features);
     if (ret->purpose < PURPOSE_CONTROL || ret->purpose > PURPOSE_PROBE || !is_terminated(ret->name, SERVER_ID_SIZE) ||
         !is_terminated(ret->address, SERVER_ADDR_SIZE) || !is_terminated(ret->version, VERSION_SIZE) ||
         ret->proposal_level == 0 || identity_check_name(ret->name) != 0 ||
@@ -469,6 +483,37 @@ int frame_get_membership(const uint8_t *data, size_t len, struct membership *ret
             if (ret->members[j].id == m->id)
                 return OC_EPROTO;
     }
+    return 0;
+}
+
+int frame_get_call(const struct frame_fields *f, const uint8_t *payload, struct frame_call *ret)
+{
+    /* The largest values of each step. */
+    static const struct {
+        uint64_t len, offset, total, failure;
+    } MOST[] = {
+        [CALL_STEP_ASK] = {.len = CALL_REQUEST_MAX_BYTES},
+        [CALL_STEP_MORE] = {.offset = CALL_ANSWER_MAX_BYTES},
+        [CALL_STEP_WORKING] = {.total = CALL_ANSWER_MAX_BYTES},
+        [CALL_STEP_PIECE] = {FRAME_SMALL_MAX_BYTES, CALL_ANSWER_MAX_BYTES, CALL_ANSWER_MAX_BYTES, 0},
+        [CALL_STEP_FAILED] = {.failure = CALL_FAILURE_LOST},
+    };
+    if (f->e < CALL_STEP_OPEN || f->e > CALL_STEP_FAILED || f->a == 0 ||
+        (f->term | f->d | f->entry_type | f->lib_version) != 0)
+        return OC_EPROTO;
+    if (f->payload_len > MOST[f->e].len || f->b > MOST[f->e].offset || f->c > MOST[f->e].total ||
+        f->f > MOST[f->e].failure)
+        return OC_EPROTO;
+    if ((MOST[f->e].len > 0 && f->payload_len == 0) || (f->e == CALL_STEP_FAILED && f->f == CALL_FAILURE_NONE) ||
+        (f->e == CALL_STEP_PIECE && f->b + f->payload_len > f->c))
+        return OC_EPROTO;
+    *ret = (struct frame_call){.step = (enum call_step)f->e,
+                               .failure = (enum call_failure)f->f,
+                               .id = f->a,
+                               .offset = f->b,
+                               .total = f->c,
+                               .bytes = payload,
+                               .len = f->payload_len};
     return 0;
 }
 

@@ -39,6 +39,35 @@ enum frame_kind {
     FRAME_PROOF,    /* the token that the other side sent to this server's address */
     FRAME_WANT,     /* level 3: asks for a kept block {a: number}; the payload is its hash */
     FRAME_BLOCK,    /* level 3: the answer {a: number}; the payload is its entry, or empty if the sender lacks it */
+    FRAME_CALL,     /* FEATURE_CALLS: {a: id, b: offset, c: total, e: step, f: failure}; see struct frame_call */
+};
+
+/* What a server can do whatever the cluster's level. Unknown bits are ignored. */
+enum frame_feature { FEATURE_CALLS = 1 };
+
+/* The steps of a call that is passed on (consensus/calls/calls.h). The caller sends those up to CLOSE. */
+enum call_step {
+    CALL_STEP_OPEN = 1,
+    CALL_STEP_ASK,
+    CALL_STEP_POLL,
+    CALL_STEP_MORE,
+    CALL_STEP_CLOSE,
+    CALL_STEP_READY,
+    CALL_STEP_WORKING,
+    CALL_STEP_PIECE,
+    CALL_STEP_FAILED,
+};
+
+enum call_failure { CALL_FAILURE_NONE, CALL_FAILURE_BUSY, CALL_FAILURE_NO_RPCD, CALL_FAILURE_LOST };
+
+struct frame_call {
+    enum call_step step;
+    enum call_failure failure; /* FAILED */
+    uint64_t id;               /* chosen by the caller */
+    uint64_t offset;           /* MORE, PIECE: in the answer */
+    uint64_t total;            /* WORKING, PIECE: bytes of the answer; 0: there is none yet */
+    const uint8_t *bytes;      /* ASK, PIECE. Borrowed: from a receiver, until it gets more bytes */
+    size_t len;
 };
 
 /* 128 random bits. All zero: no token. */
@@ -76,7 +105,8 @@ struct frame_hello {
     char version[VERSION_SIZE];     /* of its op-conductor, for people */
     struct frame_token token;       /* for the server at the dialed address (see prove_address.c) */
     struct frame_formation formation;
-    bool lacks_proof; /* not a field: the hello has ended before the token */
+    uint32_t features; /* enum frame_feature; 0 from an older version */
+    bool lacks_proof;  /* not a field: the hello has ended before the token */
 };
 
 #define FRAME_LACKS_PROOF_TEXT                                                                                         \
@@ -121,6 +151,7 @@ void frame_put_progress(struct frame_out *out);
 void frame_put_proof(struct frame_out *out, const struct frame_token *token);
 void frame_put_want(struct frame_out *out, const struct block_id *block);
 void frame_put_block(struct frame_out *out, uint64_t number, struct entry *e); /* e may be NULL */
+void frame_put_call(struct frame_out *out, const struct frame_call *call);
 
 /* ---- receiving ---- */
 
@@ -133,6 +164,7 @@ struct frame {
         char text[TEXT_SIZE];     /* of REFUSE */
         struct frame_token token; /* of PROOF */
         struct block_id block;    /* of WANT. BLOCK has only the number */
+        struct frame_call call;
     };
     struct entry *kept; /* of BLOCK, or NULL; the receiver owns it */
 };

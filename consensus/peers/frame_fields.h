@@ -25,6 +25,7 @@ enum {
     HELLO_MIN_BYTES = 4 + 4 + 8 + 8 + STORAGE_UUID_BYTES + CLUSTER_ID_BYTES + SERVER_ID_SIZE + SERVER_ADDR_SIZE + 8 +
                       4 + VERSION_SIZE,
     HELLO_BYTES = HELLO_MIN_BYTES + TOKEN_BYTES + 3 * 8,
+    FEATURES_BYTES = 4, /* they follow the hello */
     RECORD_MIN_BYTES = 4 + 4 + 4 * 4 + 8 + HASH_SIZE + 8,
     RECORD_BYTES = RECORD_MIN_BYTES + 4 * (8 + HASH_SIZE),
     REACHED_BYTES = CLUSTER_SERVERS_MAX * (8 + 16), /* they follow the record */
@@ -39,6 +40,7 @@ int frame_get_fields(const uint8_t header[FRAME_HEADER_BYTES], struct frame_fiel
 int frame_get_hello(const uint8_t *data, size_t len, struct frame_hello *ret_hello);
 int frame_get_record(const uint8_t *data, size_t len, struct frame_record *ret_record);
 int frame_get_membership(const uint8_t *data, size_t len, struct membership *ret_membership);
+int frame_get_call(const struct frame_fields *f, const uint8_t *payload, struct frame_call *ret_call);
 struct frame_token frame_get_token(const uint8_t *data);
 /* The caller adds the entry or snapshot. */
 struct wire_msg frame_get_msg(const struct frame_fields *f);

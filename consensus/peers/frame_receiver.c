@@ -105,6 +105,7 @@ static bool is_allowed(const struct frame_fields *f)
         [FRAME_PROOF] = {true, 0, TOKEN_BYTES, TOKEN_BYTES},
         [FRAME_WANT] = {true, 0, HASH_SIZE, HASH_SIZE},
         [FRAME_BLOCK] = {true, 0, 0, ENTRY_PAYLOAD_MAX_BYTES},
+        [FRAME_CALL] = {true, 0, 0, FRAME_SMALL_MAX_BYTES},
     };
     if (f->kind >= sizeof KINDS / sizeof KINDS[0] || !KINDS[f->kind].exists ||
         (f->flags & ~KINDS[f->kind].flags) != 0 || f->payload_len < KINDS[f->kind].least ||
@@ -275,6 +276,9 @@ static int complete(struct frame_receiver *r, struct frame *ret)
     case FRAME_BLOCK:
         ret->block = (struct block_id){.number = f->a};
         ret->kept = take_entry(r);
+        break;
+    case FRAME_CALL:
+        rc = frame_get_call(f, r->small, &ret->call);
         break;
     default:
         ret->msg = frame_get_msg(f);

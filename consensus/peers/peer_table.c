@@ -3,6 +3,7 @@
 
 #include "consensus/entries/level.h"
 #include "shared/base/clock.h"
+#include "shared/base/err.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,6 +14,7 @@
  * it. */
 #define HELD_WINDOWS 4
 #define HELD_MIN_BYTES ((size_t)256 << 20)
+#define CALL_QUEUE_MAX_BYTES ((size_t)64 << 10)
 
 struct peer *peers_find(const struct peers *p, uint64_t id)
 {
@@ -211,6 +213,25 @@ void peers_send_block(struct peers *p, uint64_t id, uint64_t number, struct entr
     const struct peer *peer = peers_find(p, id);
     if (peer != NULL && peer->log.state == DIAL_UP)
         conn_send_block(peer->log.conn, number, e);
+}
+
+int peers_check_calls(const struct peers *p, uint64_t id)
+{
+    const struct peer *peer = peers_find(p, id);
+    if (peer == NULL || peer->control.state != DIAL_UP)
+        return OC_ECLOSED;
+    return (peer->control.conn->hello.features & FEATURE_CALLS) != 0 ? 0 : OC_EVERSION;
+}
+
+void peers_send_call(struct peers *p, uint64_t id, const struct frame_call *call)
+{
+    struct frame_out out = {.payload_len = 0};
+    if (peers_check_calls(p, id) != 0)
+        return;
+    struct conn *c = peers_find(p, id)->control.conn;
+    frame_put_call(&out, call);
+    if (conn_queued_bytes(c) <= CALL_QUEUE_MAX_BYTES)
+        conn_send_small(c, &out);
 }
 
 void peers_set_record(struct peers *p, const struct msg_self_record *record)

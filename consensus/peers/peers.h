@@ -36,6 +36,8 @@ struct peers_events {
     int (*block)(void *ctx, uint64_t from_id, uint64_t number, struct entry *e);
     /* A server has probed this one. Without TLS, its hello is only a claim. May be NULL. */
     void (*probed)(void *ctx, const struct frame_hello *hello);
+    /* A step of a call that is passed on. A negative code closes the connection. May be NULL. */
+    int (*call)(void *ctx, uint64_t from_id, const struct frame_call *call);
 };
 
 /* Copies self and ignores its purpose. window_bytes, the limit of this node's own window, also limits the memory for
@@ -66,6 +68,10 @@ void peers_send(struct peers *p, uint64_t id, const struct wire_msg *msg);
  * member is not connected. So is a question to a member below level 3, and an answer that would hold up much else. */
 void peers_want_block(struct peers *p, uint64_t id, const struct block_id *block);
 void peers_send_block(struct peers *p, uint64_t id, uint64_t number, struct entry *e);
+/* Returns 0, OC_ECLOSED if the member is not connected, or OC_EVERSION if it does not know FEATURE_CALLS. */
+int peers_check_calls(const struct peers *p, uint64_t id);
+/* Dropped if peers_check_calls fails, or if it would hold up votes and heartbeats. */
+void peers_send_call(struct peers *p, uint64_t id, const struct frame_call *call);
 /* Does what is due now or very soon. Call it before the loop sleeps, which may last until peers_deadline_ms. */
 void peers_tick(struct peers *p, uint64_t now_ms);
 uint64_t peers_deadline_ms(const struct peers *p);

@@ -9,29 +9,53 @@
 
 void credentials_init(struct credentials *c, const struct config_rpcd *config)
 {
-    memset(c, 0, sizeof *c);
-    c->is_needed = config->jwt_secret_count != 0;
-    if (!c->is_needed)
+    /* Calls have a key of their own, so that no signature of a call is ever a token. */
+    static const char KEY_TEXT[] = "op-conductor key for calls";
+    if (config->jwt_secret_count == 0)
         return;
-    memcpy(c->secret, config->jwt_secrets[0], sizeof c->secret);
-    for (size_t i = 0; i < TOKEN_KIND_COUNT; i++) {
-        token_make(c->secret, &token_kinds[i], c->tokens[i].text);
-        c->tokens[i].access = token_kinds[i].access;
+    memset(c, 0, sizeof *c);
+    c->is_needed = true;
+    c->keys.count = config->jwt_secret_count < JWT_SECRETS_MAX ? config->jwt_secret_count : JWT_SECRETS_MAX;
+    for (size_t s = 0; s < c->keys.count; s++) {
+        memcpy(c->secrets[s], config->jwt_secrets[s], JWT_SECRET_BYTES);
+        jwt_sign(c->secrets[s], KEY_TEXT, sizeof KEY_TEXT - 1, c->keys.key[s]);
+        for (size_t i = 0; i < TOKEN_KIND_COUNT; i++)
+            token_make(c->secrets[s], &token_kinds[i], c->tokens[s][i]);
     }
-    memcpy(c->tokens[TOKEN_KIND_COUNT].text, config->node_token, RPC_TOKEN_SIZE);
-    c->tokens[TOKEN_KIND_COUNT].access = ACCESS_READ | ACCESS_NODE;
+    memcpy(c->node_token, config->node_token, RPC_TOKEN_SIZE);
+}
+
+static struct caller caller_of_secret(const struct credentials *c, size_t secret, unsigned access, const char *shown)
+{
+    struct caller caller = {.access = access, .shown = shown, .keys.count = 1};
+    memcpy(caller.keys.key[0], c->keys.key[secret], JWT_MAC_BYTES);
+    return caller;
 }
 
 /* Compares with every token, in constant time. */
-static unsigned find_token(const struct credentials *c, const char *token)
+static struct caller find_token(const struct credentials *c, const char *token)
 {
-    unsigned access = 0;
+    static const char *const shown[TOKEN_KIND_COUNT] = {"read token", "node token", "batcher token", "operate token"};
+    struct caller caller = {.access = 0};
     if (strlen(token) != RPC_TOKEN_SIZE - 1)
-        return 0;
-    for (size_t i = 0; i < sizeof c->tokens / sizeof c->tokens[0]; i++)
-        if (CRYPTO_memcmp(token, c->tokens[i].text, RPC_TOKEN_SIZE) == 0)
-            access = c->tokens[i].access;
-    return access;
+        return caller;
+    for (size_t s = 0; s < c->keys.count; s++)
+        for (size_t i = 0; i < TOKEN_KIND_COUNT; i++)
+            if (CRYPTO_memcmp(token, c->tokens[s][i], RPC_TOKEN_SIZE) == 0)
+                caller = caller_of_secret(c, s, token_kinds[i].access, shown[i]);
+    if (CRYPTO_memcmp(token, c->node_token, RPC_TOKEN_SIZE) == 0)
+        caller =
+            (struct caller){.access = ACCESS_READ | ACCESS_NODE, .shown = "op-node's token", .is_local_only = true};
+    return caller;
+}
+
+static struct caller check_jwt(const struct credentials *c, const char *jwt, uint64_t now_s, const char **ret_problem)
+{
+    size_t s = 0;
+    while (s + 1 < c->keys.count && !jwt_is_signed_with(c->secrets[s], jwt))
+        s++;
+    *ret_problem = jwt_check(c->secrets[s], jwt, now_s);
+    return *ret_problem == NULL ? caller_of_secret(c, s, ACCESS_ALL, "JSON web token") : (struct caller){.access = 0};
 }
 
 /* Skips the name of the scheme and the spaces after it. Returns NULL if it is another scheme. */
@@ -43,31 +67,29 @@ static const char *skip_scheme(const char *authorization, const char *scheme)
     return authorization + len + strspn(authorization + len, " ");
 }
 
-unsigned credentials_check(const struct credentials *c, const char *authorization, uint64_t now_s,
-                           const char **ret_problem)
+struct caller credentials_check(const struct credentials *c, const char *authorization, uint64_t now_s,
+                                const char **ret_problem)
 {
     char text[PASSWORD_MAX_BYTES];
     *ret_problem = NULL;
     if (!c->is_needed)
-        return ACCESS_ALL;
+        return (struct caller){.access = ACCESS_ALL, .shown = "no token"};
     if (authorization == NULL) {
         *ret_problem =
             "this conductor needs a token. To get one, run conductorctl token on its machine. Put it into the "
             "URL: http://any:TOKEN@HOST:PORT";
-        return 0;
+        return (struct caller){.access = 0};
     }
     const char *token = skip_scheme(authorization, "Bearer"), *basic = skip_scheme(authorization, "Basic");
     if (basic != NULL && base64_decode(basic, strlen(basic), text, sizeof text) >= 0) {
         const char *colon = strchr(text, ':');
         token = colon != NULL ? colon + 1 : NULL;
     }
-    if (token != NULL && strchr(token, '.') != NULL) {
-        *ret_problem = jwt_check(c->secret, token, now_s);
-        return *ret_problem == NULL ? ACCESS_ALL : 0;
-    }
-    unsigned access = token != NULL ? find_token(c, token) : 0;
-    if (access == 0)
+    if (token != NULL && strchr(token, '.') != NULL)
+        return check_jwt(c, token, now_s, ret_problem);
+    const struct caller caller = find_token(c, token != NULL ? token : "");
+    if (caller.access == 0)
         *ret_problem = "this token is wrong, or it was made before the secret of --rpc.jwt-secret changed: run "
                        "conductorctl token again";
-    return access;
+    return caller;
 }

@@ -80,18 +80,27 @@ static bool read_issue_time(const char *claims, size_t len, uint64_t *ret_s)
     return is_found;
 }
 
+/* This decides, whatever algorithm the header names. */
+bool jwt_is_signed_with(const uint8_t secret[JWT_SECRET_BYTES], const char *jwt)
+{
+    const char *last = strrchr(jwt, '.');
+    char signature[JWT_MAC_TEXT_SIZE];
+    uint8_t mac[JWT_MAC_BYTES];
+    if (last == NULL)
+        return false;
+    jwt_sign(secret, jwt, (size_t)(last - jwt), mac);
+    jwt_encode(mac, sizeof mac, signature);
+    return strlen(last + 1) == strlen(signature) && CRYPTO_memcmp(last + 1, signature, strlen(signature)) == 0;
+}
+
 const char *jwt_check(const uint8_t secret[JWT_SECRET_BYTES], const char *jwt, uint64_t now_s)
 {
     const char *first = strchr(jwt, '.'), *last = strrchr(jwt, '.');
-    char signature[JWT_MAC_TEXT_SIZE], claims[CLAIMS_MAX_BYTES];
-    uint8_t mac[JWT_MAC_BYTES];
+    char claims[CLAIMS_MAX_BYTES];
     uint64_t issued_s;
     if (first == last)
         return "the token is no JSON web token";
-    /* This decides, whatever algorithm the header names. */
-    jwt_sign(secret, jwt, (size_t)(last - jwt), mac);
-    jwt_encode(mac, sizeof mac, signature);
-    if (strlen(last + 1) != strlen(signature) || CRYPTO_memcmp(last + 1, signature, strlen(signature)) != 0)
+    if (!jwt_is_signed_with(secret, jwt))
         return "the token was signed with another secret than that of --rpc.jwt-secret";
     int len = base64_decode(first + 1, (size_t)(last - first - 1), claims, sizeof claims);
     if (len < 0 || !read_issue_time(claims, (size_t)len, &issued_s))

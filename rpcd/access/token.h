@@ -7,6 +7,8 @@
 #include "shared/config/worker_config.h"
 #include "shared/jwt/jwt.h"
 
+#include <stdbool.h>
+
 /* What a method of the RPC needs (rpc/method_table.h). */
 enum access {
     ACCESS_READ = 1,
@@ -31,6 +33,7 @@ void token_make(const uint8_t secret[JWT_SECRET_BYTES], const struct token_kind 
 
 /* A JSON web token allows everything, for JWT_MAX_AGE_S. */
 #define JWT_MAX_AGE_S 60
+bool jwt_is_signed_with(const uint8_t secret[JWT_SECRET_BYTES], const char *jwt);
 /* Returns NULL if it is valid, else what is wrong and how to fix it. */
 const char *jwt_check(const uint8_t secret[JWT_SECRET_BYTES], const char *jwt, uint64_t now_s);
 

@@ -44,6 +44,7 @@ static void report_request(const struct rpc_call *call, int rc, const char *text
     struct msg_note note;
     memset(&note, 0, sizeof note);
     note.rc = rc;
+    memcpy(note.who, call->who, sizeof note.who);
     snprintf(note.request, sizeof note.request, "%s", call->msg.method->name);
     snprintf(note.params, sizeof note.params, "%.*s",
              call->msg.params.len < sizeof note.params ? (int)call->msg.params.len : (int)sizeof note.params - 1,

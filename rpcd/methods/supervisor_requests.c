@@ -48,6 +48,7 @@ void ask_supervisor(struct rpc_call *call)
     struct msg_admin admin;
     memset(&admin, 0, sizeof admin);
     admin.verb = (uint32_t)row->verb;
+    memcpy(admin.who, call->who, sizeof admin.who);
     /* Some clients call conductor_overrideLeader without parameters, and mean true. */
     admin.flag = call->args.count > 0 ? rpc_take_flag(call, 0) : row->verb == ADMIN_OVERRIDE;
     if (call->args.count > 0 && row->verb != ADMIN_OVERRIDE && !rpc_take_string(call, 0, admin.id, sizeof admin.id))

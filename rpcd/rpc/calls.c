@@ -3,6 +3,7 @@
 #include "shared/base/clock.h"
 #include "shared/base/err.h"
 
+#include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -22,8 +23,10 @@ static size_t batches_answer_bytes;
 
 struct rpc_exchange {
     const struct rpc_service *service;
-    struct http_request *req;
-    unsigned access; /* of the caller */
+    struct http_request *req; /* NULL: the call was passed on, and `done` gets the answer */
+    rpc_done_fn done;
+    void *done_ctx;
+    struct caller caller;
     struct json_walk batch;
     bool is_batch, is_running, is_answered;
     enum { NEXT_UNREAD, NEXT_READ, NEXT_NONE } next; /* call of the batch */
@@ -38,6 +41,11 @@ struct rpc_exchange {
 struct http_request *rpc_call_request(const struct rpc_call *call)
 {
     return call->exchange->req;
+}
+
+const struct caller *rpc_call_caller(const struct rpc_call *call)
+{
+    return &call->exchange->caller;
 }
 
 /* ---- parameters ---- */
@@ -85,7 +93,13 @@ static void exchange_finish(struct rpc_exchange *x)
     else if (x->out.len > 0)
         text_add(&x->out, "\n", 1);
     batches_answer_bytes -= x->counted_bytes;
-    text_respond(&x->out, x->req, JSON_TYPE);
+    if (x->req != NULL) {
+        text_respond(&x->out, x->req, JSON_TYPE);
+    } else {
+        size_t len = 0;
+        char *answer = x->out.len > 0 || x->out.failed ? text_finish(&x->out, &len) : NULL;
+        x->done(x->done_ctx, answer, len);
+    }
     free(x);
 }
 
@@ -218,23 +232,58 @@ bool rpc_is_allowed(const struct rpc_service *service, const struct http_request
                     enum method_id method, struct jsonrpc_error *ret_error)
 {
     const struct method *m = method_get(method);
-    char from[64];
+    char from[64] = "another member";
     if ((access & m->access) != 0)
         return true;
     jsonrpc_set_error(ret_error, JSONRPC_SERVER, "%s needs another token: run conductorctl token %s", m->name,
                       token_name(m->access));
-    http_request_peer(req, from, sizeof from);
+    if (req != NULL)
+        http_request_peer(req, from, sizeof from);
     refusals_add(service->refusals, REFUSED_ACCESS, from, ret_error->message, clock_mono_ms());
     return false;
 }
 
-static void execute(struct rpc_call *call, struct jsonrpc_error *e)
+bool rpc_call_may_use(const struct rpc_call *call, enum method_id method, struct jsonrpc_error *ret_error)
 {
     const struct rpc_exchange *x = call->exchange;
-    if (e->code == 0 && rpc_is_allowed(x->service, x->req, x->access, call->msg.method->id, e))
-        x->service->handlers[call->msg.method->id](call);
-    else
+    return rpc_is_allowed(x->service, x->req, x->caller.access, method, ret_error);
+}
+
+bool rpc_is_passable(const struct method *m, struct jsonrpc_error *ret_error)
+{
+    if (method_is_passable(m))
+        return true;
+    jsonrpc_set_error(ret_error, JSONRPC_INVALID_PARAMS, "%s is not passed on: ask that member directly", m->name);
+    return false;
+}
+
+/* rpcd's sandbox has no user database, so a user is a number. */
+static void find_who(struct rpc_call *call)
+{
+    const struct rpc_exchange *x = call->exchange;
+    char facts[WHO_SIZE] = "admin socket", address[64];
+    uint32_t uid;
+    if (x->caller.shown != NULL) {
+        http_request_peer(x->req, address, sizeof address);
+        snprintf(facts, sizeof facts, "%s from %s", x->caller.shown,
+                 address[0] != '\0' ? address : "an unknown address");
+    } else if (http_request_peer_uid(x->req, &uid)) {
+        snprintf(facts, sizeof facts, "uid %" PRIu32, uid);
+    }
+    caller_describe(http_request_header(x->req, CALLER_CLAIM_HEADER), facts, call->who);
+}
+
+static void execute(struct rpc_call *call, struct jsonrpc_error *e)
+{
+    const struct method *m = call->msg.method;
+    if (e->code != 0 || !rpc_call_may_use(call, m->id, e)) {
         reply_error(call, e);
+        return;
+    }
+    if (call->who[0] == '\0' && call->exchange->req != NULL &&
+        (m->access == ACCESS_OPERATE || m->id == METHOD_ON_MEMBER))
+        find_who(call);
+    call->exchange->service->handlers[m->id](call);
 }
 
 /* May run in a thread, like read_call. */
@@ -345,7 +394,7 @@ static void exchange_begin(void *ctx)
 static bool try_commit(struct rpc_exchange *x, const char *body, size_t len)
 {
     struct json_span payload;
-    if (len < PEEK_MIN_BYTES || (x->access & method_get(METHOD_COMMIT)->access) == 0 ||
+    if (len < PEEK_MIN_BYTES || (x->caller.access & method_get(METHOD_COMMIT)->access) == 0 ||
         !jsonrpc_peek_commit(body, len, &x->call.msg, &payload))
         return false;
     x->call.msg.params = payload; /* for the metrics */
@@ -362,7 +411,7 @@ bool rpc_is_commit(struct http_request *req)
     return len >= PEEK_MIN_BYTES && jsonrpc_peek_commit(body, len, &msg, &payload);
 }
 
-void rpc_serve(const struct rpc_service *service, struct http_request *req, unsigned access)
+void rpc_serve(const struct rpc_service *service, struct http_request *req, const struct caller *caller)
 {
     size_t len;
     const char *const body = http_request_body(req, &len);
@@ -379,11 +428,33 @@ void rpc_serve(const struct rpc_service *service, struct http_request *req, unsi
     }
     x->service = service;
     x->req = req;
-    x->access = access;
+    x->caller = *caller;
     x->call = (struct rpc_call){.exchange = x, .app = service->app};
     if (try_commit(x, body, len))
         return;
     x->body = (struct json_span){c.at, (size_t)(c.end - c.at)};
     x->call.start_ns = clock_mono_ns();
     client_queue_work(service->client_queue, len, read_body, exchange_begin, x);
+}
+
+void rpc_serve_passed(const struct rpc_service *service, struct json_span text, unsigned access, const char *who,
+                      rpc_done_fn done, void *ctx)
+{
+    struct rpc_exchange *x = calloc(1, sizeof *x);
+    if (x == NULL) {
+        done(ctx, NULL, 0);
+        return;
+    }
+    x->service = service;
+    x->done = done;
+    x->done_ctx = ctx;
+    x->caller.access = access;
+    x->call = (struct rpc_call){.exchange = x, .app = service->app, .start_ns = clock_mono_ns()};
+    snprintf(x->call.who, sizeof x->call.who, "%s", who);
+    read_call(&x->call, text, &x->error);
+    if (x->error.code == 0)
+        (void)rpc_is_passable(x->call.msg.method, &x->error);
+    x->is_running = true;
+    execute(&x->call, &x->error);
+    exchange_run(x);
 }

@@ -3,6 +3,7 @@
 #ifndef OC_RPCD_RPC_CALLS_H
 #define OC_RPCD_RPC_CALLS_H
 
+#include "rpcd/access/caller.h"
 #include "rpcd/access/refusals.h"
 #include "rpcd/rpc/client_queue.h"
 #include "rpcd/rpc/jsonrpc.h"
@@ -37,15 +38,26 @@ struct rpc_service {
     struct refusals *refusals;
 };
 
-/* Answers a JSON-RPC request of a caller that has this access. To be called from the client queue. */
-void rpc_serve(const struct rpc_service *service, struct http_request *req, unsigned access);
+/* Answers a JSON-RPC request of this caller. To be called from the client queue. */
+void rpc_serve(const struct rpc_service *service, struct http_request *req, const struct caller *caller);
+/* Takes over the answer, a JSON-RPC response, which it must free. NULL: out of memory, or the call had no id. */
+typedef void (*rpc_done_fn)(void *ctx, char *answer, size_t len);
+/* Answers one call of conductor_onMember. It must be well-formed JSON, and stay valid until `done` is called. */
+void rpc_serve_passed(const struct rpc_service *service, struct json_span text, unsigned access, const char *who,
+                      rpc_done_fn done, void *ctx);
+/* Checks whether conductor_onMember may run the method. If not, sets ret_error. */
+bool rpc_is_passable(const struct method *m, struct jsonrpc_error *ret_error);
 /* Checks whether a caller with this access may call the method. If not, counts the refusal and sets ret_error. */
 bool rpc_is_allowed(const struct rpc_service *service, const struct http_request *req, unsigned access,
                     enum method_id method, struct jsonrpc_error *ret_error);
 /* Whether the body looks like a large commit in the form that op-node sends. */
 bool rpc_is_commit(struct http_request *req);
 
+/* NULL for a call that was passed on. */
 struct http_request *rpc_call_request(const struct rpc_call *call);
+const struct caller *rpc_call_caller(const struct rpc_call *call);
+/* Like rpc_is_allowed, for the caller of this call. */
+bool rpc_call_may_use(const struct rpc_call *call, enum method_id method, struct jsonrpc_error *ret_error);
 
 /* ---- parameters ---- */
 

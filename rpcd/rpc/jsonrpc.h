@@ -15,6 +15,7 @@ enum jsonrpc_code {
     JSONRPC_INVALID_PARAMS = -32602,
     JSONRPC_TIMED_OUT = -32002,
     JSONRPC_RESPONSE_TOO_LARGE = -32003,
+    JSONRPC_NOT_REACHED = -32010, /* conductor_onMember did not get that member's answer */
     JSONRPC_SERVER = -32000,
 };
 

@@ -20,3 +20,10 @@ const struct method *method_get(enum method_id id)
 {
     return &methods[id];
 }
+
+/* Blocks are too large, and op-node's output is only for the admin socket. */
+bool method_is_passable(const struct method *m)
+{
+    return m->kind != KIND_PROXY && m->id != METHOD_COMMIT && m->id != METHOD_LATEST_PAYLOAD &&
+           m->id != METHOD_NODE_LOGS && m->id != METHOD_ON_MEMBER;
+}

@@ -32,6 +32,7 @@ enum method_kind {
     X(DISCOVER, "rpc.discover", "", KIND_OWN, READ, answer_discover)                                                   \
     X(SETTINGS, "conductor_settings", "", KIND_OWN, READ, ask_settings)                                                \
     X(RELOAD, "conductor_reload", "", KIND_OWN, OPERATE, ask_settings)                                                 \
+    X(ON_MEMBER, "conductor_onMember", "ss?j", KIND_OWN, READ, run_on_member)                                          \
     X(OVERRIDE_LEADER, "conductor_overrideLeader", "?b", KIND_OWN, OPERATE, ask_supervisor)                            \
     X(PAUSE, "conductor_pause", "", KIND_OWN, OPERATE, ask_supervisor)                                                 \
     X(RESUME, "conductor_resume", "", KIND_OWN, OPERATE, ask_supervisor)                                               \
@@ -76,5 +77,7 @@ struct method {
 /* Returns NULL if there is no method with this name. */
 const struct method *method_find(const char *name);
 const struct method *method_get(enum method_id id);
+/* Whether conductor_onMember runs it. */
+bool method_is_passable(const struct method *m);
 
 #endif

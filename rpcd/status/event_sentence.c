@@ -4,8 +4,9 @@
 #include <stdio.h>
 #include <string.h>
 
-/* ": text", or nothing. */
-#define COLON(text) ((text)[0] != '\0' ? ": " : ""), (text)
+/* Both, or nothing if the text is empty. */
+#define AFTER(prefix, text) ((text)[0] != '\0' ? (prefix) : ""), (text)
+#define COLON(text) AFTER(": ", text)
 
 static void describe_leadership(const struct event_record *r, char *ret, size_t size)
 {
@@ -31,11 +32,13 @@ static void describe_sequencer_start(const struct event_record *r, char *ret, si
 
 static void describe_request(const struct event_record *r, char *ret, size_t size)
 {
+    char by[WHO_SIZE];
+    event_get_by(r, by);
     if (r->code != 0)
-        snprintf(ret, size, "operator request%s%s was refused%s%s", r->subject[0] != '\0' ? " " : "", r->subject,
+        snprintf(ret, size, "operator request%s%s%s%s was refused%s%s", AFTER(" ", r->subject), AFTER(" by ", by),
                  COLON(r->text));
     else
-        snprintf(ret, size, "operator request: %s%s%s", r->subject, r->text[0] != '\0' ? " " : "", r->text);
+        snprintf(ret, size, "operator request: %s%s%s%s%s", r->subject, AFTER(" ", r->text), AFTER(", by ", by));
 }
 
 static void describe_finding(const struct event_record *r, char *ret, size_t size)

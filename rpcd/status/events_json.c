@@ -49,7 +49,8 @@ static void put_evidence(struct text *o, const struct event_record *r)
 
 static void put_event(struct text *o, const struct event_record *r)
 {
-    char sentence[EVENT_SENTENCE_SIZE];
+    char sentence[EVENT_SENTENCE_SIZE], by[WHO_SIZE];
+    event_get_by(r, by);
     event_sentence_make(r, sentence, sizeof sentence);
     text_put(o, "{\"sequence\":%" PRIu64 ",\"run\":%" PRIu32 ",\"time_ms\":%" PRIu64 ",\"mono_us\":%" PRIu64,
              r->sequence, r->run, r->wall_ms, r->mono_ns / 1000);
@@ -58,6 +59,10 @@ static void put_event(struct text *o, const struct event_record *r)
     put_member(o, "subject", r->subject);
     put_member(o, "why", r->text);
     put_member(o, "detail", r->detail);
+    if (by[0] != '\0')
+        put_member(o, "by", by);
+    else
+        text_put(o, ",\"by\":null");
     text_put(o, ",\"code\":%" PRId32 ",\"term\":%" PRIu64, r->code, r->term);
     put_block(o, "head", &r->head);
     put_evidence(o, r);

@@ -15,6 +15,23 @@ const char *event_kind_name(uint32_t kind)
     return kind < EVENT_KIND_COUNT && kind_names[kind] != NULL ? kind_names[kind] : "unknown";
 }
 
+static void copy_who(char dst[WHO_SIZE], const char *who)
+{
+    char text[WHO_SIZE] = "";
+    memcpy(text, who, strnlen(who, sizeof text - 1));
+    event_copy_text(dst, WHO_SIZE, text);
+}
+
+void event_get_by(const struct event_record *r, char ret[WHO_SIZE])
+{
+    copy_who(ret, r->kind == RECORDED_OPERATOR ? r->request.by : "");
+}
+
+void event_set_by(struct event_record *r, const char who[WHO_SIZE])
+{
+    copy_who(r->request.by, who);
+}
+
 bool event_has_evidence(const struct event_record *r)
 {
     return r->kind == RECORDED_HEAD && r->code != EVIDENCE_NONE;

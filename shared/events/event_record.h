@@ -51,6 +51,13 @@ struct event_evidence {
     struct block_id lost, found; /* see enum evidence_kind */
 };
 
+/* Of an operator event. A release that does not know it reads only the parameters, as the detail, and leaves `by`
+ * empty. */
+struct event_request {
+    char params[TEXT_SIZE];
+    char by[WHO_SIZE];
+};
+
 struct event_record {
     uint64_t sequence; /* starts at 1 and has no gaps; 0: an empty slot */
     uint64_t mono_ns;  /* only comparable within a run */
@@ -69,15 +76,22 @@ struct event_record {
     union {
         char detail[EVENT_DETAIL_SIZE]; /* may have several lines */
         struct event_evidence evidence;
+        struct event_request request;
     };
     uint32_t reserved2;
     uint32_t checksum; /* CRC-32C of everything before it */
 };
 _Static_assert(sizeof(struct event_record) == EVENT_RECORD_BYTES, "records have one size");
 _Static_assert(sizeof(struct event_evidence) < EVENT_DETAIL_SIZE, "the detail ends with a NUL");
+_Static_assert(sizeof(struct event_request) < EVENT_DETAIL_SIZE, "the detail ends with a NUL");
 
 /* "leadership", …; "unknown" for a kind that this version does not have. */
 const char *event_kind_name(uint32_t kind);
+
+/* Gets who asked for what the event records; "" if that is not known. */
+void event_get_by(const struct event_record *r, char ret[WHO_SIZE]);
+/* For an operator event. `who` need not end with a NUL. */
+void event_set_by(struct event_record *r, const char who[WHO_SIZE]);
 
 bool event_has_evidence(const struct event_record *r);
 /* "l1_hash", …; "unknown" for a kind that this version does not have. */

@@ -450,6 +450,7 @@ struct msg_admin {
     uint32_t flag;
     char id[SERVER_ID_SIZE];
     char addr[SERVER_ADDR_SIZE];
+    char who[WHO_SIZE];
 };
 
 struct msg_admin_result {
@@ -470,6 +471,7 @@ struct msg_note {
     char request[SERVER_ID_SIZE]; /* the method */
     char params[TEXT_SIZE];       /* JSON, may be cut */
     char text[TEXT_SIZE];         /* why it failed */
+    char who[WHO_SIZE];
 };
 
 /* Asks for the output of the managed op-node. */
@@ -571,6 +573,37 @@ struct msg_payload_result {
     uint32_t reserved;
     struct block_id block;
     uint64_t bytes;
+};
+
+/* ---- calls that are passed on to another member (consensus/calls/calls.h) ---- */
+
+#define CALL_REQUEST_MAX_BYTES 2048
+#define CALL_ANSWER_MAX_BYTES ((size_t)4 << 20)
+#define CALL_LONGEST_MS 28000 /* the slowest method takes 25 s */
+#define CALLS_IN_FLIGHT_MAX 32
+
+struct msg_call {
+    char member[SERVER_ID_SIZE]; /* CALL: to whom. SERVE: from whom */
+    uint64_t len;
+    uint8_t request[CALL_REQUEST_MAX_BYTES]; /* see rpcd/access/passed_call.h */
+};
+
+/* After CALL_LOST, the command may have been carried out. After the other failures, it has not. */
+enum call_outcome {
+    CALL_ANSWERED,
+    CALL_NO_MEMBER,
+    CALL_NOT_CONNECTED,
+    CALL_EARLIER_RELEASE,
+    CALL_BUSY,
+    CALL_NO_RPCD,
+    CALL_SILENT,
+    CALL_LOST,
+    CALL_OUTCOME_COUNT
+};
+
+struct msg_call_result {
+    uint32_t outcome; /* enum call_outcome */
+    uint32_t reserved;
 };
 
 #endif

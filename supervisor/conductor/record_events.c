@@ -309,14 +309,16 @@ void events_note_head(struct conductor *c, const struct msg_head_event *m)
 
 /* ---- operators ---- */
 
-static void note_operator(struct conductor *c, struct event_record *r, const char *params)
+static void note_operator(struct conductor *c, struct event_record *r, const char *params, const char who[WHO_SIZE])
 {
+    event_set_by(r, who);
+    const struct log_attr by = LOG_S("by", r->request.by);
     events_put(c, r);
     if (r->code == 0)
-        LOG_INFO("Operator request", LOG_S("request", r->subject), LOG_S("params", params));
+        LOG_INFO("Operator request", LOG_S("request", r->subject), LOG_S("params", params), by);
     else
         LOG_WARN("Operator request refused", LOG_S("request", r->subject), LOG_S("params", params),
-                 LOG_S("reason", r->text));
+                 LOG_S("reason", r->text), by);
 }
 
 void events_note_request(struct conductor *c, const struct msg_admin *a)
@@ -337,7 +339,7 @@ void events_note_request(struct conductor *c, const struct msg_admin *a)
     const char *params = a->verb != ADMIN_OVERRIDE ? a->id : a->flag != 0 ? "on" : "off";
     struct event_record r = event_record_make(RECORDED_OPERATOR, known ? names[a->verb] : "unknown request", params);
 
-    note_operator(c, &r, params);
+    note_operator(c, &r, params, a->who);
 }
 
 void events_note_refusal(struct conductor *c, int rc, const char *text)
@@ -357,5 +359,5 @@ void events_note_admin(struct conductor *c, const struct msg_note *m)
     struct event_record r = event_record_make(RECORDED_OPERATOR, note.request, note.rc == 0 ? note.params : note.text);
     event_copy_text(r.detail, sizeof r.detail, note.params);
     r.code = note.rc;
-    note_operator(c, &r, note.params);
+    note_operator(c, &r, note.params, note.who);
 }

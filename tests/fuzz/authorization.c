@@ -13,7 +13,7 @@
 static void sign(const struct credentials *c, char *text, size_t len)
 {
     uint8_t mac[32];
-    if (HMAC(EVP_sha256(), c->secret, sizeof c->secret, (const uint8_t *)text, len, mac, NULL) == NULL)
+    if (HMAC(EVP_sha256(), c->secrets[0], JWT_SECRET_BYTES, (const uint8_t *)text, len, mac, NULL) == NULL)
         abort();
     text[len] = '.';
     char *at = text + len + 1;
@@ -25,8 +25,9 @@ static void sign(const struct credentials *c, char *text, size_t len)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    static const struct config_rpcd config = {.jwt_secret_count = 1, .jwt_secrets = {{1, 2, 3}}, .node_token = "x"};
-    struct credentials c;
+    static const struct config_rpcd config = {
+        .jwt_secret_count = 2, .jwt_secrets = {{1, 2, 3}, {4}}, .node_token = "x"};
+    struct credentials c = {0};
     const char *problem;
     char signed_text[sizeof HEADER + TEXT_MAX_BYTES + 64];
     credentials_init(&c, &config);
@@ -35,13 +36,13 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         abort();
     memcpy(header, data, size);
     header[size] = '\0';
-    const unsigned access = credentials_check(&c, header, NOW_S, &problem);
+    const unsigned access = credentials_check(&c, header, NOW_S, &problem).access;
     if (access != 0 || problem == NULL)
         fail("a made-up header allows something", access, 0);
     if (size < TEXT_MAX_BYTES) {
         int len = snprintf(signed_text, sizeof signed_text, HEADER ".%s", header);
         sign(&c, signed_text, (size_t)len);
-        (void)jwt_check(c.secret, signed_text, NOW_S);
+        (void)jwt_check(c.secrets[0], signed_text, NOW_S);
     }
     free(header);
     return 0;

@@ -96,7 +96,8 @@ static struct frame_hello make_hello(void)
                             .name = "seq-0",
                             .address = "host.example:50050",
                             .version = "v1.2.3",
-                            .token = TOKEN};
+                            .token = TOKEN,
+                            .features = FEATURE_CALLS | 0x80000000u};
     h.raft_id = identity_raft_id(h.name, h.storage_uuid);
     return h;
 }

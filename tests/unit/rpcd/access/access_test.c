@@ -79,13 +79,13 @@ static void tokens_allow_what_their_kind_needs(void **state)
     for (size_t i = 0; i < TOKEN_KIND_COUNT; i++) {
         token_make(secret, &token_kinds[i], token);
         snprintf(header, sizeof header, "bearer  %s", token);
-        assert_int_equal(credentials_check(&keys, header, NOW_S, &problem), token_kinds[i].access);
+        assert_int_equal(credentials_check(&keys, header, NOW_S, &problem).access, token_kinds[i].access);
         token_make(other, &token_kinds[i], token);
         snprintf(header, sizeof header, "Bearer %s", token);
-        assert_int_equal(credentials_check(&keys, header, NOW_S, &problem), 0);
+        assert_int_equal(credentials_check(&keys, header, NOW_S, &problem).access, 0);
     }
-    snprintf(header, sizeof header, "Bearer %s", keys.tokens[TOKEN_KIND_COUNT].text);
-    assert_int_equal(credentials_check(&keys, header, NOW_S, &problem), ACCESS_READ | ACCESS_NODE);
+    snprintf(header, sizeof header, "Bearer %s", keys.node_token);
+    assert_int_equal(credentials_check(&keys, header, NOW_S, &problem).access, ACCESS_READ | ACCESS_NODE);
 }
 
 /* As Go's HTTP client sends http://op-node:eee…@host. */
@@ -96,9 +96,9 @@ static void the_password_of_a_url_is_a_token(void **state)
     const char *problem;
     (void)state;
     snprintf(header, sizeof header, "Basic b3Atbm9kZTpl%s", e63);
-    assert_int_equal(credentials_check(&keys, header, NOW_S, &problem), ACCESS_READ | ACCESS_NODE);
+    assert_int_equal(credentials_check(&keys, header, NOW_S, &problem).access, ACCESS_READ | ACCESS_NODE);
     snprintf(header, sizeof header, "Basic b3Atbm9kZTpl%sZQ==", e63);
-    assert_int_equal(credentials_check(&keys, header, NOW_S, &problem), 0);
+    assert_int_equal(credentials_check(&keys, header, NOW_S, &problem).access, 0);
 }
 
 static void bad_headers_say_what_to_do(void **state)
@@ -109,7 +109,7 @@ static void bad_headers_say_what_to_do(void **state)
     const char *problem;
     (void)state;
     for (size_t i = 0; i < sizeof headers / sizeof headers[0]; i++) {
-        assert_int_equal(credentials_check(&keys, headers[i], NOW_S, &problem), 0);
+        assert_int_equal(credentials_check(&keys, headers[i], NOW_S, &problem).access, 0);
         assert_non_null(problem);
     }
     assert_non_null(strstr(problem, "conductorctl token"));
@@ -118,12 +118,12 @@ static void bad_headers_say_what_to_do(void **state)
 static void without_a_secret_all_may_do_all(void **state)
 {
     const struct config_rpcd config = {0};
-    struct credentials open;
+    struct credentials open = {0};
     const char *problem;
     (void)state;
     credentials_init(&open, &config);
-    assert_int_equal(credentials_check(&open, NULL, NOW_S, &problem), ACCESS_ALL);
-    assert_int_equal(credentials_check(&open, "Bearer wrong", NOW_S, &problem), ACCESS_ALL);
+    assert_int_equal(credentials_check(&open, NULL, NOW_S, &problem).access, ACCESS_ALL);
+    assert_int_equal(credentials_check(&open, "Bearer wrong", NOW_S, &problem).access, ACCESS_ALL);
 }
 
 static void base64_of_all_lengths(void **state)

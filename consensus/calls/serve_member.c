@@ -1,0 +1,176 @@
+/* The called member's side of a call (see calls.h). */
+#include "consensus/calls/calls.h"
+
+#include "shared/base/err.h"
+#include "shared/base/fd.h"
+
+#include <fcntl.h>
+#include <stdlib.h>
+
+enum served_state {
+    SERVED_OPEN,
+    SERVED_WORKING,
+    SERVED_ABANDONED, /* rpcd still works on it, so it keeps its place: callers cannot pile up work there */
+    SERVED_ANSWERED,
+};
+
+struct served_call {
+    struct served_call *next;
+    uint64_t id, member, ticket;
+    enum served_state state;
+    uint64_t heard_ms, deadline_ms;
+    int fd; /* with the answer */
+    uint64_t total;
+};
+
+static void send_failure(struct calls *c, uint64_t member, uint64_t id, enum call_failure failure)
+{
+    c->io.send(c->io.ctx, member, &(struct frame_call){.step = CALL_STEP_FAILED, .id = id, .failure = failure});
+}
+
+static void forget(struct calls *c, struct served_call *s)
+{
+    struct served_call **link = &c->served;
+    while (*link != s)
+        link = &(*link)->next;
+    *link = s->next;
+    fd_close(&s->fd);
+    free(s);
+}
+
+static void fail(struct calls *c, struct served_call *s, enum call_failure failure)
+{
+    send_failure(c, s->member, s->id, failure);
+    forget(c, s);
+}
+
+static void send_state(struct calls *c, const struct served_call *s)
+{
+    const enum call_step step = s->state == SERVED_OPEN ? CALL_STEP_READY : CALL_STEP_WORKING;
+    c->io.send(c->io.ctx, s->member, &(struct frame_call){.step = step, .id = s->id, .total = s->total});
+}
+
+static void send_pieces(struct calls *c, struct served_call *s, uint64_t offset, unsigned count)
+{
+    uint8_t bytes[FRAME_SMALL_MAX_BYTES];
+    struct frame_call f = {.step = CALL_STEP_PIECE, .id = s->id, .offset = offset, .total = s->total, .bytes = bytes};
+    for (; count > 0 && f.offset < s->total; count--, f.offset += f.len) {
+        f.len = s->total - f.offset < sizeof bytes ? (size_t)(s->total - f.offset) : sizeof bytes;
+        if (fd_pread_all(s->fd, bytes, f.len, f.offset) != 0) {
+            fail(c, s, CALL_FAILURE_LOST);
+            return;
+        }
+        c->io.send(c->io.ctx, s->member, &f);
+    }
+}
+
+static void open_call(struct calls *c, uint64_t member, uint64_t id, uint64_t now_ms)
+{
+    unsigned count = 0, of_member = 0;
+    for (const struct served_call *s = c->served; s != NULL; s = s->next) {
+        count++;
+        of_member += s->member == member;
+    }
+    struct served_call *s = count < CALLS_SERVED_MAX && of_member < CALLS_IN_FLIGHT_MAX ? malloc(sizeof *s) : NULL;
+    if (s == NULL) {
+        send_failure(c, member, id, CALL_FAILURE_BUSY);
+        return;
+    }
+    *s = (struct served_call){.next = c->served,
+                              .id = id,
+                              .member = member,
+                              .ticket = ++c->last_id,
+                              .heard_ms = now_ms,
+                              .deadline_ms = now_ms + CALL_LONGEST_MS,
+                              .fd = -1};
+    c->served = s;
+    send_state(c, s);
+}
+
+static void begin(struct calls *c, struct served_call *s, const struct frame_call *f)
+{
+    s->state = SERVED_WORKING;
+    if (!c->io.serve(c->io.ctx, s->ticket, s->member, f->bytes, f->len))
+        fail(c, s, CALL_FAILURE_NO_RPCD);
+}
+
+static void close_call(struct calls *c, struct served_call *s)
+{
+    if (s->state == SERVED_WORKING)
+        s->state = SERVED_ABANDONED;
+    else if (s->state != SERVED_ABANDONED)
+        forget(c, s);
+}
+
+int served_take_frame(struct calls *c, uint64_t member, const struct frame_call *f, uint64_t now_ms)
+{
+    (void)served_tick(c, now_ms); /* if this process has hung, the frame may be old */
+    struct served_call *s = c->served;
+    while (s != NULL && (s->id != f->id || s->member != member || s->state == SERVED_ABANDONED))
+        s = s->next;
+    if (s == NULL) {
+        if (f->step == CALL_STEP_OPEN)
+            open_call(c, member, f->id, now_ms);
+        else if (f->step != CALL_STEP_CLOSE)
+            send_failure(c, member, f->id, CALL_FAILURE_LOST);
+        return 0;
+    }
+    s->heard_ms = now_ms;
+    switch (f->step) {
+    case CALL_STEP_ASK:
+        if (s->state != SERVED_OPEN)
+            return OC_EPROTO;
+        begin(c, s, f);
+        return 0;
+    case CALL_STEP_MORE:
+        if (f->offset >= s->total)
+            return OC_EPROTO;
+        send_pieces(c, s, f->offset, CALLS_WINDOW_PIECES);
+        return 0;
+    case CALL_STEP_CLOSE:
+        close_call(c, s);
+        return 0;
+    default:
+        send_state(c, s);
+        return 0;
+    }
+}
+
+void calls_answer(struct calls *c, uint64_t ticket, int fd)
+{
+    struct served_call *s = c->served;
+    while (s != NULL && s->ticket != ticket)
+        s = s->next;
+    if (s == NULL || s->state == SERVED_OPEN || s->state == SERVED_ANSWERED) {
+        fd_close(&fd);
+        return;
+    }
+    s->fd = fd;
+    if (s->state == SERVED_ABANDONED || fd < 0 || fd_check_sealed(fd, F_SEAL_SHRINK | F_SEAL_WRITE, &s->total) != 0 ||
+        s->total == 0 || s->total > CALL_ANSWER_MAX_BYTES) {
+        fail(c, s, CALL_FAILURE_LOST);
+        return;
+    }
+    s->state = SERVED_ANSWERED;
+    send_pieces(c, s, 0, 1);
+}
+
+uint64_t served_tick(struct calls *c, uint64_t now_ms)
+{
+    const uint64_t due_ms = c->served != NULL ? now_ms + CALLS_POLL_MS : UINT64_MAX;
+    struct served_call *next;
+    for (struct served_call *s = c->served; s != NULL; s = next) {
+        next = s->next;
+        if (now_ms >= s->deadline_ms)
+            fail(c, s, CALL_FAILURE_LOST);
+        else if (now_ms >= s->heard_ms + CALLS_FORGET_MS)
+            close_call(c, s);
+    }
+    return due_ms;
+}
+
+void served_drop_all(struct calls *c)
+{
+    while (c->served != NULL)
+        fail(c, c->served, c->served->state == SERVED_OPEN ? CALL_FAILURE_NO_RPCD : CALL_FAILURE_LOST);
+}

@@ -1,0 +1,216 @@
+/* conductor_onMember: runs a method on any member. */
+#include "rpcd/channels.h"
+#include "rpcd/methods/methods.h"
+#include "rpcd/rpcd.h"
+#include "shared/base/clock.h"
+#include "shared/base/err.h"
+#include "shared/base/fd.h"
+
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* Consensus gives up first, and knows why. */
+#define TIMEOUT_MS (CALL_LONGEST_MS + 1000)
+/* Those who only read leave room for a command. */
+#define READS_IN_FLIGHT_MAX (CALLS_IN_FLIGHT_MAX - 8)
+
+struct passing {
+    struct rpc_call *call;
+    char member[SERVER_ID_SIZE];
+    bool is_command;
+    struct text request;
+    int fd; /* with the answer of another member */
+    char *answer;
+    size_t answer_len;
+    struct json_span result, error; /* in the answer */
+    int rc;                         /* of reading the answer */
+};
+
+static void passing_free(struct passing *p)
+{
+    fd_close(&p->fd);
+    free(p->request.at);
+    free(p->answer);
+    free(p);
+}
+
+static void reply_not_reached(struct passing *p, const char *why, bool may_be_done)
+{
+    rpc_reply_error(p->call, JSONRPC_NOT_REACHED, "%s %s%s", p->member, why,
+                    may_be_done && p->is_command ? ": the command may or may not have been carried out" : "");
+    passing_free(p);
+}
+
+/* ---- the answer ---- */
+
+/* May run in a thread. */
+static void read_answer(void *ctx)
+{
+    struct passing *p = ctx;
+    p->rc = p->answer == NULL ? OC_EFULL : p->fd >= 0 ? fd_pread_all(p->fd, p->answer, p->answer_len, 0) : 0;
+    if (p->rc == 0)
+        p->rc = jsonrpc_parse_answer(p->answer, p->answer_len, &p->result, &p->error);
+    if (p->rc == 0 && p->error.len > 0 && p->error.at[0] != '{')
+        p->rc = OC_ESYNTAX;
+}
+
+static void reply(void *ctx)
+{
+    struct passing *p = ctx;
+    if (p->rc != 0) {
+        reply_not_reached(p, "gave an answer that cannot be read", true);
+        return;
+    }
+    if (p->error.len > 0)
+        rpc_reply_error_json(p->call, p->error.at, p->error.len);
+    else
+        rpc_reply_json(p->call, p->result.at, p->result.len);
+    passing_free(p);
+}
+
+static void on_own_answer(void *ctx, char *answer, size_t len)
+{
+    struct passing *p = ctx;
+    p->answer = answer;
+    p->answer_len = len;
+    client_queue_work(&p->call->app->client_queue, len, read_answer, reply, p);
+}
+
+static void on_result(void *ctx, int rc, const void *body, int *fd)
+{
+    static const char *const WHY[CALL_OUTCOME_COUNT] = {
+        [CALL_NO_MEMBER] = "is not a member of this cluster",
+        [CALL_NOT_CONNECTED] = "is not connected to this node",
+        [CALL_EARLIER_RELEASE] = "runs an earlier release, which takes no calls from other members: ask it directly",
+        [CALL_BUSY] = "has too many calls under way: try again",
+        [CALL_NO_RPCD] = "is restarting its rpcd: try again",
+        [CALL_SILENT] = "does not answer, so the call was not sent",
+        [CALL_LOST] = "stopped answering during the call",
+    };
+    struct passing *p = ctx;
+    const struct msg_call_result *result = body;
+    uint64_t bytes = 0;
+    p->call->app->passing_count--;
+    if (rc < 0) {
+        reply_not_reached(p,
+                          rc == OC_ECLOSED ? "was cut off, because consensus on this node is restarting"
+                                           : "did not answer in time",
+                          true);
+    } else if (result->outcome != CALL_ANSWERED) {
+        const uint32_t outcome = result->outcome < CALL_OUTCOME_COUNT ? result->outcome : CALL_LOST;
+        reply_not_reached(p, WHY[outcome], outcome == CALL_LOST);
+    } else {
+        p->fd = *fd;
+        *fd = -1;
+        bool is_usable = p->fd >= 0 && fd_check_sealed(p->fd, F_SEAL_SHRINK | F_SEAL_WRITE, &bytes) == 0 && bytes > 0 &&
+                         bytes <= CALL_ANSWER_MAX_BYTES;
+        p->answer_len = is_usable ? bytes : 0;
+        p->answer = is_usable ? malloc(bytes) : NULL;
+        client_queue_work(&p->call->app->client_queue, p->answer_len, read_answer, reply, p);
+    }
+}
+
+/* ---- the request ---- */
+
+static void refuse(struct passing *p, int code, const char *text)
+{
+    rpc_reply_error(p->call, code, "%s", text);
+    passing_free(p);
+}
+
+static void pass_on(struct passing *p)
+{
+    static const char TOO_LONG[] = "invalid argument 2: too long to be passed on: ask that member directly";
+    struct rpcd *app = p->call->app;
+    const struct caller *caller = rpc_call_caller(p->call);
+    struct msg_call msg = {.len = 0};
+    struct passed_call passed = {.access = caller->access,
+                                 .wall_ms = clock_wall_ms(),
+                                 .number = clock_mono_ns(),
+                                 .call = {p->request.at, p->request.len}};
+    if (caller->is_local_only) {
+        refuse(p, JSONRPC_SERVER,
+               "the token of a managed op-node is good on its own node only: run conductorctl token");
+        return;
+    }
+    if (app->passing_count >= (p->is_command ? CALLS_IN_FLIGHT_MAX : READS_IN_FLIGHT_MAX)) {
+        reply_not_reached(p, "was not asked, because this node has too many calls under way: try again", false);
+        return;
+    }
+    memcpy(passed.to, p->member, sizeof passed.to);
+    memcpy(passed.who, p->call->who, sizeof passed.who);
+    memcpy(msg.member, p->member, sizeof msg.member);
+    const int len = passed_call_write(&passed, &caller->keys, msg.request);
+    if (len < 0) {
+        refuse(p, JSONRPC_INVALID_PARAMS, TOO_LONG);
+        return;
+    }
+    msg.len = (uint64_t)len;
+    const int rc = channels_request(app->channels, ROLE_CONSENSUS, MSG_CALL, &msg, -1,
+                                    clock_mono_ns() + TIMEOUT_MS * MS_NS, on_result, p);
+    if (rc == 0)
+        app->passing_count++;
+    else
+        reply_not_reached(p, "was not asked, because consensus on this node is restarting or busy: try again", false);
+}
+
+/* Returns false if it has answered the call with an error. */
+static bool check_method(struct rpc_call *call, const char *name, const struct method *m)
+{
+    struct jsonrpc_error e = {.code = 0};
+    if (call->args.count > 2 && call->args.value[2].len > CALL_REQUEST_MAX_BYTES)
+        jsonrpc_set_error(&e, JSONRPC_INVALID_PARAMS, "invalid argument 2: longer than %d bytes",
+                          CALL_REQUEST_MAX_BYTES);
+    else if (m == NULL)
+        jsonrpc_set_error(&e, JSONRPC_METHOD_NOT_FOUND, "the method %s does not exist/is not available", name);
+    else if (rpc_is_passable(m, &e) && rpc_call_may_use(call, m->id, &e))
+        return true;
+    rpc_reply_error(call, e.code, "%s", e.message);
+    return false;
+}
+
+/* Replaces "" by the leader's name. Returns false if it has answered the call with an error. */
+static bool take_member(struct rpc_call *call, char ret[SERVER_ID_SIZE])
+{
+    struct page_consensus consensus;
+    if (!rpc_take_string(call, 0, ret, SERVER_ID_SIZE))
+        return false;
+    if (ret[0] != '\0')
+        return true;
+    (void)status_read_leadership(&call->app->status, &consensus);
+    snprintf(ret, SERVER_ID_SIZE, "%s", consensus.leader_id);
+    if (ret[0] != '\0')
+        return true;
+    rpc_reply_error(call, JSONRPC_NOT_REACHED, "no leader is known");
+    return false;
+}
+
+void run_on_member(struct rpc_call *call)
+{
+    char member[SERVER_ID_SIZE] = "", name[JSONRPC_METHOD_NAME_MAX];
+    if (!rpc_take_string(call, 1, name, sizeof name))
+        return;
+    const struct method *m = method_find(name);
+    if (!check_method(call, name, m) || !take_member(call, member))
+        return;
+    struct passing *p = malloc(sizeof *p);
+    if (p == NULL) {
+        rpc_reply_error(call, JSONRPC_SERVER, "out of memory");
+        return;
+    }
+    *p = (struct passing){.call = call, .is_command = m->access != ACCESS_READ, .fd = -1};
+    memcpy(p->member, member, sizeof member);
+    const struct json_span params = call->args.count > 2 ? call->args.value[2] : (struct json_span){"[]", 2};
+    text_put(&p->request, "{\"jsonrpc\":\"2.0\",\"id\":1,\"method\":\"%s\",\"params\":", m->name);
+    text_add(&p->request, params.at, params.len);
+    text_add(&p->request, "}", 1);
+    if (p->request.failed)
+        refuse(p, JSONRPC_SERVER, "out of memory");
+    else if (strcmp(member, call->app->config.common.server_id) == 0)
+        rpc_serve_passed(&call->app->rpc, (struct json_span){p->request.at, p->request.len},
+                         rpc_call_caller(call)->access, call->who, on_own_answer, p);
+    else
+        pass_on(p);
+}
