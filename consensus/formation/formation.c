@@ -6,6 +6,7 @@
 #include "consensus/node.h"
 #include "shared/base/clock.h"
 #include "shared/base/log.h"
+#include "shared/proto/outside_text.h"
 
 #include <stdio.h>
 
@@ -13,10 +14,11 @@
 /* After this time without a leader, a member looks for the listed servers. An election takes less. */
 #define SEEK_AFTER_MS 2000
 #define GIVE_WAY_AFTER_MS 5000
-#define WANTED_TEXT "a cluster expects it at this address, but the leader has not added its new storage yet"
+#define PATH_SHOWN_BYTES 150
+#define WANTED_TEXT OUTSIDE_WANTED ", but the leader has not added its new storage yet"
 #define LEFT_ALONE_TEXT                                                                                                \
-    "most voters of its cluster have lost their storage, or belong to different clusters now. It keeps its log, "      \
-    "which has blocks"
+    "most voters of its cluster have lost their storage, or belong to different clusters now. " OUTSIDE_KEEPS_LOG      \
+    ", which has blocks"
 
 void formation_report(struct node *n, const char *name, const char *text)
 {
@@ -60,6 +62,15 @@ static void give_way(struct node *n)
     node_exit(n, rc != 0 ? WORKER_EXIT_CONFIG : WORKER_EXIT_TRY_LATER);
 }
 
+/* Of a path that is too long, the end says more than the beginning. */
+static void name_mark(const struct node *n, char ret_why[TEXT_SIZE])
+{
+    const char *dir = n->config.storage_dir;
+    const size_t len = strlen(dir), skipped = len > PATH_SHOWN_BYTES ? len - PATH_SHOWN_BYTES : 0;
+    snprintf(ret_why, TEXT_SIZE, OUTSIDE_WAS_MEMBER ". If that is gone for good, delete %s%.*s%s and restart",
+             skipped > 0 ? "..." : "", PATH_SHOWN_BYTES, dir + skipped, MEMBER_MARK_SUFFIX);
+}
+
 /* Returns the founder that this empty server supports, as founding_choose does. */
 static uint64_t choose_founder(const struct node *n, const struct founding_view *v, uint64_t now_ms,
                                char ret_why[TEXT_SIZE])
@@ -67,12 +78,9 @@ static uint64_t choose_founder(const struct node *n, const struct founding_view 
     const struct listed_member *own = member_list_find(v->list, n->config.common.server_id);
     uint64_t founder_id = founding_choose(v, ret_why);
     if (own == NULL || strcmp(own->address, n->advertised) != 0)
-        snprintf(ret_why, TEXT_SIZE, "--raft.initial-members has no entry %.60s=%.120s", n->config.common.server_id,
-                 n->advertised);
+        snprintf(ret_why, TEXT_SIZE, OUTSIDE_NOT_LISTED " %.60s=%.120s", n->config.common.server_id, n->advertised);
     else if (n->formation.was_member && founder_id != 0)
-        snprintf(ret_why, TEXT_SIZE,
-                 "its storage is empty, but it was in a cluster. If that is gone for good, delete %.140s%s and restart",
-                 n->config.storage_dir, MEMBER_MARK_SUFFIX);
+        name_mark(n, ret_why);
     else if (founder_id != 0 && peers_is_wanted(n->peers, now_ms))
         snprintf(ret_why, TEXT_SIZE, WANTED_TEXT);
     else
@@ -126,9 +134,16 @@ static const char *find_why_outside(const struct node *n, uint64_t now_ms, const
     if (!node_cluster_counts(n) && peers_is_wanted(n->peers, now_ms))
         return WANTED_TEXT;
     if (view.membership->count > 0 && (self == NULL || self->role == MEMBER_SPARE))
-        return self != NULL || view.leader_id != 0 ? "it is catching up with the log" : "it was removed";
+        return self != NULL || view.leader_id != 0 ? OUTSIDE_CATCHES_UP : OUTSIDE_REMOVED;
     const char *refusal = view.leader_id == 0 ? peers_why_shut_out(n->peers) : NULL;
     return refusal != NULL ? refusal : "";
+}
+
+/* While a cluster wants this server, nobody must be led to delete the mark. */
+static bool is_kept_from_bootstrap(const struct node *n, uint64_t now_ms)
+{
+    return n->config.bootstrap && n->formation.was_member && node_membership(n)->count == 0 &&
+           !peers_is_wanted(n->peers, now_ms);
 }
 
 static void tell_peers(struct node *n)
@@ -171,6 +186,8 @@ void formation_tick(struct node *n, uint64_t now_ms)
     }
     if (n->config.listed.count > 0 && (!node_has_blocks(n) || now_ms >= f->led_ms + SEEK_AFTER_MS))
         seek_cluster(n, now_ms, seeking);
+    else if (view.leader_id == 0 && is_kept_from_bootstrap(n, now_ms))
+        name_mark(n, seeking);
     tell_peers(n);
     const char *why = find_why_outside(n, now_ms, seeking);
     if (why[0] != '\0' && strcmp(why, f->outside) != 0)

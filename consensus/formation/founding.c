@@ -1,6 +1,7 @@
 #include "consensus/formation/founding.h"
 
 #include "shared/base/crc32c.h"
+#include "shared/proto/outside_text.h"
 
 #include <stdio.h>
 
@@ -37,11 +38,11 @@ static bool may_have_cluster(const struct founding_view *v, char ret_why[TEXT_SI
         const struct sighting *s = v->seen[i];
         is_open |= s->kind == SIGHTING_UNASKED;
         if (s->kind == SIGHTING_MEMBER || s->kind == SIGHTING_ALONE || s->told.height > 0) {
-            snprintf(ret_why, TEXT_SIZE, "it waits until the leader of %s's cluster adds it", v->list->members[i].name);
+            snprintf(ret_why, TEXT_SIZE, OUTSIDE_NOT_ADDED " %s's cluster adds it", v->list->members[i].name);
             return true;
         }
     }
-    snprintf(ret_why, TEXT_SIZE, "it looks for the other members");
+    snprintf(ret_why, TEXT_SIZE, OUTSIDE_LOOKS);
     return is_open;
 }
 
@@ -55,7 +56,7 @@ uint64_t founding_choose(const struct founding_view *v, char ret_why[TEXT_SIZE])
     for (unsigned i = v->list->initial_count; i-- > 0;) {
         const struct sighting *s = v->seen[i];
         if (!is_willing(v, s))
-            snprintf(ret_why, TEXT_SIZE, "too few initial members are there. %.60s: %.150s", v->list->members[i].name,
+            snprintf(ret_why, TEXT_SIZE, OUTSIDE_TOO_FEW ". %.60s: %.150s", v->list->members[i].name,
                      s->kind == SIGHTING_ABSENT ? s->problem : "its --raft.initial-members differs");
         else if (s == v->self || s->told.founder_id != 0)
             founder_id = s->raft_id;
@@ -63,7 +64,7 @@ uint64_t founding_choose(const struct founding_view *v, char ret_why[TEXT_SIZE])
     }
     if (!is_majority(v, willing))
         return 0;
-    snprintf(ret_why, TEXT_SIZE, "it waits until a majority of the initial members agrees to form a cluster");
+    snprintf(ret_why, TEXT_SIZE, OUTSIDE_NO_AGREEMENT " to form a cluster");
     return founder_id;
 }
 

@@ -1,58 +1,24 @@
-/* The checks of conductorctl doctor. They are pure; doctor.c makes the calls. */
+/* The checks of conductorctl doctor that need the answers of other conductors. They are pure; doctor.c makes the calls.
+ * The checks of one status are in rpcd/findings/. */
 #ifndef OC_RPCD_CTL_DOCTOR_DOCTOR_H
 #define OC_RPCD_CTL_DOCTOR_DOCTOR_H
 
-#include <cjson/cJSON.h>
-#include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
+#include "rpcd/findings/findings.h"
 
-#define DOCTOR_FINDINGS_MAX 512
-/* A member's report of its state counts for this long. */
-#define DOCTOR_RECORD_MAX_MS 3000
-
-enum doctor_severity { DOCTOR_OK, DOCTOR_WARNING, DOCTOR_ERROR };
-
-struct doctor_finding {
-    enum doctor_severity severity;
-    const char *check;  /* a stable name, for scripts */
-    char text[320];     /* what was found */
-    char fix[512];      /* what to do; "" if nothing is wrong */
-    const char *advice; /* what could be better, although nothing is wrong; "": nothing */
-};
-
-struct doctor_report {
-    unsigned count; /* findings beyond the maximum are dropped */
-    struct doctor_finding findings[DOCTOR_FINDINGS_MAX];
-};
-
-/* `status` is the result of conductor_status. These functions also say what is well. */
-
-/* Checks the node itself: its processes, op-node, health, pause and stop. */
-void doctor_judge_node(struct doctor_report *r, const cJSON *status);
-/* Checks the cluster as this node sees it: leader, quorum, contact, readiness, heads, clocks. */
-void doctor_judge_cluster(struct doctor_report *r, const cJSON *status);
-/* Checks the safe head, op-node's view of L1, and whether all op-nodes are on one branch. */
-void doctor_judge_l1(struct doctor_report *r, const cJSON *status);
-/* Checks which op-nodes and L1 endpoints count as evidence, and whether a reorg of L1 can be proven. */
-void doctor_judge_evidence(struct doctor_report *r, const cJSON *status);
-/* Checks the kind of client, and whether it can be given the blocks that it lacks. */
-void doctor_judge_client(struct doctor_report *r, const cJSON *status);
-/* Checks how long the members' disks take for a write, against the election timeout. */
-void doctor_judge_disks(struct doctor_report *r, const cJSON *status);
-/* payload: the result of conductor_latestUnsafePayload, or NULL. */
-void doctor_judge_unproven(struct doctor_report *r, const cJSON *status, const cJSON *payload);
-/* Parts of doctor_judge_node. */
-void doctor_judge_waits(struct doctor_report *r, const cJSON *status);
-void doctor_judge_kept_blocks(struct doctor_report *r, const cJSON *status);
 /* Checks another conductor by its own status, and whether it is in this node's cluster. peer: NULL if `url` did not
  * answer. */
 void doctor_judge_peer(struct doctor_report *r, const cJSON *status, const char *url, const cJSON *peer);
-__attribute__((format(printf, 5, 6))) void doctor_add(struct doctor_report *r, enum doctor_severity severity,
-                                                      const char *check, const char *fix, const char *format, ...);
-/* Adds a finding that is DOCTOR_OK. Borrows `advice`. */
-void doctor_advise(struct doctor_report *r, const char *check, const char *advice, const char *text);
-enum doctor_severity doctor_worst(const struct doctor_report *r);
+
+/* What one member has answered to conductor_settings. */
+struct doctor_settings {
+    const char *name;
+    cJSON *answer;     /* NULL: there is none */
+    char problem[256]; /* why not */
+};
+
+/* Names the settings and the token secrets in which the members differ, and those that have not answered. */
+void doctor_judge_settings(struct doctor_report *r, const struct doctor_settings *members, unsigned count);
+
 int doctor_exit_code(enum doctor_severity worst);
 
 #endif

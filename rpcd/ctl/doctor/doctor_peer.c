@@ -44,7 +44,7 @@ void doctor_judge_peer(struct doctor_report *r, const cJSON *status, const char 
     doctor_judge_node(r, peer);
     for (struct doctor_finding *f = &r->findings[first]; f < &r->findings[r->count]; f++) {
         char text[sizeof f->text];
-        snprintf(text, sizeof text, "%.60s: %.257s", field_text(peer, "node"), f->text);
+        snprintf(text, sizeof text, "%.60s: %.449s", field_text(peer, "node"), f->text);
         memcpy(f->text, text, sizeof text);
     }
 }

@@ -19,6 +19,7 @@ oc_add_unit_test(ctl_doctor_evidence SOURCES ctl/doctor_evidence_test.c ${CMAKE_
                  LIBS oc_ctl oc_rpcd)
 oc_add_unit_test(ctl_doctor_client SOURCES ctl/doctor_client_test.c LIBS oc_ctl oc_rpcd)
 oc_add_unit_test(ctl_doctor_disk SOURCES ctl/doctor_disk_test.c LIBS oc_ctl oc_rpcd)
+oc_add_unit_test(ctl_doctor_findings SOURCES ctl/doctor_findings_test.c LIBS oc_ctl)
 oc_add_unit_test(ctl_doctor_waits SOURCES ctl/doctor_waits_test.c LIBS oc_ctl oc_rpcd)
 oc_add_unit_test(ctl_secret SOURCES ctl/secret_test.c LIBS oc_ctl)
 oc_add_unit_test(ctl_pki SOURCES ctl/pki_test.c LIBS oc_ctl)

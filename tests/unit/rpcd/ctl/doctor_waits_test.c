@@ -25,7 +25,7 @@ static char *json, *metrics, *printed;
 static int make_cluster(void **state)
 {
     (void)state;
-    page = (struct page_consensus){.state = RAFT_ROLE_LEADER, .server_count = 3, .leader_id = "a"};
+    page = (struct page_consensus){.state = RAFT_ROLE_LEADER, .leader_ready = 1, .server_count = 3, .leader_id = "a"};
     own = (struct page_supervisor){0};
     health = (struct page_health){.last = {.node_reachable = 1, .unsafe_head = {90, {1}}, .safe_head = {50, {2}}}};
     for (unsigned i = 0; i < 3; i++) {

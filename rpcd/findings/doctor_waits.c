@@ -1,7 +1,8 @@
 /* The checks of conductorctl doctor that say why a node does not act: what it waits for, and whether it is held back.
  */
-#include "rpcd/ctl/doctor/doctor.h"
 #include "rpcd/ctl/member.h"
+#include "rpcd/findings/doctor_orders.h"
+#include "rpcd/findings/findings.h"
 #include "shared/proto/wait_reason.h"
 
 #include <inttypes.h>
@@ -24,7 +25,7 @@ static const struct remedy remedies[WAIT_REASON_COUNT] = {
     [WAIT_RETRY] = {DOCTOR_WARNING, "conductorctl events shows what failed, and op-node's log why"},
     [WAIT_EVIDENCE] = {DOCTOR_WARNING,
                        "wait a minute. If it stays so, start the voters that are down, and compare the "
-                       "L1 endpoints of the op-nodes. conductorctl doctor on the other voters may know more"},
+                       "L1 endpoints of the op-nodes. conductorctl doctor NAME shows what another voter knows"},
     [WAIT_ADOPTION] = {DOCTOR_WARNING, "wait half a minute. If it stays so, start the voters that are down. If "
                                        "op-node's blocks are right, give its head to conductorctl adopt-head"},
     [WAIT_CLIENT_HEAD] = {DOCTOR_WARNING, "wait while the execution client starts or syncs. If it stays so, read its "
@@ -38,7 +39,7 @@ static const struct remedy remedies[WAIT_REASON_COUNT] = {
                         "check that op-batcher runs, reaches the leader and can pay, then op-node's L1 endpoint. The "
                         "chain goes on by itself when batches arrive. Another leader would not help"},
     [WAIT_BETTER_VOTER] = {DOCTOR_ERROR,
-                           "read op-node's log and conductorctl events, and run conductorctl doctor on the other "
+                           "read op-node's log and conductorctl events, and run conductorctl doctor NAME for the other "
                            "voters: a fault that all share moves no leadership. If op-node runs with "
                            "--sequencer.max-safe-lag, give the conductor that flag too, and check op-batcher"},
     [WAIT_LASTING_FAULT] = {DOCTOR_WARNING, "repair what the other findings name. If only this node has the fault, it "
@@ -96,6 +97,8 @@ static void judge_reason(struct doctor_report *r, const cJSON *status)
     char known[sizeof r->findings[0].text] = "";
     if (name[0] == '\0' || remedy->fix == NULL)
         return;
+    if (orders_stop_chain(status) && (strcmp(name, "halt") == 0 || reason == WAIT_BETTER_VOTER))
+        return; /* the findings "halt" and "drained" say why */
     if (reason == WAIT_OTHER_SEQUENCER && strcmp(field_text(status, "ready_reason"), "another_sequencer") == 0)
         return; /* the finding "readiness" has the steps for a new cluster */
     if (reason == WAIT_SAFE_HEAD)

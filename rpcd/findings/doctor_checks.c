@@ -1,12 +1,10 @@
-/* Implements doctor.h. */
-#include "rpcd/ctl/conductorctl.h"
-#include "rpcd/ctl/doctor/doctor.h"
+/* The checks of the node itself, and of its cluster as the node sees it. */
 #include "rpcd/ctl/member.h"
+#include "rpcd/findings/doctor_orders.h"
+#include "rpcd/findings/findings.h"
 
 #include <inttypes.h>
-#include <stdarg.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
@@ -18,39 +16,6 @@
 #define RESTARTS_MANY 3
 #define LAG_BLOCKS 5
 #define CERTIFICATE_SOON_S 1209600 /* two weeks */
-
-void doctor_add(struct doctor_report *r, enum doctor_severity severity, const char *check, const char *fix,
-                const char *format, ...)
-{
-    va_list args;
-    if (r->count == DOCTOR_FINDINGS_MAX)
-        return;
-    struct doctor_finding *f = &r->findings[r->count++];
-    f->severity = severity;
-    f->check = check;
-    f->advice = "";
-    va_start(args, format);
-    vsnprintf(f->text, sizeof f->text, format, args);
-    va_end(args);
-    snprintf(f->fix, sizeof f->fix, "%s", severity == DOCTOR_OK ? "" : fix);
-}
-
-void doctor_advise(struct doctor_report *r, const char *check, const char *advice, const char *text)
-{
-    const unsigned at = r->count;
-    doctor_add(r, DOCTOR_OK, check, "", "%s", text);
-    if (r->count > at)
-        r->findings[at].advice = advice;
-}
-
-enum doctor_severity doctor_worst(const struct doctor_report *r)
-{
-    enum doctor_severity worst = DOCTOR_OK;
-    for (unsigned i = 0; i < r->count; i++)
-        if (r->findings[i].severity > worst)
-            worst = r->findings[i].severity;
-    return worst;
-}
 
 /* ---- the node ---- */
 
@@ -79,6 +44,19 @@ static void judge_processes(struct doctor_report *r, const cJSON *s)
         doctor_add(r, DOCTOR_OK, "process", "", "all processes are running");
 }
 
+/* While no blocks are due, every head is old. The node reports only its first failure, which may hide another one. */
+static void judge_idle_health(struct doctor_report *r, const cJSON *s)
+{
+    const char *other = orders_find_other_failure(member_find(s, field_text(s, "node")));
+    if (other != NULL)
+        doctor_add(r, DOCTOR_ERROR, "health",
+                   "repair this before the chain goes on. If op-node has too few peers, check its --p2p flags and the "
+                   "firewall. The --healthcheck flags set the limits",
+                   "not healthy (%s)", other);
+    else
+        doctor_add(r, DOCTOR_OK, "health", "", "op-node and its execution client answer, and wait for the next block");
+}
+
 static void judge_op_node(struct doctor_report *r, const cJSON *s)
 {
     const char *reason = field_text(s, "health_reason"), *text = field_text(s, "health_text");
@@ -93,6 +71,8 @@ static void judge_op_node(struct doctor_report *r, const cJSON *s)
                    "--supervisor.rpc "
                    "are right",
                    "an endpoint does not answer (%s): %s", reason, text);
+    else if (orders_stop_chain(s) && orders_explain_failure(reason) && cJSON_IsObject(field_get(s, "node_head")))
+        judge_idle_health(r, s);
     else if (strcmp(reason, "ok") != 0)
         doctor_add(r, strcmp(reason, "unknown") == 0 ? DOCTOR_WARNING : DOCTOR_ERROR, "health",
                    "if op-node has no head yet, wait: it starts or resets. If it has too few peers, check op-node's "
@@ -125,7 +105,7 @@ static void judge_readiness(struct doctor_report *r, const char *reason)
         const char *text, *fix;
     } known[] = {
         {"another_sequencer", DOCTOR_ERROR, "op-node gets blocks that no member of this cluster builds",
-         "stop this conductor, empty its storage directory and start it. Then run conductorctl add-voter on the leader "
+         "stop this conductor, empty its storage directory and start it. Then run conductorctl add-voter on any member "
          "of the cluster that sequences"},
         {"lagging", DOCTOR_WARNING, "op-node's head is too far behind",
          "wait until it has caught up. If it does not, check op-node's peers"},
@@ -141,7 +121,7 @@ static void judge_switches(struct doctor_report *r, const cJSON *s)
 {
     if (field_is(s, "stopped"))
         doctor_add(r, DOCTOR_ERROR, "stopped", "restart op-conductor", "this conductor was stopped (conductor_stop)");
-    else if (field_is(s, "paused") && field_text(s, "outside")[0] == '\0' &&
+    else if (field_is(s, "paused") && !orders_pause_all(s) && field_text(s, "outside")[0] == '\0' &&
              strcmp(field_text(s, "ready_reason"), "another_sequencer") != 0)
         doctor_add(r, DOCTOR_WARNING, "paused", "to end the pause, run conductorctl resume",
                    "this conductor is paused: it neither starts nor stops the sequencer");
@@ -179,7 +159,7 @@ static void judge_flashblocks(struct doctor_report *r, const cJSON *status)
     enum doctor_severity severity = DOCTOR_OK;
     if (!cJSON_IsObject(relay) || strcmp(state, "down") == 0) /* judge_processes reports that */
         return;
-    bool is_due = strcmp(field_text(status, "waits_for"), "safe_head") != 0;
+    bool is_due = strcmp(field_text(status, "waits_for"), "safe_head") != 0 && !orders_stop_chain(status);
     if (strcmp(state, "no_source") == 0 || (strcmp(state, "silent") == 0 && is_due))
         severity = field_is(status, "sequencer_active") ? DOCTOR_ERROR : DOCTOR_WARNING;
     doctor_add(r, severity, "flashblocks",
@@ -215,13 +195,14 @@ void doctor_judge_node(struct doctor_report *r, const cJSON *status)
 /* ---- the cluster ---- */
 
 struct cluster_counts {
-    unsigned voters, reached, ready;
+    unsigned voters, reached;
+    unsigned ready; /* or would be, without a halt or a drain: these have their own findings */
     uint64_t highest;
     bool is_clock_known;
     int64_t own_clock_ms; /* this node's clock when it answered */
 };
 
-static bool is_in_contact(const cJSON *status, const cJSON *server)
+bool doctor_is_in_contact(const cJSON *status, const cJSON *server)
 {
     const cJSON *record = field_get(server, "record"), *age = field_get(server, "contact_age_ms");
     if (member_is_self(status, server))
@@ -243,10 +224,10 @@ static void count_members(struct cluster_counts *c, const cJSON *status)
     cJSON_ArrayForEach(server, field_get(status, "servers"))
     {
         bool is_voter = member_is_voter(server);
-        bool is_here = is_in_contact(status, server);
+        bool is_here = doctor_is_in_contact(status, server);
         c->voters += is_voter;
         c->reached += is_voter && is_here;
-        c->ready += is_voter && is_here && strcmp(member_reason(server), "ready") == 0;
+        c->ready += is_voter && is_here && orders_leave_ready(status, server);
         if (is_here && member_head(server) > c->highest)
             c->highest = member_head(server);
         if (member_is_self(status, server) && field_number(field_get(server, "record"), "wall_ms") > 0) {
@@ -282,7 +263,7 @@ static void judge_quorum(struct doctor_report *r, const struct cluster_counts *c
                    "the number of voters is even: %u", c->voters);
     if (c->voters > 1 && c->ready < 2)
         doctor_add(r, c->ready == 0 ? DOCTOR_ERROR : DOCTOR_WARNING, "successor",
-                   "run conductorctl doctor on the nodes that are not ready",
+                   "run conductorctl doctor NAME for the members that are not ready",
                    c->ready == 0 ? "no voter is ready to sequence" : "no other voter is ready to take over");
 }
 
@@ -297,19 +278,31 @@ static void judge_clock(struct doctor_report *r, const struct cluster_counts *c,
                    offset_ms > 0 ? "ahead of" : "behind");
 }
 
+static void describe_silence(const cJSON *server, char *ret, size_t size)
+{
+    const cJSON *record = field_get(server, "record");
+    if (!cJSON_IsNumber(field_get(server, "contact_age_ms")))
+        snprintf(ret, size, "never heard from");
+    else if (!cJSON_IsObject(record))
+        snprintf(ret, size, "no report yet");
+    else
+        snprintf(ret, size, "silent for %" PRIu64 " s", field_number(record, "age_ms") / 1000);
+}
+
 static void judge_member(struct doctor_report *r, const struct cluster_counts *c, const cJSON *status,
                          const cJSON *server)
 {
     const char *id = field_text(server, "id");
     const char *refusal = field_text(server, "refusal");
-    char state[CTL_STATE_SIZE];
-    ctl_describe_member(status, server, state, sizeof state);
+    char state[48], ask[160];
+    describe_silence(server, state, sizeof state);
+    snprintf(ask, sizeof ask, "conductorctl doctor %.128s says why", id);
     if (field_is(status, "sequencer_active") && !cJSON_IsObject(field_get(status, "unsafe_head")) &&
         !cJSON_IsObject(field_get(server, "record")))
         doctor_add(r, DOCTOR_ERROR, "first-block",
                    "start that node. If it cannot have newer blocks, give op-node's head to conductorctl adopt-head",
                    "the first block waits until %s has reported its head", id);
-    if (!is_in_contact(status, server)) {
+    if (!doctor_is_in_contact(status, server)) {
         doctor_add(r, DOCTOR_ERROR, "contact",
                    strstr(refusal, "cannot share a cluster") != NULL ? "upgrade that node: see upgrading.md"
                    : strstr(refusal, "different clusters") != NULL
@@ -333,9 +326,8 @@ static void judge_member(struct doctor_report *r, const struct cluster_counts *c
     if (version[0] != '\0' && own[0] != '\0' && strcmp(version, own) != 0)
         doctor_add(r, DOCTOR_WARNING, "version", "upgrade all nodes to the same version, the leader last",
                    "%s runs %s, this node %s", id, version, own);
-    if (!member_is_self(status, server) && strcmp(reason, "ready") != 0 && strcmp(reason, "witness") != 0)
-        doctor_add(r, DOCTOR_WARNING, "ready", "run conductorctl doctor on that node",
-                   "%s is not ready to take over: %s", id, reason);
+    if (!member_is_self(status, server) && !orders_leave_ready(status, server) && strcmp(reason, "witness") != 0)
+        doctor_add(r, DOCTOR_WARNING, "ready", ask, "%s is not ready to take over: %s", id, reason);
     if (strcmp(reason, "witness") == 0 || member_head(server) + LAG_BLOCKS >= c->highest)
         return;
     if (!cJSON_IsObject(field_get(field_get(server, "record"), "unsafe_head")))
@@ -350,19 +342,19 @@ static void judge_member(struct doctor_report *r, const struct cluster_counts *c
 static void judge_leader(struct doctor_report *r, const cJSON *status, const char *id)
 {
     const cJSON *leader = member_find(status, id), *committed = field_get(status, "unsafe_head");
-    /* A leader's own wait, and a leader that is not ready, have their own findings. */
-    if (!member_is_self(status, leader) && strcmp(member_reason(leader), "ready") == 0 &&
+    char ask[192];
+    snprintf(ask, sizeof ask, "if this lasts, conductorctl doctor %.128s says what it waits for", id);
+    /* A leader's own wait, a leader that is not ready, and a halt have their own findings. */
+    if (!member_is_self(status, leader) && !orders_stop_chain(status) && strcmp(member_reason(leader), "ready") == 0 &&
         !field_is(field_get(leader, "record"), "sequencing"))
-        doctor_add(r, DOCTOR_WARNING, "leader",
-                   "if this lasts, conductorctl doctor on that node says what it waits for",
-                   "%s leads, but does not sequence", id);
+        doctor_add(r, DOCTOR_WARNING, "leader", ask, "%s leads, but does not sequence", id);
     else
         doctor_add(r, DOCTOR_OK, "leader", "", "%s leads", id);
     if (field_is(field_get(leader, "record"), "sequencing") && cJSON_IsObject(committed) &&
         strcmp(member_reason(leader), "other_branch") != 0 &&
         member_head(leader) > field_number(committed, "number") + LAG_BLOCKS)
         doctor_add(r, DOCTOR_ERROR, "uncommitted",
-                   "restart op-node there with --sequencer.stopped, then run conductorctl resume on every paused node",
+                   "restart op-node there with --sequencer.stopped, then run conductorctl resume --all",
                    "%s sequences without the cluster: its op-node is at block %" PRIu64 ", the cluster at %" PRIu64, id,
                    member_head(leader), field_number(committed, "number"));
 }
@@ -374,7 +366,7 @@ static void judge_lost_blocks(struct doctor_report *r, const cJSON *status)
         doctor_add(
             r, DOCTOR_ERROR, "lost-blocks",
             "start a node whose execution client still has them. If there is none, or if L1 has replaced them, run "
-            "conductorctl adopt-head majority on the leader: it gives them up",
+            "conductorctl adopt-head majority: it gives them up",
             "no op-node has the blocks from %" PRIu64 " to %" PRIu64 ", and the conductors do not keep so many",
             field_number(highest, "number") + 1, field_number(field_get(status, "unsafe_head"), "number"));
 }
@@ -396,7 +388,7 @@ static void judge_refused_block(struct doctor_report *r, const cJSON *status)
     }
     doctor_add(r, DOCTOR_ERROR, "refused-block",
                "compare the versions of op-node and of the execution clients. If the leader's are wrong, run "
-               "conductorctl adopt-head majority there: it goes back to the newest block that a majority has",
+               "conductorctl adopt-head majority: it goes back to the newest block that a majority has",
                "most op-nodes refuse block %" PRIu64 " (%s), and nobody can take over: %s",
                field_number(refused, "number"), field_text(refused, "hash"), names);
 }
@@ -450,26 +442,8 @@ void doctor_judge_cluster(struct doctor_report *r, const cJSON *status)
                    member_explain_no_leader(status));
         return;
     }
-    if (field_text(status, "outside")[0] != '\0') {
-        doctor_add(
-            r, DOCTOR_ERROR, "member",
-            strstr(field_text(status, "outside"), "keeps its log") != NULL
-                ? "look at conductorctl status on the other nodes. If their cluster continues this chain, stop this "
-                  "conductor, move its storage directory away, and start it. If not, this log may have the only copy "
-                  "of some blocks: see 'A majority is lost for good' in operations.md"
-                : "if this lasts, look at conductorctl status on the other nodes. If their leader is paused, resume "
-                  "it. If it has a wrong address for this node, or none, run conductorctl add-voter there. If they "
-                  "have no leader, see 'A majority is lost for good' in operations.md",
-            "this node is not a member: %s", field_text(status, "outside"));
+    if (doctor_judge_outside(r, status))
         return;
-    }
-    if (c.voters == 0) {
-        doctor_add(r, DOCTOR_ERROR, "cluster",
-                   "run conductorctl add-voter on the leader of its cluster, or form a new cluster with conductorctl "
-                   "bootstrap",
-                   "this node is not in a cluster");
-        return;
-    }
     if (leader[0] == '\0')
         doctor_add(r, DOCTOR_ERROR, "leader",
                    "check that a majority of the voters runs, and that they can reach each other",

@@ -1,7 +1,7 @@
 /* The checks of conductorctl doctor about the kind of client, and about what keeps it from taking blocks. */
-#include "rpcd/ctl/doctor/doctor.h"
 #include "rpcd/ctl/json_field.h"
 #include "rpcd/ctl/member.h"
+#include "rpcd/findings/findings.h"
 #include "shared/clients/client_kinds.h"
 
 #include <inttypes.h>

@@ -1,7 +1,7 @@
 /* The checks of conductorctl doctor that concern the members' evidence: whose op-node and whose L1 endpoint count, and
  * whether they are enough to prove a reorg of L1. */
-#include "rpcd/ctl/doctor/doctor.h"
 #include "rpcd/ctl/member.h"
+#include "rpcd/findings/findings.h"
 #include "shared/payload/hex.h"
 #include "shared/payload/json.h"
 #include "shared/payload/l1_origin.h"
@@ -191,7 +191,7 @@ static void describe_check(const cJSON *payload, char *ret, size_t size)
                  "was no reorg: repair op-node's L1 endpoint",
                  origin.number, origin.number, (int)sizeof hex, hex);
     else
-        snprintf(ret, size, "check L1 yourself: conductorctl doctor on the leader names the L1 block and its hash");
+        snprintf(ret, size, "check L1 yourself: conductorctl doctor names the L1 block and its hash");
 }
 
 void doctor_judge_unproven(struct doctor_report *r, const cJSON *status, const cJSON *payload)
@@ -203,8 +203,8 @@ void doctor_judge_unproven(struct doctor_report *r, const cJSON *status, const c
         return;
     describe_check(payload, check, sizeof check);
     snprintf(fix, sizeof fix,
-             "start the voters that are down, or give them --l1.rpc. Or %s. Only if L1 has another hash, run on the "
-             "leader: conductorctl adopt-head %" PRIu64 " %.66s --force",
+             "start the voters that are down, or give them --l1.rpc. Or %s. Only if L1 has another hash, run: "
+             "conductorctl adopt-head %" PRIu64 " %.66s --force",
              check, number, field_text(block, "hash"));
     doctor_add(r, DOCTOR_ERROR, "unproven", fix,
                "the chain stands still at block %" PRIu64 ": an op-node went back to block %" PRIu64

@@ -1,6 +1,6 @@
 /* conductorctl doctor: how long the members' disks take for a write, as consensus measures it. */
-#include "rpcd/ctl/doctor/doctor.h"
 #include "rpcd/ctl/json_field.h"
+#include "rpcd/findings/findings.h"
 #include "shared/base/time_limits.h"
 
 #include <inttypes.h>

@@ -1,0 +1,185 @@
+/* conductorctl doctor: the settings in which members differ.
+ *
+ * All of this is advice. A cluster whose members differ can be sound, and scripts count on the exit code 0 from it.
+ * Where a difference does harm, another check finds the harm. */
+#include "rpcd/ctl/doctor/doctor.h"
+#include "rpcd/ctl/json_field.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+/* Cut when it is full. */
+struct sentence {
+    char text[sizeof((struct doctor_finding *)NULL)->text];
+};
+
+__attribute__((format(printf, 2, 3))) static void append(struct sentence *s, const char *format, ...)
+{
+    const size_t len = strlen(s->text);
+    va_list args;
+    va_start(args, format);
+    vsnprintf(s->text + len, sizeof s->text - len, format, args);
+    va_end(args);
+}
+
+static void append_name(struct sentence *s, const char *name)
+{
+    append(s, "%s%s", s->text[0] != '\0' ? ", " : "", name);
+}
+
+/* NULL: the member was not asked, or its release lacks that setting. */
+static const char *find_value(const struct doctor_settings *member, const char *name)
+{
+    const cJSON *setting;
+    cJSON_ArrayForEach(setting, field_get(member->answer, "settings"))
+    {
+        if (strcmp(field_text(setting, "name"), name) == 0)
+            return field_text(setting, "value");
+    }
+    return NULL;
+}
+
+/* The first member that has the setting; with `value`, the first that has this value. */
+static unsigned find_first(const struct doctor_settings *members, unsigned count, const char *name, const char *value)
+{
+    for (unsigned i = 0; i < count; i++) {
+        const char *own = find_value(&members[i], name);
+        if (own != NULL && (value == NULL || strcmp(own, value) == 0))
+            return i;
+    }
+    return count;
+}
+
+/* Returns whether they differ. */
+static bool judge_setting(struct doctor_report *r, const struct doctor_settings *members, unsigned count,
+                          const char *name)
+{
+    struct sentence s = {""};
+    unsigned values = 0;
+    append(&s, "the members differ in %s%.64s:", name[0] == '-' ? "" : "--", name);
+    for (unsigned i = 0; i < count; i++) {
+        const char *value = find_value(&members[i], name);
+        struct sentence names = {""};
+        if (value == NULL || find_first(members, count, name, value) != i)
+            continue;
+        for (unsigned k = i; k < count; k++) {
+            const char *other = find_value(&members[k], name);
+            if (other != NULL && strcmp(other, value) == 0)
+                append_name(&names, members[k].name);
+        }
+        append(&s, "%s %.100s on %s", values++ > 0 ? ";" : "", value[0] != '\0' ? value : "not set", names.text);
+    }
+    if (values > 1)
+        doctor_advise(r, "settings",
+                      "unless you mean it, give all members the same value, and run conductorctl reload. It says "
+                      "whether a restart is needed",
+                      s.text);
+    return values > 1;
+}
+
+static const cJSON *secrets_of(const struct doctor_settings *member)
+{
+    return field_get(member->answer, "secret_fingerprints");
+}
+
+static bool share_secret(const struct doctor_settings *a, const struct doctor_settings *b)
+{
+    const cJSON *of_a, *of_b;
+    cJSON_ArrayForEach(of_a, secrets_of(a))
+    {
+        cJSON_ArrayForEach(of_b, secrets_of(b))
+        {
+            if (cJSON_Compare(of_a, of_b, true))
+                return true;
+        }
+    }
+    return false;
+}
+
+/* One pair is enough to send the operator to the files. */
+static void judge_strangers(struct doctor_report *r, const struct doctor_settings *members, unsigned count)
+{
+    for (const struct doctor_settings *a = members; a < members + count; a++) {
+        struct sentence strangers = {""}, s = {""};
+        for (const struct doctor_settings *b = a + 1; b < members + count; b++)
+            if (cJSON_GetArraySize(secrets_of(a)) > 0 && cJSON_GetArraySize(secrets_of(b)) > 0 && !share_secret(a, b))
+                append_name(&strangers, b->name);
+        if (strangers.text[0] == '\0')
+            continue;
+        append(&s, "%s shares no token secret with %s. A client's token works only on some members", a->name,
+               strangers.text);
+        doctor_advise(r, "secret",
+                      "unless you mean it, put the same secret into the file of --rpc.jwt-secret on all members, and "
+                      "run conductorctl reload",
+                      s.text);
+        return;
+    }
+}
+
+static void judge_secrets(struct doctor_report *r, const struct doctor_settings *members, unsigned count)
+{
+    struct sentence open = {""}, two = {""}, s = {""};
+    bool has_tokens = false;
+    for (const struct doctor_settings *m = members; m < members + count; m++) {
+        const int secrets = cJSON_GetArraySize(secrets_of(m));
+        has_tokens |= secrets > 0;
+        if (secrets == 0 && cJSON_IsArray(secrets_of(m)))
+            append_name(&open, m->name);
+        else if (secrets > 1)
+            append_name(&two, m->name);
+    }
+    judge_strangers(r, members, count);
+    if (has_tokens && open.text[0] != '\0') {
+        append(&s, "some members ask for a token, but these do not: %s", open.text);
+        doctor_advise(r, "secret",
+                      "set --rpc.jwt-secret there, too: whoever may operate one member can operate the whole cluster",
+                      s.text);
+    }
+    if (two.text[0] != '\0') {
+        s.text[0] = '\0';
+        append(&s, "two token secrets are still accepted by %s", two.text);
+        doctor_advise(r, "secret",
+                      "when all clients have new tokens, remove the old secret from the file of --rpc.jwt-secret, and "
+                      "run conductorctl reload",
+                      s.text);
+    }
+}
+
+/* Reports the members that have the same problem once, at the first of them. */
+static void judge_unasked(struct doctor_report *r, const struct doctor_settings *members, unsigned count, unsigned at)
+{
+    struct sentence names = {""}, s = {""};
+    if (members[at].answer != NULL)
+        return;
+    for (unsigned i = 0; i < count; i++) {
+        if (members[i].answer != NULL || strcmp(members[i].problem, members[at].problem) != 0)
+            continue;
+        if (i < at)
+            return;
+        append_name(&names, members[i].name);
+    }
+    append(&s, "the settings of %s were not compared: %s", names.text, members[at].problem);
+    doctor_advise(r, "settings", "run conductorctl doctor again when all members are in contact and have this release",
+                  s.text);
+}
+
+void doctor_judge_settings(struct doctor_report *r, const struct doctor_settings *members, unsigned count)
+{
+    unsigned answered = 0, differing = 0;
+    for (unsigned i = 0; i < count; i++) {
+        const cJSON *setting;
+        answered += members[i].answer != NULL;
+        cJSON_ArrayForEach(setting, field_get(members[i].answer, "settings"))
+        {
+            const char *name = field_text(setting, "name");
+            if (field_is(setting, "should_match") && find_first(members, count, name, NULL) == i)
+                differing += judge_setting(r, members, count, name);
+        }
+        judge_unasked(r, members, count, i);
+    }
+    if (answered > 1 && differing == 0)
+        doctor_add(r, DOCTOR_OK, "settings", "", "%u of %u members were asked, and agree in the settings that matter",
+                   answered, count);
+    judge_secrets(r, members, count);
+}

@@ -1,0 +1,195 @@
+/* What doctor says of halts, drains, nodes outside the cluster and settings, and which finding it puts first. */
+#include "rpcd/ctl/doctor/doctor.h"
+#include "shared/proto/outside_text.h"
+#include "tests/unit/shared/testing.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* The JSON in this file has ' for ". */
+#define VOTER(id, more, record)                                                                                        \
+    "{'id':'" id "','suffrage':0,'contact_age_ms':1" more ",'record':{'age_ms':1," record "}}"
+#define READY(id) VOTER(id, "", "'ready_reason':'ready'")
+#define PAUSED(id) VOTER(id, "", "'ready_reason':'paused'")
+#define DRAINED(id) VOTER(id, ",'drained':true", "'ready_reason':'drained'")
+#define FAILING(id, what) VOTER(id, "", "'ready_reason':'unhealthy','fitness':{'failing':[" what "]}")
+#define SEQUENCING(id, reason) VOTER(id, "", "'ready_reason':'" reason "','sequencing':true")
+#define SILENT(id) "{'id':'" id "','suffrage':0,'contact_age_ms':9000,'record':{'age_ms':9000}}"
+#define SERVERS(a, b, c) "'servers':[" a "," b "," c "]"
+#define FOLLOWS "'node':'a','role':'follower','leader':{'id':'b'},'node_head':{'number':7},"
+#define WELL FOLLOWS "'health_reason':'ok',"
+#define OLD FOLLOWS "'health_reason':'unsafe_lag','flashblocks':{'state':'silent'},"
+#define HALT "'halt':{'kind':'ordered','reason':'an\\u001bexploit','by':'ann','wall_ms':1700000000000},"
+#define PAUSE "'paused':true,'halt':{'kind':'paused','wall_ms':1700000000000},"
+
+static struct doctor_report report;
+
+static cJSON *parse(const char *text)
+{
+    char json[4096];
+    assert_true((size_t)snprintf(json, sizeof json, "%s", text) < sizeof json);
+    for (char *c = json; (c = strchr(c, '\'')) != NULL;)
+        *c = '"';
+    cJSON *parsed = cJSON_Parse(json);
+    assert_non_null(parsed);
+    return parsed;
+}
+
+static void expect_part(const char *text, const char *part)
+{
+    if (strstr(text, part) == NULL)
+        fail_msg("\"%s\" is not in: %s", part, text);
+}
+
+/* problems: the checks of all findings that are not "ok". next: a part of "TEXT; FIX" of the next step. */
+static void expect(const char *json, const char *problems, const char *next)
+{
+    cJSON *status = parse(json);
+    char found[2048] = "";
+    report.count = 0;
+    doctor_judge_status(&report, status, NULL);
+    cJSON_Delete(status);
+    for (const struct doctor_finding *f = report.findings; f < report.findings + report.count; f++) {
+        assert_true(strlen(f->fix) < sizeof f->fix - 1); /* it is not cut */
+        if (f->severity != DOCTOR_OK)
+            snprintf(found + strlen(found), sizeof found - strlen(found), "%s%s", found[0] ? " " : "", f->check);
+    }
+    assert_string_equal(found, problems);
+    const struct doctor_finding *step = doctor_next_step(&report);
+    assert_int_equal(step == NULL, problems[0] == '\0');
+    snprintf(found, sizeof found, "%s; %s", step != NULL ? step->text : "", step != NULL ? step->fix : "");
+    expect_part(found, next);
+}
+
+static void a_halt_is_named_and_nobody_is_blamed(void **state)
+{
+    (void)state;
+    expect("{" WELL "'halt':null," SERVERS(READY("a"), SEQUENCING("b", "ready"), READY("c")) "}", "", "");
+    expect("{" OLD HALT "'waits_for':'halt'," SERVERS(READY("a"), READY("b"), FAILING("c", "'safe_lag'")) "}", "halt",
+           "halted since 2023-11-14 22:13:20 UTC, by ann: an?exploit; when the chain may go on, run conductorctl "
+           "resume");
+    assert_int_equal(doctor_worst(&report), DOCTOR_WARNING);
+    expect("{" OLD PAUSE SERVERS(PAUSED("a"), PAUSED("b"), PAUSED("c")) "}", "halt", "resume --all");
+    expect("{" OLD SERVERS(READY("a"), READY("b"), FAILING("c", "'safe_lag'")) "}", "health flashblocks leader ready",
+           "unsafe_lag");
+}
+
+static void a_halt_hides_no_other_fault(void **state)
+{
+    (void)state;
+    expect("{" OLD HALT SERVERS(FAILING("a", "'unsafe_lag','peers'"), READY("b"), READY("c")) "}", "halt health",
+           "not healthy (peers)");
+    expect("{" OLD HALT SERVERS(READY("a"), FAILING("b", "'peers'"), PAUSED("c")) "}", "halt successor ready ready",
+           "an?exploit");
+    expect("{" OLD HALT SERVERS(READY("a"), READY("b"), SILENT("c")) "}", "halt quorum contact", "silent for 9 s");
+    /* A sequencer that was started by hand makes blocks due. */
+    expect("{" WELL PAUSE SERVERS(PAUSED("a"), SEQUENCING("b", "paused"), PAUSED("c")) "}", "halt",
+           "b sequences without them");
+    expect("{" OLD PAUSE SERVERS(PAUSED("a"), SEQUENCING("b", "paused"), PAUSED("c")) "}", "halt health flashblocks",
+           "unsafe_lag");
+}
+
+static void drained_members_are_named(void **state)
+{
+    (void)state;
+    expect("{" WELL SERVERS(READY("a"), SEQUENCING("b", "ready"), DRAINED("c")) "}", "drained", "undrain c");
+    expect("{" WELL SERVERS(DRAINED("a"), SEQUENCING("b", "ready"), DRAINED("c")) "}", "drained drained",
+           "nobody can take over");
+    assert_int_equal(doctor_worst(&report), DOCTOR_WARNING);
+    expect("{" OLD SERVERS(DRAINED("a"), DRAINED("b"), VOTER("c", "", "'ready_reason':'witness'")) "}",
+           "drained drained", "the chain stands still");
+    assert_int_equal(doctor_worst(&report), DOCTOR_ERROR);
+}
+
+static void the_cause_comes_first(void **state)
+{
+    (void)state;
+    expect("{'node':'a','health_reason':'unsafe_lag'," SERVERS(READY("a"), SILENT("b"), SILENT("c")) "}",
+           "health leader quorum successor contact contact", "1 of 3 voters");
+    expect("{" OLD "'waits_for':'safe_head'," SERVERS(READY("a"), SEQUENCING("b", "ready"), READY("c")) "}",
+           "health waits", "op-batcher");
+}
+
+static void each_wait_outside_has_its_step(void **state)
+{
+    static const char *const rows[][2] = {
+        {OUTSIDE_WAS_MEMBER, "delete that file"},
+        {OUTSIDE_WANTED, "--raft.auto-rejoin=false"},
+        {OUTSIDE_KEEPS_LOG, "move its storage directory away"},
+        {OUTSIDE_NOT_LISTED, "--consensus.advertised"},
+        {OUTSIDE_LOOKS, "resolve"},
+        {OUTSIDE_TOO_FEW ". b: different clusters", "start the other initial members"},
+        {OUTSIDE_NO_AGREEMENT, "NAME.joined"},
+        {OUTSIDE_NOT_ADDED, "restart this conductor"},
+        {OUTSIDE_CATCHES_UP, "it gets its vote"},
+        {OUTSIDE_REMOVED, "to take it back"},
+        {"they belong to different clusters", "move its storage directory away"},
+        {"they cannot share a cluster", "the same release"},
+        {"something new", "look at conductorctl status"},
+    };
+    char json[512];
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        snprintf(json, sizeof json, "{'health_reason':'unsafe_lag','outside':'%s'}", rows[i][0]);
+        expect(json, "health member", rows[i][1]);
+    }
+    expect("{'health_reason':'ok','servers':[]}", "cluster", "NAME.joined");
+}
+
+#define SETTING(name, value, matters) "{'name':'" name "','value':'" value "','should_match':" matters "}"
+#define ANSWER(settings, secrets) "{'settings':[" settings "],'secret_fingerprints':[" secrets "]}"
+
+/* Of the members a, b and c; NULL: no answer. Returns the texts of the findings, a line for each. */
+static const char *compare(const char *a, const char *b, const char *c)
+{
+    static char lines[4096];
+    struct doctor_settings members[] = {{"a", a != NULL ? parse(a) : NULL, "no contact"},
+                                        {"b", b != NULL ? parse(b) : NULL, "no contact"},
+                                        {"c", c != NULL ? parse(c) : NULL, "no contact"}};
+    report.count = 0;
+    lines[0] = '\0';
+    doctor_judge_settings(&report, members, 3);
+    for (unsigned i = 0; i < 3; i++)
+        cJSON_Delete(members[i].answer);
+    assert_int_equal(doctor_worst(&report), DOCTOR_OK);
+    for (unsigned i = 0; i < report.count; i++)
+        snprintf(lines + strlen(lines), sizeof lines - strlen(lines), "%s\n", report.findings[i].text);
+    return lines;
+}
+
+static void differing_settings_are_advice(void **state)
+{
+    static const char one[] = ANSWER(SETTING("x", "1", "true") "," SETTING("id", "a", "false"), "");
+    (void)state;
+    assert_string_equal(compare(one, ANSWER(SETTING("x", "1", "true") "," SETTING("id", "b", "false"), ""),
+                                ANSWER(SETTING("new", "1", "true"), "")),
+                        "3 of 3 members were asked, and agree in the settings that matter\n");
+    assert_string_equal(compare(one, ANSWER(SETTING("x", "", "true"), ""), one),
+                        "the members differ in --x: 1 on a, c; not set on b\n");
+    assert_string_equal(compare(NULL, one, NULL), "the settings of a, c were not compared: no contact\n");
+    expect_part(compare("7", "{'settings':[7,{'should_match':true}],'secret_fingerprints':7}", one), "agree");
+}
+
+static void secrets_are_compared(void **state)
+{
+    static const char old[] = ANSWER("", "'01'"), both[] = ANSWER("", "'02','01'"), next[] = ANSWER("", "'02'");
+    (void)state;
+    assert_null(strstr(compare(old, old, old), "secret"));
+    expect_part(compare(old, both, both), "matter\ntwo token secrets are still accepted by b, c\n");
+    expect_part(compare(both, old, next), "b shares no token secret with c.");
+    expect_part(compare(old, ANSWER("", ""), NULL), "these do not: b\n");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_halt_is_named_and_nobody_is_blamed),
+        cmocka_unit_test(a_halt_hides_no_other_fault),
+        cmocka_unit_test(drained_members_are_named),
+        cmocka_unit_test(the_cause_comes_first),
+        cmocka_unit_test(each_wait_outside_has_its_step),
+        cmocka_unit_test(differing_settings_are_advice),
+        cmocka_unit_test(secrets_are_compared),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
