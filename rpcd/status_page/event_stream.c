@@ -38,7 +38,7 @@ static void sum_up(const struct status *status, uint32_t *ret_roles, uint32_t *r
         *ret_roles = crc32c(*ret_roles, &own.children[i], offsetof(struct page_child, resident_bytes));
     *ret_heads = crc32c(0, &c.head, sizeof c.head);
     for (uint64_t i = 0; i < c.server_count; i++) {
-        const char *state = summary_member_state(&c.servers[i]);
+        const char *state = summary_member_state(&c, &c.servers[i]);
         *ret_roles = crc32c(*ret_roles, state, strlen(state));
         *ret_heads = crc32c(*ret_heads, &c.servers[i].record.unsafe_head, sizeof(struct block_id));
     }

@@ -1,11 +1,13 @@
 #include "rpcd/status_page/status_page.h"
 
+#include "rpcd/findings/findings.h"
 #include "rpcd/status/events_json.h"
 #include "rpcd/status_page/status_page_files.h"
 #include "rpcd/status_page/summary_line.h"
 #include "shared/base/clock.h"
 
 #include <inttypes.h>
+#include <stdlib.h>
 #include <string.h>
 
 static const struct file {
@@ -28,6 +30,33 @@ static void serve_file(const struct file *file, struct http_request *req)
     http_respond(req, 200, file->type, text, strlen(text));
 }
 
+/* Takes `status`. doctor's checks read what conductorctl would get, so the two cannot disagree. */
+static void put_next_step(cJSON *status, struct text *o)
+{
+    /* Not zeroed, so that only the findings in use take memory. */
+    struct doctor_report *report = status != NULL ? malloc(sizeof *report) : NULL;
+    const struct doctor_finding *next = NULL;
+    if (report != NULL) {
+        report->count = 0;
+        doctor_judge_status(report, status, NULL);
+        next = doctor_next_step(report);
+    }
+    o->failed |= report == NULL;
+    if (next == NULL) {
+        text_put(o, ",\"next_step\":null");
+    } else {
+        text_put(o,
+                 ",\"next_step\":{\"severity\":\"%s\",\"check\":\"%s\",\"text\":", doctor_severity_name(next->severity),
+                 next->check);
+        text_add_json(o, next->text);
+        text_put(o, ",\"fix\":");
+        text_add_json(o, next->fix);
+        text_put(o, "}");
+    }
+    free(report);
+    cJSON_Delete(status);
+}
+
 void page_put_summary(const struct status *s, struct text *o)
 {
     struct page_consensus c;
@@ -40,9 +69,12 @@ void page_put_summary(const struct status *s, struct text *o)
     text_add_json(o, v.text);
     text_put(o, ",\"states\":[");
     for (uint64_t i = 0; i < c.server_count; i++)
-        text_put(o, "%s\"%s\"", i > 0 ? "," : "", summary_member_state(&c.servers[i]));
+        text_put(o, "%s\"%s\"", i > 0 ? "," : "", summary_member_state(&c, &c.servers[i]));
     text_put(o, "],\"status\":");
+    const size_t status_at = o->len;
     status_put_json(s, o);
+    if (!o->failed)
+        put_next_step(cJSON_ParseWithLength(o->at + status_at, o->len - status_at), o);
 }
 
 /* Answers the summary, with commits (see commit_history.h) and events (as conductor_events). */

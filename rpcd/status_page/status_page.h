@@ -14,7 +14,8 @@ void page_serve(const struct status *s, struct event_stream *stream, struct http
 
 #define PAGE_EVENTS_SHOWN 60
 /* Begins an object with time_ms, level ("good", "warn", "bad"), verdict (a sentence), states (a few words for each of
- * status.servers) and status (as conductor_status). The caller closes it. */
+ * status.servers), status (as conductor_status) and next_step (doctor's: {severity, check, text, fix}, or null). The
+ * caller closes it. */
 void page_put_summary(const struct status *s, struct text *out);
 
 #endif

@@ -52,43 +52,74 @@
     const noise = Math.max(2, blockMs > 0 ? Math.ceil(1500 / blockMs) : 0);
     const behind = head === null ? null : best - head > noise ? best - head : 0;
     const waits = leads && member.id === self && status.waits_for !== null;
-    const runs = heard && record !== null && record.sequencing && !waits;
-    const level = !heard ? 'bad' : (reason === 'ready' || reason === 'witness') && (runs || !leads) ? 'good' : 'warn';
-    const role = leads ? runs ? 'leader, sequencing' : waits ? 'leader, waiting' : 'leader, not sequencing' : member.suffrage === 0 ? 'voter' : 'standby';
+    const cutOff = reason === 'no majority' || reason === 'no leader';
+    const runs = heard && !cutOff && record !== null && record.sequencing && !waits;
+    const state = member.drained && reason !== 'drained' ? reason + ', drained' : reason;
+    const level = !heard || cutOff ? 'bad' : !member.drained && (reason === 'ready' || reason === 'witness') && (runs || !leads) ? 'good' : 'warn';
+    const role = leads ? runs ? 'leader, sequencing' : status.halt ? 'leader, halted' : waits ? 'leader, waiting' : 'leader, not sequencing' : member.suffrage === 0 ? 'voter' : 'standby';
     const lag = member.forked ? 'another branch' : behind === null ? '' : behind === 0 ? 'none' : count(behind) + ' behind';
-    return { member, heard, leads, head, safe, behind, reason, level, runs, role, lag };
+    return { member, heard, leads, head, safe, behind, reason, state, cutOff, level, runs, role, lag };
   }
 
   // ---- the cluster as a picture ----
 
   const picture = { box: byId('picture').querySelector('.plot'), key: '', nodes: new Map() };
+  const LINE = 16;
+  // Each node has a place for its text that no other one uses: from `left` to `right`, seen from its centre.
   function layOut(all, width) {
-    const small = width < 430, r = small ? 27 : 34, above = r * 1.5 + 2, below = r + 56;
-    const n = all.length, height = n < 3 ? above + below + 40 : small ? 290 : n < 6 ? 330 : 400;
+    const small = width < 430, r = small ? 27 : 34, n = all.length, block = 4 * LINE;
+    // The links of the topmost node run downwards, so its text is beside it. On a phone, there is room only above it.
+    const topText = n < 3 ? 'below' : small ? 'above' : 'beside';
+    const above = topText === 'above' ? r + 3 * LINE + 10 : r * 1.5 + 2, below = r + block + 6;
+    const rows = Math.floor(n / 2), height = above + below + (n < 3 ? 20 : Math.max(small ? 140 : 180, rows * (2 * r + block + 14)));
     const svg = draw(picture.box, 'svg', { viewBox: '0 0 ' + width + ' ' + height, height: height, role: 'img' });
     picture.title = draw(svg, 'title');
     const lines = draw(svg, 'g'), cx = width / 2, rx = Math.min(width / 2 - (small ? 58 : 84), 240);
-    const angles = all.map((_, i) => (n === 2 ? Math.PI : -Math.PI / 2) + 2 * Math.PI * i / n);
-    const sines = angles.map(Math.sin), highest = Math.min(...sines), range = Math.max(...sines) - highest;
     all.forEach((d, i) => {
-      const x = n === 1 ? cx : cx + rx * Math.cos(angles[i]);
-      const y = n < 3 ? above + 10 : above + (height - above - below) * (sines[i] - highest) / range;
-      // The links of the topmost node run downwards, so its text is beside it.
-      const beside = n >= 3 && i === 0, dy = beside ? -24 : r + 2;
+      const x = n === 1 ? cx : cx + rx * Math.cos((n === 2 ? Math.PI : -Math.PI / 2) + 2 * Math.PI * i / n);
+      const y = n < 3 ? above + 10 : above + (height - above - below) * Math.min(i, n - i) / rows;
+      const place = i === 0 ? topText : 'below', isAlone = n === 1 || (n > 2 && (i === 0 || 2 * i === n));
+      const left = place === 'beside' ? r + 16 : (isAlone || x < cx ? 2 : cx + 4) - x;
+      const right = (isAlone || x > cx ? width - 2 : cx - 4) - x;
       const link = draw(lines, 'line', { class: 'link' }), flow = draw(lines, 'line', { class: 'flow' });
       const g = draw(svg, 'g', { class: 'node', transform: 'translate(' + x.toFixed(1) + ' ' + y.toFixed(1) + ')' });
-      const text = (kind, y0) => draw(g, 'text', { class: kind, y: y0, x: beside && kind !== 'lag' ? r + 16 : 0, 'text-anchor': beside && kind !== 'lag' ? 'start' : 'middle' });
       const tip = draw(g, 'title');
       draw(g, 'circle', { class: 'halo', r: r });
       draw(g, 'circle', { class: 'disc', r: r });
-      picture.nodes.set(d.member.id, { x, y, g, tip, link, flow, r, lag: text('lag', 5), name: text('name', dy + 17), state: text('state', dy + 33), head: text('soft', dy + 49) });
+      const lag = draw(g, 'text', { class: 'lag', y: 5, 'text-anchor': 'middle' }), label = draw(g, 'g');
+      picture.nodes.set(d.member.id, { x, y, g, tip, link, flow, r, lag, label, place, left, right, shown: '' });
     });
     const placed = [...picture.nodes.values()];
     placed.forEach((a, i) => placed.slice(i + 1).forEach(b => lines.prepend(draw(svg, 'line', { class: 'mesh', x1: a.x, y1: a.y, x2: b.x, y2: b.y }))));
     svg.append(...placed.map(node => node.g));
   }
+  // Leaves out the middle until the text fits, because the names of members mostly differ at their ends.
+  function fit(e, text, room) {
+    const letters = [...text];
+    e.textContent = text;
+    for (let kept = letters.length - 1; kept > 1 && e.getComputedTextLength() > room; kept--)
+      e.textContent = letters.slice(0, Math.floor(kept / 2)).join('') + '…' + letters.slice(-Math.ceil(kept / 2)).join('');
+  }
+  function showLabel(node, name, state, head) {
+    const key = [name, state, head, node.g.getAttribute('class')].join('\n'), room = node.right - node.left;
+    if (key === node.shown) return;
+    node.shown = key;
+    node.label.replaceChildren();
+    const line = (kind, text) => { const e = draw(node.label, 'text', { class: kind }); fit(e, text, room); return e; };
+    line('name', name);
+    const words = state.split(' '), first = line('state', state);
+    let count = words.length;
+    while (count > 1 && first.textContent !== words.slice(0, count).join(' ')) fit(first, words.slice(0, --count).join(' '), room);
+    if (count < words.length) line('state', words.slice(count).join(' '));
+    // Above a node, there is room for three lines.
+    if (node.place !== 'above' || count === words.length) line('soft', head);
+    const texts = [...node.label.children], half = Math.max(...texts.map(e => e.getComputedTextLength())) / 2;
+    const x = node.place === 'beside' ? node.left : Math.max(node.left + half, Math.min(0, node.right - half));
+    const top = { below: node.r + 19, beside: -7, above: -node.r - 10 - 2 * LINE }[node.place];
+    texts.forEach((e, i) => set(e, { x: x.toFixed(1), y: top + i * LINE, 'text-anchor': node.place === 'beside' ? 'start' : 'middle' }));
+  }
   function showPicture(all, status) {
-    const width = Math.max(280, picture.box.clientWidth), key = width + ' ' + all.map(d => d.member.id).join('\n');
+    const width = Math.max(240, picture.box.clientWidth), key = width + ' ' + all.map(d => d.member.id).join('\n');
     if (key !== picture.key) {
       picture.box.replaceChildren();
       picture.nodes.clear();
@@ -98,14 +129,13 @@
     const leader = all.find(d => d.leads), from = leader && picture.nodes.get(leader.member.id);
     for (const d of all) {
       const node = picture.nodes.get(d.member.id);
-      set(node.g, { class: ['node', d.level, d.leads ? 'leader' : '', d.leads ? d.runs ? 'busy' : 'idle' : '', d.member.suffrage === 0 ? '' : 'standby'].join(' ') });
-      say(node.lag, d.member.forked ? '≠' : d.behind === null ? '?' : d.behind === 0 ? '✓' : '−' + short(count(d.behind), 6));
-      say(node.name, short(d.member.id, 18) + (d.member.id === self ? ' •' : ''));
-      say(node.state, d.leads ? d.runs || d.reason === 'ready' ? d.role : 'leader, ' + d.reason : d.member.suffrage === 0 ? d.reason : d.reason + ', standby');
-      say(node.head, d.head === null ? 'no head known' : count(d.head));
-      say(node.tip, d.member.id + ', ' + d.role + ', ' + d.reason + ', ' + d.member.addr);
+      set(node.g, { class: ['node', d.level, d.leads ? 'leader' : '', d.leads ? d.runs ? 'busy' : 'idle' : '', d.member.suffrage === 0 ? '' : 'standby', d.member.drained ? 'drained' : ''].join(' ') });
+      say(node.lag, d.member.forked ? '≠' : d.behind === null || !d.heard || d.cutOff ? '?' : d.behind === 0 ? '✓' : '−' + short(count(d.behind), 6));
+      const state = d.leads ? d.runs || d.reason === 'ready' ? d.role : 'leader, ' + d.state : d.member.suffrage === 0 ? d.state : d.state + ', standby';
+      showLabel(node, d.member.id + (d.member.id === self ? ' •' : ''), state, d.head === null ? 'no head known' : count(d.head));
+      say(node.tip, d.member.id + ', ' + d.role + ', ' + d.state + ', ' + d.member.addr);
       const drawn = from && !d.leads;
-      set(node.link, { class: 'link ' + (!drawn ? '' : d.heard && leader.heard ? 'on' : 'lost'), visibility: drawn ? 'visible' : 'hidden' });
+      set(node.link, { class: 'link ' + (!drawn ? '' : d.heard && leader.heard && !leader.cutOff ? 'on' : 'lost'), visibility: drawn ? 'visible' : 'hidden' });
       set(node.flow, { class: 'flow ' + (drawn && leader.runs && d.heard ? 'on' : '') });
       if (drawn) for (const line of [node.link, node.flow]) set(line, { x1: from.x, y1: from.y, x2: node.x, y2: node.y });
     }
@@ -167,8 +197,11 @@
     const fine = commits.filter(c => c.ok).map(c => c.us).sort((a, b) => a - b);
     const [behind, unit] = status.safe_head ? age(status.safe_lag_s).split(' ') : ['–', ''];
     const ms = us => (us / 1e3).toFixed(us < 1e5 ? 1 : 0);
+    const sinceMs = status.last_block_age_ms ?? null, isLate = sinceMs > (every ? Math.max(3 * every, 3000) : 15000);
+    const [since, sinceUnit] = sinceMs === null ? ['–', ''] : (sinceMs < 10000 ? (sinceMs / 1000).toFixed(1) + ' s' : age(Math.floor(sinceMs / 1000))).split(' ');
     byId('tiles').replaceChildren(
       tile(head === null ? 'none' : count(head), '', 'consensus head'),
+      tile(since, ' ' + sinceUnit, 'since last block', !isLate ? '' : status.halt ? 'warn' : 'bad'),
       tile(every ? every < 995 ? String(Math.round(every)) : (every / 1000).toFixed(1) : '…', every ? every < 995 ? ' ms' : ' s' : '', 'between blocks'),
       tile(fine.length ? ms(quantile(fine, 0.5)) : '–', fine.length ? ' ms' : '', 'commit, p50'),
       tile(fine.length ? ms(quantile(fine, 0.99)) : '–', fine.length ? ' ms' : '', 'commit, p99'),
@@ -187,7 +220,7 @@
     return [f.ability, f.failures ? 'gave way ' + f.failures + '×' : '', f.is_behind ? 'behind' : '', ...f.failing].filter(Boolean).join(', ');
   }
   function showTables(all, status) {
-    fill('members', all.map(d => row(d.member.id + (d.member.id === self ? ' (this node)' : ''), [d.role, [d.reason, 's-' + d.level],
+    fill('members', all.map(d => row(d.member.id + (d.member.id === self ? ' (this node)' : ''), [d.role, [d.state, 's-' + d.level],
       d.head === null ? 'unknown' : count(d.head), [d.lag, d.member.forked ? 's-bad' : d.behind ? 's-warn' : 's-soft'],
       d.safe === null ? 'unknown' : count(d.safe), fitnessOf(d.member.record),
       d.member.contact_age_ms === null ? 'never' : (d.member.contact_age_ms / 1000).toFixed(1) + ' s ago', [d.member.addr, 's-soft']])));
@@ -211,7 +244,23 @@
     fill('processes', status.children.map(c => row(c.name, [[c.state, c.state === 'running' ? 's-good' : 's-warn'], c.pid ? String(c.pid) : '', String(c.restarts)])));
   }
 
+  const sentence = text => /^(op-|conductor|--)/.test(text) ? text : text.charAt(0).toUpperCase() + text.slice(1);
+  function showNotices(halt, next) {
+    byId('halt').hidden = !halt;
+    if (halt) {
+      const ago = age(Math.max(0, Math.floor((last.time_ms - halt.wall_ms) / 1000)));
+      say(byId('halt').querySelector('span'), 'since ' + clock(halt.wall_ms) + ', ' + ago + ' ago' + (halt.by ? ', by ' + halt.by : ''));
+      say(byId('halt').querySelector('p'), halt.reason || (halt.kind === 'paused' ? 'The conductors were paused.' : 'No reason was given.'));
+    }
+    byId('next').hidden = !next;
+    if (!next) return;
+    byId('next').querySelector('.found').hidden = next.check === 'halt'; // that stands just above
+    say(byId('next').querySelector('.found'), next.text);
+    say(byId('next').querySelector('.fix'), sentence(next.fix));
+  }
+
   function levelOf(e) {
+    if (e.kind === 'order') return 'warn';
     if (e.kind === 'leadership') return e.code === 1 ? 'lead' : e.subject === '' ? 'warn' : '';
     if (e.kind === 'process_down') return e.code === 0 && !e.detail ? '' : 'bad';
     if (e.kind === 'health' || e.kind === 'ready') return e.code === 0 ? 'good' : 'warn';
@@ -243,10 +292,17 @@
     say(byId('verdict'), last.verdict);
     byId('verdict').dataset.level = last.level;
     document.title = (last.level === 'good' ? '' : last.level === 'warn' ? '⚠ ' : '✖ ') + self + ' · op-conductor';
+    showNotices(status.halt, last.next_step);
     showTiles(status);
     showPicture(all, status);
     showTables(all, status);
     showLatency();
+  }
+  // What was green a moment ago may be anything now.
+  function showSilence() {
+    say(byId('verdict'), 'This node does not answer.' + (last ? ' Below is what it said at ' + clock(last.time_ms) + '.' : ''));
+    byId('verdict').dataset.level = 'bad';
+    document.title = '✖ ' + self + ' · op-conductor';
   }
   async function poll() {
     // The page's own URL may have a password, and fetch refuses that. The browser sends the password by itself.
@@ -256,16 +312,17 @@
     byId('live').hidden = false;
     byId('live').className = answer === null ? '' : 'on';
     say(byId('live'), answer === null ? 'no answer' : 'live');
-    if (answer === null) return;
+    document.querySelector('main').classList.toggle('stale', answer === null);
+    if (answer === null) return showSilence();
     last = answer;
     self = answer.status.node;
     say(byId('node'), self);
     say(byId('version'), answer.status.version);
     commits = answer.commits.map(([, at, us, ok]) => ({ at, us, ok }));
-    for (const part of document.querySelectorAll('[hidden]')) part.hidden = false;
+    for (const part of document.querySelectorAll('main > [hidden]:not(.notice)')) part.hidden = false;
     show();
     showEvents(answer.events.events);
   }
   poll();
-  addEventListener('resize', () => { if (last) show(); });
+  addEventListener('resize', () => { if (last && !document.querySelector('main.stale')) show(); });
 })();

@@ -12,7 +12,7 @@ const char *verdict_level_name(enum verdict_level level)
     return names[level];
 }
 
-const char *summary_member_state(const struct page_server *s)
+static const char *reported_state(const struct page_server *s)
 {
     if (s->contact_age_ms > VERDICT_CONTACT_MS)
         return "no contact";
@@ -44,10 +44,35 @@ static void count_voters(const struct page_consensus *c, struct voters *ret)
             ret->ready++;
         } else if (!is_known || s->record.reason != READY_WITNESS) {
             int n = snprintf(ret->not_ready + len, sizeof ret->not_ready - len, "%s%s (%s)", len > 0 ? ", " : "", s->id,
-                             summary_member_state(s));
+                             reported_state(s));
             len = n > 0 && len + (size_t)n < sizeof ret->not_ready ? len + (size_t)n : sizeof ret->not_ready - 1;
         }
     }
+}
+
+static bool hears_majority(const struct page_consensus *c)
+{
+    unsigned count = 0, heard = 0;
+    for (const struct page_server *s = c->servers; s < c->servers + c->server_count; s++) {
+        count += s->suffrage == SUFFRAGE_VOTER;
+        heard += s->suffrage == SUFFRAGE_VOTER && s->contact_age_ms <= VERDICT_CONTACT_MS;
+    }
+    return heard * 2 > count;
+}
+
+/* The lease ends long before the silence of the others counts as lost contact. */
+static bool leads_unconfirmed(const struct page_consensus *c)
+{
+    return c->state == RAFT_ROLE_LEADER && c->leader_ready == 0 && c->transferring == 0;
+}
+
+const char *summary_member_state(const struct page_consensus *c, const struct page_server *s)
+{
+    const bool looks_well = s->contact_age_ms <= VERDICT_CONTACT_MS && s->record_age_ms != UINT64_MAX &&
+                            (s->record.reason == READY_OK || s->record.reason == READY_WITNESS);
+    if (looks_well && (!hears_majority(c) || leads_unconfirmed(c)))
+        return "no majority";
+    return looks_well && c->leader_id[0] == '\0' ? "no leader" : reported_state(s);
 }
 
 static const struct page_server *find_leader(const struct page_consensus *c)
@@ -77,15 +102,10 @@ static void judge_leader(const struct page_consensus *c, uint64_t wait, struct v
     count_voters(c, &v);
     const struct page_server *leader = find_leader(c);
     bool is_sequencing = leader != NULL && leader->record_age_ms != UINT64_MAX && leader->record.sequencing != 0;
-    if (v.heard * 2 <= v.count) {
-        ret->level = VERDICT_BAD;
-        snprintf(ret->text, sizeof ret->text,
-                 "This node hears only %u of %u voters. Without a majority, no block can be committed%s%s.", v.heard,
-                 v.count, v.not_ready[0] != '\0' ? "; not ready: " : "", v.not_ready);
-    } else if (!is_sequencing && wait == WAIT_NONE) {
+    if (!is_sequencing && wait == WAIT_NONE) {
         ret->level = VERDICT_WARN;
         snprintf(ret->text, sizeof ret->text, "%s leads, but its sequencer is not running (%s).", c->leader_id,
-                 leader != NULL ? summary_member_state(leader) : "not a member");
+                 leader != NULL ? reported_state(leader) : "not a member");
     } else if (is_sequencing && leader->record.reason == READY_OTHER_BRANCH) {
         ret->level = VERDICT_BAD;
         snprintf(ret->text, sizeof ret->text, "%s leads, but its op-node is on another branch, and builds no blocks.",
@@ -112,6 +132,16 @@ static void judge_leader(const struct page_consensus *c, uint64_t wait, struct v
     }
 }
 
+static void judge_minority(const struct page_consensus *c, struct verdict *ret)
+{
+    struct voters v;
+    count_voters(c, &v);
+    ret->level = VERDICT_BAD;
+    snprintf(ret->text, sizeof ret->text,
+             "This node hears only %u of %u voters. Without a majority, no block can be committed%s%s.", v.heard,
+             v.count, v.not_ready[0] != '\0' ? "; not ready: " : "", v.not_ready);
+}
+
 static void set(struct verdict *v, enum verdict_level level, const char *text)
 {
     v->level = level;
@@ -127,15 +157,17 @@ void summary_judge(const struct page_consensus *c, const struct page_supervisor 
     else if (s != NULL && s->overridden != 0)
         set(ret, VERDICT_WARN, "Leadership is overridden here: this node claims to lead, whatever the others say.");
     else if (c->outside[0] != '\0')
-        set(ret, VERDICT_BAD, "This node is not a member of the cluster: conductorctl doctor says why.");
+        set(ret, VERDICT_BAD, "This node is not a member of the cluster.");
     else if (c->server_count == 0)
-        set(ret, VERDICT_BAD, "This node is not in a cluster yet: bootstrap it, or add it on the leader.");
+        set(ret, VERDICT_BAD, "This node is not in a cluster yet: bootstrap it, or add it to one.");
+    else if (!hears_majority(c))
+        judge_minority(c, ret);
+    else if (leads_unconfirmed(c))
+        set(ret, VERDICT_BAD, "No majority confirms that this node leads, so it cannot commit blocks.");
     else if (c->leader_id[0] == '\0')
         set(ret, VERDICT_BAD, "This node knows no leader, so it cannot commit blocks.");
     else if (hash_is_known(c->unproven.hash))
-        set(ret, VERDICT_BAD,
-            "The chain stands still: no majority can tell whether L1 has reorganised. conductorctl doctor says what to "
-            "do.");
+        set(ret, VERDICT_BAD, "The chain stands still: no majority can tell whether L1 has reorganised.");
     else if (c->transferring != 0)
         set(ret, VERDICT_WARN, "Leadership is being handed over.");
     else

@@ -28,7 +28,8 @@ void summary_judge(const struct page_consensus *consensus, const struct page_sup
                    struct verdict *ret);
 /* "good", "warn" or "bad". */
 const char *verdict_level_name(enum verdict_level level);
-/* The state of a member in a few words: "ready", "no contact", "paused", … */
-const char *summary_member_state(const struct page_server *s);
+/* The state of a member in a few words: "ready", "no contact", "paused", … Nobody is "ready" in a cluster that
+ * cannot commit. */
+const char *summary_member_state(const struct page_consensus *c, const struct page_server *s);
 
 #endif

@@ -99,6 +99,34 @@ static void test_verdict(void **state)
     }
 }
 
+static void expect_state(const struct page_consensus *c, const char *state, enum verdict_level level)
+{
+    struct verdict v;
+    summary_judge(c, NULL, &v);
+    assert_string_equal(summary_member_state(c, &c->servers[0]), state);
+    assert_int_equal(v.level, level);
+}
+
+/* The node's own report says "ready" all the time. */
+static void test_each_moment_of_a_lost_majority(void **state)
+{
+    struct page_consensus c;
+    (void)state;
+    make_cluster(&c);
+    expect_state(&c, "ready", VERDICT_GOOD);
+    c.leader_ready = 0;
+    c.transferring = 1;
+    expect_state(&c, "ready", VERDICT_WARN);
+    c.transferring = 0;
+    expect_state(&c, "no majority", VERDICT_BAD);
+    c.state = RAFT_ROLE_FOLLOWER;
+    c.leader_id[0] = '\0';
+    expect_state(&c, "no leader", VERDICT_BAD);
+    c.servers[1].contact_age_ms = c.servers[2].contact_age_ms = VERDICT_CONTACT_MS + 1;
+    expect_state(&c, "no majority", VERDICT_BAD);
+    assert_string_equal(summary_member_state(&c, &c.servers[1]), "no contact");
+}
+
 /* The longest names everywhere must be cut, not overrun. */
 static void test_verdict_of_long_names(void **state)
 {
@@ -148,6 +176,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_verdict),
         cmocka_unit_test(test_verdict_of_long_names),
+        cmocka_unit_test(test_each_moment_of_a_lost_majority),
         cmocka_unit_test(test_history),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
