@@ -43,6 +43,7 @@ static void close_rpcd(struct channels *l)
     l->ring_open = false;
     commit_drop_callers(l->node);
     log_wait_cancel(&l->node->waits, &l->node->adoption);
+    order_drop_callers(l->node);
     members_drop_callers(l->node);
     export_drop_callers(l->node);
     calls_drop_all(&l->node->calls);
@@ -89,6 +90,9 @@ static int on_rpcd_message(void *ctx, struct chan_msg *msg)
         return 0;
     case MSG_ADOPT_HEAD:
         adopt_head_request(n, msg);
+        return 0;
+    case MSG_ORDER:
+        order_request(n, msg);
         return 0;
     case MSG_ACCEPT_LOSS:
         accept_loss(n, msg);

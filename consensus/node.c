@@ -289,7 +289,7 @@ static int start_driver(struct node *n, const char *address)
         return fail_storage(n, "Cannot read the raft storage", rc, text);
     n->logged_index = recovered.first_index + recovered.entry_count - 1;
     for (unsigned i = 0; i < recovered.entry_count; i++)
-        n->has_logged_block |= entry_type(recovered.entries[i]) == ENTRY_COMMAND;
+        n->has_logged_block |= proposal_entry_is_of_chain(recovered.entries[i]);
     if (*text)
         LOG_WARN("The raft log has lost its end", LOG_S("what", text));
     rc = storage_start(n->storage);

@@ -14,6 +14,7 @@
 #include "consensus/raft/driver.h"
 #include "consensus/requests/commit_payload.h"
 #include "consensus/requests/export.h"
+#include "consensus/requests/give_order.h"
 #include "consensus/requests/last_block.h"
 #include "consensus/requests/members.h"
 #include "consensus/requests/move_head.h"
@@ -47,6 +48,7 @@ struct node {
     struct block_fetch fetch;
     struct block_wishes wishes;
     struct log_wait adoption; /* of a head, requested by an operator */
+    struct log_wait order_waits[ORDERS_IN_FLIGHT_MAX];
     struct members members;
     struct calls calls;
     struct formation formation;

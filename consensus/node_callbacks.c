@@ -45,30 +45,23 @@ static bool join_sender(struct node *n)
     return true;
 }
 
-/* Call it before something of level 3 is stored. Returns false if that must not be. */
-static bool enter_level_3(struct node *n)
+/* Call it before something of this level is stored. Returns false if that must not be. */
+static bool enter_level(struct node *n, unsigned level)
 {
-    int rc = storage_enter_level_3(n->storage);
+    int rc = storage_enter_level(n->storage, level);
     if (rc == 0)
         return true;
-    LOG_CRIT("Cannot bring the raft storage to format 3", LOG_S("dir", n->config.storage_dir), LOG_E(rc));
+    LOG_CRIT("Cannot bring the raft storage to a newer format", LOG_S("dir", n->config.storage_dir),
+             LOG_U("level", level), LOG_E(rc));
     node_exit(n, WORKER_EXIT_TRY_LATER);
     return false;
-}
-
-static bool is_of_level_3(struct entry *e)
-{
-    struct block_id block;
-    struct proposal p;
-    return entry_type(e) == ENTRY_COMMAND && !window_peek_block(entry_payload(e), entry_len(e), &block) &&
-           proposal_decode(entry_payload(e), entry_len(e), &p) == 0 && proposal_kind_level(p.kind) >= LEVEL_KEPT_BLOCKS;
 }
 
 static void io_append(void *ctx, uint64_t index, struct entry *e)
 {
     struct node *n = ctx;
-    n->has_logged_block |= entry_type(e) == ENTRY_COMMAND;
-    if (join_sender(n) && (!is_of_level_3(e) || enter_level_3(n)))
+    n->has_logged_block |= proposal_entry_is_of_chain(e);
+    if (join_sender(n) && enter_level(n, proposal_entry_level(e)))
         storage_append(n->storage, index, e);
 }
 
@@ -81,7 +74,7 @@ static void io_truncate(void *ctx, uint64_t from_index)
 static void io_save_snapshot(void *ctx, struct snapshot *s, uint64_t keep_from, bool install)
 {
     struct node *n = ctx;
-    if (join_sender(n) && (!window_snapshot_has_record(s) || enter_level_3(n)))
+    if (join_sender(n) && enter_level(n, window_snapshot_level(s)))
         storage_save_snapshot(n->storage, s, keep_from, install);
 }
 
@@ -89,6 +82,12 @@ static void io_send(void *ctx, uint64_t peer_id, const struct wire_msg *msg)
 {
     struct node *n = ctx;
     peers_send(n->peers, peer_id, msg);
+}
+
+/* What happened before this server's start, or before it was added, is no news. */
+static bool is_news(const struct node *n, uint64_t index)
+{
+    return index > n->logged_index && identity_find_id(node_view(n).committed_membership, n->raft_id) != NULL;
 }
 
 static enum proposal_result apply_proposal(struct node *n, uint64_t index, struct entry *e)
@@ -99,12 +98,12 @@ static enum proposal_result apply_proposal(struct node *n, uint64_t index, struc
     struct leader_view view;
     bool is_rewind = report_move_prepare(n, e, &rewind);
     enum proposal_result result = window_apply(n->window, index, e);
+    if (result == PROPOSAL_BESIDE && is_news(n, index))
+        order_report(n);
     if (result != PROPOSAL_ACCEPTED || block_id_equal(&before, window_head(n->window)))
         return result;
     n->head_changed_ms = clock_mono_ms();
-    /* What happened before this server was added is no news either. */
-    if (is_rewind && index > n->logged_index &&
-        identity_find_id(node_view(n).committed_membership, n->raft_id) != NULL) {
+    if (is_rewind && is_news(n, index)) {
         leader_view_take(n, &view);
         move_head_judge(n, &view, n->head_changed_ms); /* the page must not show the old verdict with the new head */
         report_move_rewind(n, &rewind);

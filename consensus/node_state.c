@@ -95,7 +95,7 @@ void node_take_disk_event(struct node *n, const struct storage_event *event)
 
 static enum driver_turn turn_of(const struct msg_self_record *record)
 {
-    if (record->paused || record->reason == READY_STOPPED)
+    if (record->paused || record->reason == READY_STOPPED || record->reason == READY_DRAINED)
         return DRIVER_TURN_LAST;
     return record->goes_later != 0 ? DRIVER_TURN_LATER : DRIVER_TURN_FIRST;
 }
@@ -150,6 +150,7 @@ void node_take_self_record(struct node *n, const struct msg_self_record *record)
     driver_set_preferred(n->driver, find_preferred(n, record->priority, clock_mono_ms()));
     leader_view_take(n, &view);
     move_head_look(n, &view, clock_mono_ms());
+    order_look(n, record);
 }
 
 void node_tick(struct node *n)

@@ -23,6 +23,7 @@ static void fill_server(const struct node *n, const struct member *m, uint64_t n
     s->suffrage = suffrages[m->role];
     if (m->id != n->raft_id)
         s->contact_age_ms = !heard ? UINT64_MAX : now_ms > heard ? now_ms - heard : 0;
+    s->is_drained = orders_drain(window_orders(n->window), s->id);
     s->queued_bytes = peers_queued_bytes(n->peers, m->id);
     s->is_placeholder = identity_is_placeholder(m);
     s->is_absent =
@@ -100,6 +101,7 @@ void publish_page(struct node *n)
     page.tls_refused_total = peers_tls_refused_total(n->peers);
     page.level = node_level(n);
     page.highest_level = LEVEL_HIGHEST;
+    page.halt = window_orders(n->window)->halt;
     page.head_valid = head != NULL;
     uint64_t now_ns = clock_mono_ns();
     if (head != NULL)
@@ -135,6 +137,7 @@ void publish_leadership(struct node *n)
         .fresh_bootstrap = identity->fresh_bootstrap,
         .other_cluster = n->other_cluster == OTHER_CLUSTER_NONE && is_lonely ? OTHER_CLUSTER_AWAY : n->other_cluster,
         .is_unstarted = n->config.listed.count > 0 && !node_has_blocks(n),
+        .orders = orders_for(window_orders(n->window), n->raft_id, n->config.common.server_id),
         .head_valid = head != NULL};
     node_server_name(n, view.leader_id, now.leader_id);
     if (p->sent_once && memcmp(&now, &p->sent, sizeof now) == 0)

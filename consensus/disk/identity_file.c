@@ -64,7 +64,7 @@ int identity_file_read(struct identity_file *f, int dir_fd)
         return OC_ECORRUPT;
     /* The version comes first: another one may have another size and checksum. */
     *f = (struct identity_file){.version = le32toh(image.version)};
-    if (f->version != IDENTITY_VERSION_FIRST && f->version != IDENTITY_VERSION_KEPT)
+    if (f->version != IDENTITY_VERSION_FIRST && (f->version < IDENTITY_VERSION_KEPT || f->version > IDENTITY_VERSION))
         return f->version > IDENTITY_VERSION ? OC_EVERSION : OC_ECORRUPT;
     if (file_bytes != sizeof image || le64toh(image.crc) != crc32c(0, &image, offsetof(struct image, crc)) ||
         memchr(image.name, 0, sizeof image.name) == NULL)

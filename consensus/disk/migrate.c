@@ -2,6 +2,7 @@
  * may skip releases. Each step writes the identity last, so the next start repeats one that was interrupted. */
 #include "consensus/disk/keeper.h"
 #include "consensus/disk/storage_internal.h"
+#include "consensus/entries/level.h"
 #include "shared/base/err.h"
 
 /* Format 1 to 2. Format 1 does not say where its log ends, so the new file does not know either, until the disk thread
@@ -22,19 +23,21 @@ static int add_end_file(struct storage *s)
     return identity_file_write(&s->identity, s->dir_fd);
 }
 
-/* Format 2 to 3. Every file of format 2 is one of format 3, too. This step closes the way back, so it is not taken at
- * the start, but when the cluster has reached level 3. */
-int storage_enter_level_3(struct storage *s)
+/* Format 2 to 3, and both to 4. Every file of the earlier format is one of the later, too. These steps close the way
+ * back, so they are not taken at the start, but when the cluster has reached the level. */
+int storage_enter_level(struct storage *s, unsigned level)
 {
     struct identity_file raised = s->identity;
-    if (s->identity.version >= IDENTITY_VERSION_KEPT)
+    const bool kept_blocks = s->identity.version >= IDENTITY_VERSION_KEPT;
+    raised.version = level >= LEVEL_ORDERS ? IDENTITY_VERSION_ORDERS : IDENTITY_VERSION_KEPT;
+    if (level < LEVEL_KEPT_BLOCKS || s->identity.version >= raised.version)
         return 0;
-    raised.version = IDENTITY_VERSION_KEPT;
     int rc = identity_file_write(&raised, s->dir_fd);
     if (rc != 0)
         return rc;
     s->identity = raised;
-    keeper_turn_on(s->segments.keeper);
+    if (!kept_blocks)
+        keeper_turn_on(s->segments.keeper);
     return 0;
 }
 

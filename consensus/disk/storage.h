@@ -93,9 +93,9 @@ int storage_recover(struct storage *s, struct driver_recovered *ret_recovered, c
 /* Forgets that the log has lost its end. Blocks until that is durable. */
 int storage_accept_loss(struct storage *s);
 
-/* Call it before anything of level 3 is stored. From then on blocks are kept, and no earlier release opens the
- * directory. The first call blocks until that is durable. Returns 0 or -errno. */
-int storage_enter_level_3(struct storage *s);
+/* Call it before anything of this level is stored. From level 3 on, blocks are kept, and no release that lacks the
+ * level opens the directory. The first call for such a level blocks until that is durable. Returns 0 or -errno. */
+int storage_enter_level(struct storage *s, unsigned level);
 
 /* Starts the disk thread. Returns 0 or a negative code. */
 int storage_start(struct storage *s);
@@ -169,7 +169,7 @@ struct storage_block {
 };
 bool storage_take_block(struct storage *s, struct storage_block *ret_block);
 /* Begins to store a block that is not on its way into the log. Takes its own reference. Errors: OC_EFULL, and
- * OC_EVERSION before storage_enter_level_3. */
+ * OC_EVERSION below level 3. */
 int storage_keep_block(struct storage *s, struct entry *e);
 
 #endif

@@ -226,6 +226,8 @@ void chain_record_apply(struct chain_record *r, const struct proposal *p)
     struct block_id parent = {.number = p->block.number - 1};
     if (proposal_kind_level(p->kind) > r->level)
         r->level = proposal_kind_level(p->kind);
+    if (p->kind == PROPOSAL_ORDERS)
+        return;
     if (p->kind == PROPOSAL_NAME_CHAIN) {
         r->id = p->chain;
         return;

@@ -24,7 +24,8 @@ struct chain_record;
 struct chain_record *chain_record_new(void);    /* NULL: out of memory */
 void chain_record_free(struct chain_record *r); /* accepts NULL */
 
-/* Takes a proposal that proposal_accept has accepted on this record's head. Without memory, old blocks are forgotten.
+/* Takes a proposal that proposal_accept has accepted on this record's head, or orders for their level. Without memory,
+ * old blocks are forgotten.
  */
 void chain_record_apply(struct chain_record *r, const struct proposal *p);
 /* Nothing below this block is needed any more. */

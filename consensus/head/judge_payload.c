@@ -149,11 +149,14 @@ void judge_payload(const struct judge_input *in, struct judge_verdict *v)
 {
     const struct block_id *head = chain_head(in->chain);
     enum rewind_reason gone = chain_record_gave_up(in->chain->record, &in->block);
+    bool is_same = head != NULL && is_recorded(in, head) && chain_has(in->chain, in->block.number, in->block.hash);
     memset(v, 0, sizeof *v);
     if (in->transferring)
         answer(v, JUDGE_WAIT, OC_ETRANSFER, "%s", err_text(OC_ETRANSFER));
     else if (!in->leader_ready)
         answer(v, JUDGE_WAIT, OC_ENOTLEADER, "%s", err_text(OC_ENOTLEADER));
+    else if (in->is_halted && !is_same)
+        answer(v, JUDGE_REFUSE, OC_EHALTED, "%s: see conductorctl status", err_text(OC_EHALTED));
     else if (in->is_held && !is_permitted(in))
         answer(v, JUDGE_WAIT, OC_ENOTYET,
                "this cluster is new, and its op-node may sequence for another one. If not, use conductorctl resume");
@@ -161,7 +164,7 @@ void judge_payload(const struct judge_input *in, struct judge_verdict *v)
         answer(v, JUDGE_REFUSE, OC_ECONFLICT, "payload %" PRIu64 " was given up", in->block.number);
     else if (head == NULL)
         judge_first(in, v);
-    else if (is_recorded(in, head) && chain_has(in->chain, in->block.number, in->block.hash))
+    else if (is_same)
         v->answer = JUDGE_SAME;
     else if (in->block.number <= head->number)
         judge_conflicting(in, v, head);

@@ -17,7 +17,8 @@ struct judge_input {
     uint64_t term;
     bool leader_ready; /* leader, and has applied an entry of its own term */
     bool transferring;
-    bool is_held; /* the cluster is new, and no operator has resumed it or this node */
+    bool is_halted; /* by an order in the log */
+    bool is_held;   /* the cluster is new, and no operator has resumed it or this node */
     const struct chain *chain;
     const struct acknowledgements *acknowledgements;
     const struct member_heads *members;

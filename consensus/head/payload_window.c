@@ -17,6 +17,8 @@ struct window {
     size_t bytes;
     struct window_item *slots; /* limit of them */
     struct chain_record *record;
+    struct standing_orders orders;
+    struct entry *orders_entry; /* NULL: there was none */
 };
 
 struct window *window_new(unsigned payloads, size_t bytes)
@@ -68,6 +70,7 @@ void window_free(struct window *w)
     while (w->count > 0)
         drop_newest(w);
     chain_record_free(w->record);
+    entry_unref(w->orders_entry);
     free(w->slots);
     free(w);
 }
@@ -88,10 +91,21 @@ static void push(struct window *w, uint64_t index, const struct proposal *p, str
     w->bytes += p->record_len;
 }
 
+static bool take_orders(struct window *w, struct entry *e)
+{
+    if (!proposal_read_orders(e, &w->orders))
+        return false;
+    entry_unref(w->orders_entry);
+    w->orders_entry = entry_ref(e);
+    return true;
+}
+
 enum proposal_result window_apply(struct window *w, uint64_t index, struct entry *e)
 {
     struct proposal p;
     enum proposal_result result = proposal_accept(e, window_head(w), &p);
+    if (result == PROPOSAL_BESIDE && take_orders(w, e))
+        chain_record_apply(w->record, &p);
     if (result != PROPOSAL_ACCEPTED)
         return result;
     chain_record_apply(w->record, &p);
@@ -105,6 +119,11 @@ enum proposal_result window_apply(struct window *w, uint64_t index, struct entry
 struct chain_record *window_record(const struct window *w)
 {
     return w->record;
+}
+
+const struct standing_orders *window_orders(const struct window *w)
+{
+    return &w->orders;
 }
 
 const struct block_id *window_head(const struct window *w)
@@ -176,9 +195,9 @@ bool window_peek_block(const uint8_t *start, size_t len, struct block_id *ret_bl
 }
 
 /* ---- snapshots ----
- * The first part is a head with one item for each block of the window, oldest first. In version 3, the record of the
- * chain comes next. Then there is one part for each item that is not released: the payload of its entry (proposal
- * header and record). All integers are little-endian. */
+ * The first part is a head with one item for each block of the window, oldest first. From version 3 on, the record of
+ * the chain comes next, and from version 4 on the newest entry with orders. Then there is one part for each item that
+ * is not released: the payload of its entry (proposal header and record). All integers are little-endian. */
 
 #define SNAPSHOT_MAGIC 0x31575756u
 
@@ -194,7 +213,7 @@ struct head {
     uint32_t crc; /* of all items; the seed is their count */
 };
 _Static_assert(sizeof(struct head_item) == 16 && sizeof(struct head) == 16, "layout of the head");
-_Static_assert(WINDOW_PAYLOADS_MAX + 1 < SNAPSHOT_PARTS_MAX && WINDOW_PAYLOADS_MAX <= RECORD_BLOCKS_MIN &&
+_Static_assert(WINDOW_PAYLOADS_MAX + 2 < SNAPSHOT_PARTS_MAX && WINDOW_PAYLOADS_MAX <= RECORD_BLOCKS_MIN &&
                    WINDOW_BYTES_MAX + ENTRY_PAYLOAD_MAX_BYTES + sizeof(struct head) +
                            (size_t)WINDOW_PAYLOADS_MAX * (sizeof(struct head_item) + PROPOSAL_HEADER_BYTES) <=
                        SNAPSHOT_MAX_BYTES,
@@ -244,9 +263,12 @@ int window_save(const struct window *w, struct snapshot *s)
 {
     bool has_record = has_level_3(w);
     unsigned first = has_record ? first_recorded(w) : 0;
-    int rc = add_new_part(s, make_head(w, first, has_record ? WINDOW_SNAPSHOT_VERSION : WINDOW_SNAPSHOT_VERSION_PLAIN));
+    uint16_t version = has_record ? WINDOW_SNAPSHOT_VERSION_KEPT : WINDOW_SNAPSHOT_VERSION_PLAIN;
+    int rc = add_new_part(s, make_head(w, first, w->orders_entry != NULL ? WINDOW_SNAPSHOT_VERSION : version));
     if (rc == 0 && has_record)
         rc = add_new_part(s, chain_record_save(w->record));
+    if (rc == 0 && w->orders_entry != NULL)
+        rc = snapshot_add_part(s, w->orders_entry);
     for (unsigned i = first > w->released ? first : w->released; i < w->count && rc == 0; i++)
         rc = snapshot_add_part(s, slot_at(w, i)->entry);
     return rc;
@@ -262,9 +284,19 @@ static unsigned version_of(struct entry *part)
     return le32toh(head.magic) == SNAPSHOT_MAGIC ? le16toh(head.version) : 0;
 }
 
-bool window_snapshot_has_record(const struct snapshot *s)
+unsigned window_snapshot_level(const struct snapshot *s)
 {
-    return s->part_count > 0 && version_of(s->parts[0]) >= WINDOW_SNAPSHOT_VERSION;
+    unsigned version = s->part_count > 0 ? version_of(s->parts[0]) : 0;
+    return version >= WINDOW_SNAPSHOT_VERSION        ? LEVEL_ORDERS
+           : version == WINDOW_SNAPSHOT_VERSION_KEPT ? LEVEL_KEPT_BLOCKS
+                                                     : LEVEL_COMMON;
+}
+
+/* How many parts come before those of the items. */
+static unsigned count_leading_parts(const struct snapshot *s)
+{
+    unsigned level = window_snapshot_level(s);
+    return 1u + (level >= LEVEL_KEPT_BLOCKS) + (level >= LEVEL_ORDERS);
 }
 
 /* Checks the head against the parts. Returns the number of items or a negative code. */
@@ -277,13 +309,14 @@ static int check_head(const struct snapshot *s)
     memcpy(&head, entry_payload(s->parts[0]), sizeof head);
     if (head.zero != 0)
         return OC_ECORRUPT;
-    if (version != WINDOW_SNAPSHOT_VERSION && version != WINDOW_SNAPSHOT_VERSION_PLAIN)
+    if (version > WINDOW_SNAPSHOT_VERSION || version < WINDOW_SNAPSHOT_VERSION_PLAIN)
         return OC_EVERSION;
     uint32_t count = le32toh(head.count);
     size_t bytes = count * sizeof(struct head_item);
-    bool has_its_parts = version == WINDOW_SNAPSHOT_VERSION
-                             ? count > 0 && s->part_count >= 2 && s->part_count - 2 <= count
-                             : count == s->part_count - 1;
+    const unsigned leading = count_leading_parts(s);
+    bool has_its_parts = version == WINDOW_SNAPSHOT_VERSION_PLAIN
+                             ? count == s->part_count - leading
+                             : s->part_count >= leading && s->part_count - leading <= count;
     if (count > WINDOW_PAYLOADS_MAX || !has_its_parts || entry_len(s->parts[0]) != sizeof head + bytes ||
         le32toh(head.crc) != crc32c(count, entry_payload(s->parts[0]) + sizeof head, bytes))
         return OC_ECORRUPT;
@@ -304,6 +337,8 @@ static int decode_part(const struct window *w, const struct head_item *item, str
     if (entry_len(e) != item->bytes || entry_crc(e) != item->crc)
         return OC_ECORRUPT;
     int rc = proposal_decode(entry_payload(e), entry_len(e), p);
+    if (rc == 0 && p->kind == PROPOSAL_ORDERS)
+        return OC_ECORRUPT;
     if (rc != 0 || before == NULL)
         return rc;
     bool linked = p->kind != PROPOSAL_EXTEND || memcmp(p->parent_hash, before->hash, HASH_SIZE) == 0;
@@ -334,11 +369,17 @@ static int restore_with_record(struct window *w, const struct snapshot *s, unsig
     chain_record_free(w->record);
     w->record = record;
     const struct block_id *head = chain_record_head(record);
-    if (head == NULL || !has_level_3(w) || head->number - chain_record_first(record) < count - 1)
+    const bool has_orders = window_snapshot_level(s) >= LEVEL_ORDERS;
+    if (chain_record_level(record) != window_snapshot_level(s) || (has_orders && !take_orders(w, s->parts[2])))
+        return OC_ECORRUPT;
+    if (head == NULL) /* orders may come before the first block */
+        return has_orders && count == 0 ? 0 : OC_ECORRUPT;
+    if (count == 0 || head->number - chain_record_first(record) < count - 1)
         return OC_ECORRUPT;
     for (unsigned i = 0; i < count; i++) {
         struct head_item item = item_of(s, i);
-        struct entry *e = count - i <= s->part_count - 2 ? s->parts[s->part_count - (count - i)] : NULL;
+        struct entry *e =
+            count - i <= s->part_count - count_leading_parts(s) ? s->parts[s->part_count - (count - i)] : NULL;
         struct block_id block = {.number = head->number - (count - 1 - i)};
         memcpy(block.hash, chain_record_hash(record, block.number), HASH_SIZE);
         struct proposal p = {.block = block, .record_len = item.bytes - PROPOSAL_HEADER_BYTES};
@@ -360,8 +401,8 @@ int window_restore(struct window *w, const struct snapshot *s)
     struct window *fresh = window_new(w->limit, w->limit_bytes);
     if (fresh == NULL)
         return -ENOMEM;
-    int rc = window_snapshot_has_record(s) ? restore_with_record(fresh, s, (unsigned)count)
-                                           : restore_plain(fresh, s, (unsigned)count);
+    int rc = window_snapshot_level(s) >= LEVEL_KEPT_BLOCKS ? restore_with_record(fresh, s, (unsigned)count)
+                                                           : restore_plain(fresh, s, (unsigned)count);
     if (rc == 0) {
         struct window old = *w;
         *w = *fresh;
@@ -377,8 +418,8 @@ int window_check_snapshot(const struct window *w, const struct snapshot *s)
     if (scratch == NULL)
         return -ENOMEM;
     int rc = window_restore(scratch, s);
-    /* A cluster that has a head never loses it. */
-    if (rc == 0 && w->count > 0 && scratch->count == 0)
+    /* A cluster that has a head never loses it, nor does it go back to earlier orders. */
+    if (rc == 0 && ((w->count > 0 && scratch->count == 0) || scratch->orders.serial < w->orders.serial))
         rc = OC_ECORRUPT;
     uint64_t before = 0;
     for (unsigned i = 0; i < scratch->count && rc == 0; i++) {

@@ -1,7 +1,7 @@
-/* The replicated state: the record of the chain, and the window of its newest blocks, contiguous and linked by parent
- * hash, up to the unsafe head. proposal_accept decides which blocks get in. The limits only decide how many old ones
- * are in this member's window. It holds references to entries, not copies. From level 3 on, it lets go of those that
- * are kept on disk, and a snapshot has the record in their place.
+/* The replicated state: the standing orders, the record of the chain, and the window of its newest blocks, contiguous
+ * and linked by parent hash, up to the unsafe head. proposal_accept decides which blocks get in. The limits only decide
+ * how many old ones are in this member's window. It holds references to entries, not copies. From level 3 on, it lets
+ * go of those that are kept on disk, and a snapshot has the record in their place.
  */
 #ifndef OC_CONSENSUS_HEAD_PAYLOAD_WINDOW_H
 #define OC_CONSENSUS_HEAD_PAYLOAD_WINDOW_H
@@ -17,7 +17,8 @@
 
 #define WINDOW_PAYLOADS_DEFAULT 64
 #define WINDOW_BYTES_DEFAULT ((size_t)64 << 20)
-#define WINDOW_SNAPSHOT_VERSION 3
+#define WINDOW_SNAPSHOT_VERSION 4
+#define WINDOW_SNAPSHOT_VERSION_KEPT 3  /* at level 3: no orders */
 #define WINDOW_SNAPSHOT_VERSION_PLAIN 2 /* below level 3: all payloads, and no record */
 
 struct window;
@@ -41,6 +42,8 @@ enum proposal_result window_apply(struct window *w, uint64_t index, struct entry
 
 /* Borrowed until the next restore. */
 struct chain_record *window_record(const struct window *w);
+/* All zero before the first. Borrowed until the next apply or restore. */
+const struct standing_orders *window_orders(const struct window *w);
 /* NULL when there is none yet. Borrowed until the next apply or restore. */
 const struct block_id *window_head(const struct window *w);
 unsigned window_count(const struct window *w);
@@ -56,8 +59,8 @@ bool window_release_oldest(struct window *w);
 
 /* Adds the whole state to an empty snapshot, with references to the entries. Returns 0, OC_ERANGE or -ENOMEM. */
 int window_save(const struct window *w, struct snapshot *s);
-/* Whether it belongs to level 3. */
-bool window_snapshot_has_record(const struct snapshot *s);
+/* The level that it belongs to; LEVEL_COMMON if it is that or a lower one. */
+unsigned window_snapshot_level(const struct snapshot *s);
 /* Replaces the state with the snapshot's, and takes references to its parts. On error nothing changes. Returns 0,
  * OC_ECORRUPT, OC_EVERSION or -ENOMEM. */
 int window_restore(struct window *w, const struct snapshot *s);

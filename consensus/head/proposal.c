@@ -36,7 +36,9 @@ unsigned proposal_kind_level(enum proposal_kind kind)
         return 2;
     case PROPOSAL_MOVE:
     case PROPOSAL_NAME_CHAIN:
-        return 3;
+        return LEVEL_KEPT_BLOCKS;
+    case PROPOSAL_ORDERS:
+        return LEVEL_ORDERS;
     }
     return UINT_MAX;
 }
@@ -55,6 +57,14 @@ static size_t body_len(enum proposal_kind kind)
 struct entry *proposal_entry_new_bare(enum proposal_kind kind)
 {
     return proposal_entry_new(body_len(kind));
+}
+
+struct entry *proposal_entry_new_orders(const struct standing_orders *orders)
+{
+    struct entry *e = proposal_entry_new(sizeof *orders);
+    if (e != NULL)
+        orders_write(orders, proposal_entry_record(e));
+    return e;
 }
 
 uint8_t *proposal_entry_record(struct entry *e)
@@ -130,6 +140,9 @@ static bool is_consistent(const struct proposal *p)
         return p->record_len == body_len(p->kind);
     case PROPOSAL_NAME_CHAIN:
         return p->record_len == body_len(p->kind) && p->expected_valid && block_id_equal(&p->block, &p->expected);
+    case PROPOSAL_ORDERS:
+        return p->record_len == sizeof(struct standing_orders) && !p->expected_valid &&
+               block_id_equal(&p->block, &p->expected);
     default:
         return false;
     }
@@ -146,7 +159,7 @@ int proposal_decode(const uint8_t *data, size_t len, struct proposal *ret_propos
     h.version = le16toh(h.version);
     if (le32toh(h.magic) != PROPOSAL_MAGIC)
         return OC_ECORRUPT;
-    if (h.version > PROPOSAL_VERSION || (h.version == PROPOSAL_VERSION && h.kind > PROPOSAL_NAME_CHAIN))
+    if (h.version > PROPOSAL_VERSION || (h.version == PROPOSAL_VERSION && h.kind > PROPOSAL_ORDERS))
         return OC_EVERSION;
     struct proposal p = {.kind = (enum proposal_kind)h.kind,
                          .expected_valid = h.flags != 0,
@@ -164,6 +177,12 @@ int proposal_decode(const uint8_t *data, size_t len, struct proposal *ret_propos
     memcpy(body_of(&p), data + sizeof h, body_len(p.kind));
     convert_body(&p);
     p.record_len -= body_len(p.kind);
+    if (p.kind == PROPOSAL_ORDERS) {
+        struct standing_orders orders;
+        if (!orders_read(data + sizeof h, &orders))
+            return OC_ECORRUPT;
+        p.record_len = 0;
+    }
     if (p.record_len > 0) {
         p.record = data + sizeof h;
         int rc = payload_view_open(p.record, p.record_len, &view);
@@ -188,6 +207,35 @@ int proposal_check(const uint8_t *data, size_t len)
     return rc;
 }
 
+/* Returns 0 if the entry is no proposal of this release. */
+static unsigned peek_kind(struct entry *e)
+{
+    struct header h;
+    if (entry_type(e) != ENTRY_COMMAND || entry_len(e) < sizeof h)
+        return 0;
+    memcpy(&h, entry_payload(e), sizeof h);
+    bool is_known = le32toh(h.magic) == PROPOSAL_MAGIC && le16toh(h.version) == PROPOSAL_VERSION;
+    return is_known && h.kind <= PROPOSAL_ORDERS ? h.kind : 0;
+}
+
+unsigned proposal_entry_level(struct entry *e)
+{
+    unsigned kind = peek_kind(e);
+    return kind != 0 ? proposal_kind_level((enum proposal_kind)kind) : 1;
+}
+
+bool proposal_entry_is_of_chain(struct entry *e)
+{
+    return entry_type(e) == ENTRY_COMMAND && peek_kind(e) != PROPOSAL_ORDERS;
+}
+
+bool proposal_read_orders(struct entry *e, struct standing_orders *ret_orders)
+{
+    struct proposal p;
+    return peek_kind(e) == PROPOSAL_ORDERS && proposal_decode(entry_payload(e), entry_len(e), &p) == 0 &&
+           orders_read(proposal_entry_record(e), ret_orders);
+}
+
 bool proposal_is_too_new(const uint8_t *data, size_t len, char ret_text[TEXT_SIZE])
 {
     struct payload_record_header record = {0};
@@ -200,7 +248,7 @@ bool proposal_is_too_new(const uint8_t *data, size_t len, char ret_text[TEXT_SIZ
     if (le16toh(h.version) > PROPOSAL_VERSION)
         snprintf(ret_text, TEXT_SIZE, "has version %u, and this release reads up to %d", le16toh(h.version),
                  PROPOSAL_VERSION);
-    else if (h.kind > PROPOSAL_NAME_CHAIN)
+    else if (h.kind > PROPOSAL_ORDERS)
         snprintf(ret_text, TEXT_SIZE, "has kind %u, which is above level %d", h.kind, LEVEL_HIGHEST);
     else
         snprintf(ret_text, TEXT_SIZE, "has a record of version %u with a payload of version %u",
@@ -213,6 +261,8 @@ enum proposal_result proposal_accept(struct entry *e, const struct block_id *hea
     int rc = proposal_decode(entry_payload(e), entry_len(e), p);
     if (rc != 0)
         return rc == OC_EVERSION ? PROPOSAL_LATER : PROPOSAL_INVALID;
+    if (p->kind == PROPOSAL_ORDERS)
+        return PROPOSAL_BESIDE;
     if (p->expected_valid != (head != NULL) || (head != NULL && !block_id_equal(head, &p->expected)))
         return PROPOSAL_REFUSED;
     /* The leader has checked the parent of a replacement. Members must not: each has its own setting for how many

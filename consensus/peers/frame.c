@@ -187,6 +187,12 @@ static void fitness_fields(struct layout *l, struct msg_self_record *r)
     u64(l, &r->disk_ms);
 }
 
+static void pause_fields(struct layout *l, struct msg_self_record *r)
+{
+    u64(l, &r->pause_word);
+    u64(l, &r->lifts_halt);
+}
+
 static void member_fields(struct layout *l, struct member *m)
 {
     uint32_t role = m->role;
@@ -347,6 +353,7 @@ void frame_put_record(struct frame_out *out, const struct frame_record *record)
     block_fields(&l, &r.record.acknowledged);
     facts_fields(&l, &r.record.facts);
     fitness_fields(&l, &r.record);
+    pause_fields(&l, &r.record);
     finish_small(out, (struct frame_fields){.kind = FRAME_RECORD}, &l);
 }
 
@@ -454,6 +461,11 @@ int frame_get_record(const uint8_t *data, size_t len, struct frame_record *ret)
     end += sizeof ret->record.fitness + sizeof ret->record.disk_ms;
     if (len >= end)
         fitness_fields(&l, &ret->record);
+    end += sizeof ret->record.pause_word + sizeof ret->record.lifts_halt;
+    if (len >= end)
+        pause_fields(&l, &ret->record);
+    if (ret->record.pause_word >= WORD_COUNT)
+        ret->record.pause_word = WORD_UNTOLD; /* from a later version */
     if (ret->record.fitness.ability >= ABILITY_COUNT)
         ret->record.fitness.ability = ABILITY_UNTOLD; /* from a later version */
     if (ret->record.facts.endpoint_state >= L1_ENDPOINT_COUNT)

@@ -124,6 +124,7 @@ static void judge(struct node *n, const struct block_id *block, const struct pay
         .term = view.term,
         .leader_ready = view.leader_ready,
         .transferring = view.transferring,
+        .is_halted = order_refuses_commits(n),
         .is_held = is_held(n),
         .chain = &leader.chain,
         .acknowledgements = &n->commits.acknowledgements,

@@ -263,6 +263,16 @@ static void put_chain(struct text *out, const struct page_consensus *p)
                       heads_is_known(&p->unproven));
 }
 
+static void put_orders(struct text *out, const struct page_consensus *p, const char *own_id)
+{
+    bool is_drained = false;
+    for (uint64_t i = 0; i < p->server_count; i++)
+        is_drained |= p->servers[i].is_drained != 0 && strcmp(p->servers[i].id, own_id) == 0;
+    metrics_put_gauge(out, "op_conductor_halted", "1 while operators have halted the chain.",
+                      p->halt.kind != HALT_NONE);
+    metrics_put_gauge(out, "op_conductor_drained", "1 while this node is drained.", is_drained);
+}
+
 /* Of this node only. Outside of a cluster, nothing is known of it. */
 static void put_l1_endpoint(struct text *out, const struct page_consensus *p, const char *own_id)
 {
@@ -331,6 +341,7 @@ void metrics_put_pages(const struct status *status, struct metrics_cpu *cpu, str
     put_flashblocks(status, out, &supervisor);
     put_raft(out, &consensus);
     put_chain(out, &consensus);
+    put_orders(out, &consensus, status->config->server_id);
     put_l1_endpoint(out, &consensus, status->config->server_id);
     put_process(status, out, &supervisor, cpu);
 }

@@ -39,6 +39,10 @@ enum method_kind {
     X(STOP, "conductor_stop", "", KIND_OWN, OPERATE, ask_supervisor)                                                   \
     X(TRANSFER_LEADER, "conductor_transferLeader", "", KIND_LEADER, OPERATE, ask_supervisor)                           \
     X(TRANSFER_LEADER_TO, "conductor_transferLeaderToServer", "ss", KIND_LEADER, OPERATE, ask_supervisor)              \
+    X(HALT, "conductor_halt", "?s", KIND_LEADER, OPERATE, give_order)                                                  \
+    X(END_HALT, "conductor_endHalt", "", KIND_LEADER, OPERATE, give_order)                                             \
+    X(DRAIN, "conductor_drain", "s?b", KIND_LEADER, OPERATE, give_order)                                               \
+    X(UNDRAIN, "conductor_undrain", "s", KIND_LEADER, OPERATE, give_order)                                             \
     X(START_NODE, "conductor_startNode", "", KIND_OWN, OPERATE, ask_supervisor)                                        \
     X(STOP_NODE, "conductor_stopNode", "", KIND_OWN, OPERATE, ask_supervisor)                                          \
     X(RESTART_NODE, "conductor_restartNode", "", KIND_OWN, OPERATE, ask_supervisor)                                    \

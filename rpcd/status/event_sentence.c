@@ -103,6 +103,16 @@ static void describe_head(const struct event_record *r, char *ret, size_t size)
         append_evidence(r, ret, size);
 }
 
+static void describe_order(const struct event_record *r, char *ret, size_t size)
+{
+    if (strcmp(r->subject, "resume") == 0)
+        snprintf(ret, size, "the halt has ended");
+    else if (strcmp(r->subject, "drain") == 0 || strcmp(r->subject, "undrain") == 0)
+        snprintf(ret, size, "%s is %sdrained", r->text, r->subject[0] == 'u' ? "no longer " : "");
+    else
+        snprintf(ret, size, "the chain is halted%s%s", COLON(r->text));
+}
+
 void event_sentence_make(const struct event_record *r, char *ret, size_t size)
 {
     switch ((enum event_kind)r->kind) {
@@ -165,6 +175,9 @@ void event_sentence_make(const struct event_record *r, char *ret, size_t size)
         return;
     case RECORDED_HEAD:
         describe_head(r, ret, size);
+        return;
+    case RECORDED_ORDER:
+        describe_order(r, ret, size);
         return;
     case RECORDED_CONTACT:
         snprintf(ret, size, "%s contact with %s", r->code != 0 ? "regained" : "lost", r->subject);

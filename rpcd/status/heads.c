@@ -69,3 +69,12 @@ uint64_t heads_endpoint_lag(const struct page_consensus *c, const struct page_se
     }
     return highest - own;
 }
+
+uint64_t heads_block_age_ms(const struct page_consensus *p, const struct msg_health *h, uint64_t mono_ms,
+                            uint64_t wall_ms)
+{
+    const uint64_t age_ms = mono_ms - limit_shorter(p->head_changed_ms, mono_ms);
+    if (!block_id_equal(&h->unsafe_head, &p->head) || h->unsafe_timestamp == 0 || h->unsafe_timestamp >= wall_ms / 1000)
+        return age_ms;
+    return limit_longer(age_ms, wall_ms - (h->unsafe_timestamp + 1) * 1000); /* a timestamp stands for a whole second */
+}

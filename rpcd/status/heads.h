@@ -26,5 +26,8 @@ const char *heads_endpoint_state_name(uint64_t state);
 /* By how many blocks the member's L1 endpoint is behind the newest L1 block that an endpoint or an op-node of this
  * chain reports. 0 unless it answers. */
 uint64_t heads_endpoint_lag(const struct page_consensus *c, const struct page_server *member);
+/* The age of the cluster's newest block. After a restart, only op-node knows it, by the block's timestamp. */
+uint64_t heads_block_age_ms(const struct page_consensus *p, const struct msg_health *h, uint64_t mono_ms,
+                            uint64_t wall_ms);
 
 #endif

@@ -82,6 +82,8 @@ static bool read_consensus(const struct page_reader *page, struct page_consensus
     END(ret->leader_id);
     END(ret->leader_addr);
     END(ret->outside);
+    END(ret->halt.by);
+    END(ret->halt.reason);
     ret->leader_ready = is_only_leader(ret);
     if (ret->server_count > CLUSTER_SERVERS_MAX)
         ret->server_count = CLUSTER_SERVERS_MAX;

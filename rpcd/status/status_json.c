@@ -167,8 +167,8 @@ static void put_servers(struct text *o, const struct page_consensus *p)
     for (uint64_t i = 0; i < p->server_count; i++) {
         const struct page_server *s = &p->servers[i];
         put_server(o, s, i == 0);
-        text_put(o, ",\"awaited\":%s,\"forked\":%s,\"contact_age_ms\":", bool_text(s->awaited != 0),
-                 bool_text(heads_are_forked(p, s)));
+        text_put(o, ",\"drained\":%s,\"awaited\":%s,\"forked\":%s,\"contact_age_ms\":", bool_text(s->is_drained != 0),
+                 bool_text(s->awaited != 0), bool_text(heads_are_forked(p, s)));
         if (s->contact_age_ms == UINT64_MAX)
             text_put(o, "null");
         else
@@ -309,6 +309,39 @@ static void put_consensus(struct text *o, const struct page_consensus *p, bool i
     put_servers(o, p);
 }
 
+static void put_orders(struct text *o, const struct page_consensus *p)
+{
+    const struct halt *h = &p->halt;
+    const char *comma = "";
+    text_put(o, ",\"drained\":[");
+    for (const struct page_server *s = p->servers; s < p->servers + p->server_count; s++) {
+        if (s->is_drained == 0)
+            continue;
+        text_put(o, "%s", comma);
+        text_add_json(o, s->id);
+        comma = ",";
+    }
+    if (h->kind == HALT_NONE) {
+        text_put(o, "],\"halt\":null");
+        return;
+    }
+    text_put(o, "],\"halt\":{\"kind\":\"%s\",\"wall_ms\":%" PRIu64 ",\"reason\":",
+             h->kind == HALT_PAUSED ? "paused" : "ordered", h->wall_ms);
+    text_add_json(o, h->reason);
+    text_put(o, ",\"by\":");
+    text_add_json(o, h->by);
+    text_put(o, "}");
+}
+
+static void put_block_age(struct text *o, const struct page_consensus *p, const struct page_health *h)
+{
+    if (p->head_valid != 0)
+        text_put(o, ",\"last_block_age_ms\":%" PRIu64,
+                 heads_block_age_ms(p, &h->last, clock_mono_ms(), clock_wall_ms()));
+    else
+        text_put(o, ",\"last_block_age_ms\":null");
+}
+
 void status_put_json(const struct status *s, struct text *out)
 {
     struct page_consensus consensus;
@@ -326,6 +359,8 @@ void status_put_json(const struct status *s, struct text *out)
     put_health(out, &health, has_health);
     put_client(out, &health.last.client, &supervisor);
     put_consensus(out, &consensus, has_consensus);
+    put_orders(out, &consensus);
+    put_block_age(out, &consensus, &health);
     text_put(out, ",\"flashblocks\":");
     flashblocks_put_json(s, &supervisor, out);
     text_put(out, "}");

@@ -34,7 +34,8 @@
     X(OPERATOR, "operator")       /* subject: the request; text: its arguments, or the error if there is a code */     \
     X(HEAD, "unsafe_head")        /* subject: left, ahead, rewound or adopted; code: enum evidence_kind */             \
     X(CONTACT, "contact")         /* subject: a member; code: 1 regained, 0 lost; duration: without contact */         \
-    X(REPAIR, "repair")           /* subject: a server; text: what the cluster does about it by itself */
+    X(REPAIR, "repair")           /* subject: a server; text: what the cluster does about it by itself */              \
+    X(ORDER, "order") /* subject: halt, pause, resume, drain or undrain; text: reason or member; detail: who asked */
 
 enum event_kind {
     RECORDED_NONE,

@@ -5,6 +5,7 @@
 
 #include "shared/base/time_limits.h"
 #include "shared/proto/chain_facts.h"
+#include "shared/proto/orders.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -16,7 +17,6 @@
 #define SERVER_ADDR_SIZE 264 /* host:port */
 #define BUILD_ID_SIZE 64
 #define TEXT_SIZE 256 /* an error message */
-#define WHO_SIZE 128  /* who has asked for something, for people */
 
 struct msg_empty {
     uint64_t reserved; /* a body cannot be empty */
@@ -80,6 +80,7 @@ struct msg_leadership {
     uint32_t asked;           /* leader because an operator transferred leadership to this node */
     uint32_t other_cluster;   /* enum other_cluster */
     uint64_t is_unstarted;    /* this node has --raft.initial-members, and no block in its log */
+    struct own_orders orders;
     struct block_id head;
 };
 
@@ -198,6 +199,7 @@ enum ready_reason {
     READY_REFUSES,      /* its op-node has got the next block of consensus, and does not take it */
     READY_OTHER_CHAIN,  /* its op-node follows another chain */
     READY_SHARED_NODE,  /* another member has the same op-node */
+    READY_DRAINED,      /* nothing else is wrong */
     READY_REASON_COUNT
 };
 
@@ -223,6 +225,7 @@ enum wait_reason {
     WAIT_BLOCK,
     WAIT_BETTER_VOTER,
     WAIT_LASTING_FAULT,
+    WAIT_HALT,
     WAIT_REASON_COUNT
 };
 
@@ -263,8 +266,11 @@ struct msg_self_record {
     struct block_id acknowledged; /* consensus fills it in on a leader: see leader_view_find_acknowledged() */
     struct chain_facts facts;
     struct fitness fitness;
-    uint64_t disk_ms; /* consensus fills it in: how long a durable write takes lately */
+    uint64_t disk_ms;    /* consensus fills it in: how long a durable write takes lately */
+    uint64_t pause_word; /* enum pause_word */
+    uint64_t lifts_halt; /* the serial of a HALT_PAUSED that a resume of this node has ended; 0: none */
     /* Not for peers: */
+    uint64_t asks_for_halt;   /* see pause_watch.h */
     uint64_t goes_later;      /* in an election, better voters go first */
     uint64_t late_ms;         /* after this long without a block, a leader is late */
     uint64_t went_back_ns;    /* 0: op-node's L1 heads have broken or skipped since */
@@ -562,6 +568,12 @@ struct msg_adopt_head {
     uint64_t deadline_mono_ns;
     uint32_t is_forced; /* even if it replaces acknowledged blocks */
     uint32_t reserved;
+};
+
+struct msg_order {
+    struct order order;
+    uint64_t is_forced; /* even if no voter is left that may sequence */
+    uint64_t deadline_mono_ns;
 };
 
 struct msg_payload_get {

@@ -24,6 +24,7 @@ struct page_server {
     char addr[SERVER_ADDR_SIZE];
     uint64_t suffrage;
     uint64_t contact_age_ms; /* since its last message to this node; UINT64_MAX = never */
+    uint64_t is_drained;
     uint64_t queued_bytes;   /* that wait to be sent to it */
     uint64_t is_placeholder; /* an initial member that has never started */
     uint64_t awaited;        /* it may have the entries that this node lost: see lost_index */
@@ -82,6 +83,7 @@ struct page_consensus {
     uint64_t certificate_expires_s; /* Unix time; 0: no TLS between conductors */
     uint64_t tls_refused_total;     /* connections of other conductors */
     uint64_t level, highest_level;  /* what the cluster uses, and what this release knows */
+    struct halt halt;
     uint64_t membership_version;
     uint8_t cluster_id[8];            /* the part of the id that is not secret */
     char self_addr[SERVER_ADDR_SIZE]; /* this node's advertised address */

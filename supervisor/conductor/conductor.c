@@ -99,6 +99,7 @@ static void run(struct conductor *c)
 
 static void on_leadership(struct conductor *c, const struct msg_leadership *m)
 {
+    operator_on_orders(c, &m->orders);
     news_take_leadership(c, cluster_take_leadership(&c->facts.cluster, m, c->facts.now_ns));
     if (m->fresh_bootstrap != 0 && c->facts.orders.resumed_ns != 0)
         (void)conductor_send(c, ROLE_CONSENSUS, MSG_RELEASE_HOLD, 0, &(struct msg_empty){0}, -1);
@@ -131,6 +132,9 @@ int conductor_on_message(struct conductor *c, uint64_t now_ns, struct chan_msg *
         break;
     case MSG_REPAIR:
         events_note_repair(c, msg->body);
+        break;
+    case MSG_ORDER_NEWS:
+        events_note_order(c, msg->body);
         break;
     case MSG_QUESTION:
         c->question = *(const struct msg_question *)msg->body;

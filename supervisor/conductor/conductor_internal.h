@@ -100,6 +100,8 @@ void report_record(struct conductor *c);
 void operator_on_message(struct conductor *c, const struct chan_msg *msg);
 /* Pauses and resumes this node as the fence says, and answers the resume requests that it has judged. */
 void operator_on_time(struct conductor *c);
+/* Takes what the orders in the log mean for this node. */
+void operator_on_orders(struct conductor *c, const struct own_orders *logged);
 /* Completes an operator request after its handover, and answers it. Verb 0: only answers. */
 void operator_finish(struct conductor *c, uint32_t verb, uint64_t request_id, int rc, const char *text);
 

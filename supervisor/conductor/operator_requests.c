@@ -59,6 +59,7 @@ static int pause_conductor(struct conductor *c)
     if (f->orders.pause == PAUSE_NONE)
         LOG_INFO("OpConductor has been paused", LOG_S("server", f->opts->server_id));
     f->orders.pause = PAUSE_ASKED;
+    f->orders.word = WORD_PAUSE;
     sequencer_on_event(&c->sequencer, EVENT_FORBIDDEN);
     return 0;
 }
@@ -66,7 +67,7 @@ static int pause_conductor(struct conductor *c)
 static void resume_conductor(struct conductor *c)
 {
     struct facts *f = &c->facts;
-    if (f->orders.pause != PAUSE_NONE) {
+    if (facts_is_paused(f)) {
         LOG_INFO("OpConductor has been resumed", LOG_S("server", f->opts->server_id));
         tenure_note_resume(&c->tenure, f->now_ns);
     }
@@ -102,9 +103,34 @@ static void answer_resumes(struct conductor *c)
     const struct resume_verdict verdict = fence_judge_resume(&c->fence, &c->facts, c->resumes.asked_ns);
     if (verdict.is_open)
         return;
-    if (verdict.refusal == NULL)
+    if (verdict.refusal == NULL) {
+        struct orders *o = &c->facts.orders;
         resume_conductor(c);
+        o->word = WORD_RESUME;
+        if (o->logged.halt == HALT_PAUSED)
+            o->lifts_halt = o->logged.halt_serial;
+    }
     end_resumes(c, verdict.refusal);
+}
+
+static bool is_kept_from_starting(const struct facts *f)
+{
+    return facts_is_paused(f) || facts_is_halted_by_order(f) || facts_is_drained(f);
+}
+
+void operator_on_orders(struct conductor *c, const struct own_orders *logged)
+{
+    struct facts *f = &c->facts;
+    const bool was_kept = is_kept_from_starting(f);
+    f->orders.logged = *logged;
+    /* This node was resumed before it has learnt of the halt. */
+    if (logged->halt == HALT_PAUSED && logged->counts_on_it != 0 && f->orders.word == WORD_RESUME)
+        f->orders.lifts_halt = logged->halt_serial;
+    if (!was_kept || is_kept_from_starting(f))
+        return;
+    f->orders.freed_ns = f->now_ns;
+    tenure_note_resume(&c->tenure, f->now_ns);
+    sequencer_on_resume(&c->sequencer);
 }
 
 void operator_on_time(struct conductor *c)
@@ -113,6 +139,7 @@ void operator_on_time(struct conductor *c)
     follow_fence(c); /* one pause may end, or begin, where another would */
     if (c->resumes.count > 0)
         answer_resumes(c);
+    pause_watch_look(&c->facts.pause_watch, &c->facts.cluster, c->facts.orders.word, c->facts.node.sequencer);
 }
 
 /* ---- requests: each returns 0, a negative code or ANSWER_LATER, and may write an error to ret_text ---- */
@@ -151,6 +178,10 @@ static int transfer(struct conductor *c, const struct msg_admin *a, uint64_t req
         snprintf(ret_text, TEXT_SIZE, "cannot find replication state for %.200s", a->id);
         return OC_EUNKNOWN;
     }
+    if (to_server && member != NULL && member->is_drained) {
+        snprintf(ret_text, TEXT_SIZE, "%.128s is drained: undrain it first", a->id);
+        return OC_ECONFLICT;
+    }
     if (f->cluster.view_valid && f->cluster.view.server_count < 2) {
         snprintf(ret_text, TEXT_SIZE, "cannot find peer");
         return OC_EUNKNOWN;
@@ -172,7 +203,7 @@ static int hand_over_first(struct conductor *c, uint32_t verb, uint64_t request_
 {
     if (is_handing_over(c) && c->sequencer.work.handover.asked_verb != 0)
         return OC_ETRANSFER;
-    if (c->facts.orders.pause != PAUSE_NONE)
+    if (facts_is_paused(&c->facts))
         operator_finish(c, verb, request_id, 0, "");
     else
         carry_out_leaving(c, verb, request_id);

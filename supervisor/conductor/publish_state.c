@@ -36,7 +36,7 @@ void report_page(struct conductor *c)
     const struct facts *f = &c->facts;
     const struct situation situation = conductor_situation(c);
     struct page_supervisor *s = &c->status;
-    s->paused = f->orders.pause != PAUSE_NONE;
+    s->paused = facts_is_paused(f);
     s->stopped = f->orders.stopped;
     s->overridden = f->orders.overridden;
     s->node_managed = f->node.is_managed;
@@ -64,7 +64,10 @@ void report_record(struct conductor *c)
     const uint64_t interval_ns = PACE_REPORT_MS * MS_NS;
     struct msg_self_record r = {
         .reason = readiness_for_peers(&situation),
-        .paused = f->orders.pause != PAUSE_NONE,
+        .paused = facts_is_paused(f),
+        .pause_word = f->orders.word,
+        .lifts_halt = f->orders.lifts_halt,
+        .asks_for_halt = pause_watch_sees_halt(&f->pause_watch),
         .sequencing = f->node.sequencer == SEQUENCER_RUNS,
         .health_unknown = f->now_ns >= facts_verdict_ends_ns(f),
         .unsafe_head = f->node.health.unsafe_head,

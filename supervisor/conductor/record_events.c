@@ -164,6 +164,23 @@ void events_note_repair(struct conductor *c, const struct msg_repair *m)
     events_put(c, &r);
 }
 
+void events_note_order(struct conductor *c, const struct order *m)
+{
+    static const char *const names[VERB_COUNT] = {[VERB_HALT] = "halt",
+                                                  [VERB_PAUSE_ALL] = "pause",
+                                                  [VERB_END_HALT] = "resume",
+                                                  [VERB_DRAIN] = "drain",
+                                                  [VERB_UNDRAIN] = "undrain"};
+    struct order order = *m;
+    if (order.verb >= VERB_COUNT || names[order.verb] == NULL)
+        return;
+    order.by[sizeof order.by - 1] = order.text[sizeof order.text - 1] = '\0';
+    struct event_record r = event_record_make(RECORDED_ORDER, names[order.verb], order.text);
+    event_copy_text(r.detail, sizeof r.detail, order.by);
+    r.head = c->facts.cluster.last.head;
+    events_put(c, &r);
+}
+
 void events_record_changes(struct conductor *c)
 {
     record_leadership(c);
@@ -180,7 +197,7 @@ void events_record_changes(struct conductor *c)
 static void describe_inputs(const struct conductor *c, const struct decide_input *in, char *buf, size_t size)
 {
     static const char *const standings[STANDING_COUNT] = {"outsider", "follower", "deposed", "cut-off", "leader"};
-    static const char *const orders[ORDER_COUNT] = {"sequence", "pause", "shutdown"};
+    static const char *const orders[ORDER_COUNT] = {"sequence", "pause", "shutdown", "halt", "drain"};
     static const char *const sequencers[SEQUENCER_STATE_COUNT] = {"down", "idle", "unknown", "may-run", "runs"};
     static const char *const works[WORK_COUNT] = {"none",       "export",     "start",    "stop",
                                                   "last-block", "stop-first", "transfer", "successor"};

@@ -28,6 +28,7 @@ void events_note_sequencer(struct conductor *c, enum event_kind kind, const stru
 void events_note_transfer(struct conductor *c, const struct outcome *o);
 /* The wait for another node to sequence after a handover has ended. */
 void events_note_successor(struct conductor *c, const struct outcome *o);
+void events_note_order(struct conductor *c, const struct order *m);
 void events_note_repair(struct conductor *c, const struct msg_repair *m);
 void events_note_head(struct conductor *c, const struct msg_head_event *m);
 /* An operator's request to the supervisor, or its refusal. */

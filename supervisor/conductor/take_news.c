@@ -71,7 +71,7 @@ static void count_start(struct conductor *c, const struct msg_node_result *res)
 {
     const struct facts *f = &c->facts;
     /* A handover begins when this node wins leadership, or when a paused leader is resumed. */
-    uint64_t since_ns = limit_longer(f->orders.resumed_ns, f->cluster.since_ns);
+    uint64_t since_ns = limit_longer(limit_longer(f->orders.resumed_ns, f->orders.freed_ns), f->cluster.since_ns);
     (*(res->rc == NODE_OK ? &c->status.starts_ok_total : &c->status.starts_already_total))++;
     if (c->sequencer.permit.held_ns >= since_ns) /* the sequencer has run since: this start is a restart */
         return;

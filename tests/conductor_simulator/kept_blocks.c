@@ -114,9 +114,9 @@ static void wake(struct host *h)
 
 /* ---- in place of the storage ---- */
 
-int storage_enter_level_3(struct storage *s)
+int storage_enter_level(struct storage *s, unsigned level)
 {
-    shelf_of(s->host)->is_on = true;
+    shelf_of(s->host)->is_on |= level >= 3;
     return 0;
 }
 

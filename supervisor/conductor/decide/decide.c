@@ -65,16 +65,26 @@ static struct decide_output decide_staying(const struct decide_input *in)
         return act(DECIDE_PERMIT, "the sequencer runs on the consensus head");
     if (sequences && in->permit == PERMIT_GIVEN)
         return wait_for(in->block.reason, DECIDE_NEVER);
-    if (in->order == ORDER_PAUSE)
+    if (in->order == ORDER_PAUSE || (in->order == ORDER_DRAIN && !sequences))
         return wait_for(WAIT_OPERATOR, DECIDE_NEVER);
     return sequences ? join(in, DECIDE_ADOPT, "the sequencer is already running") : join(in, DECIDE_START, "leading");
+}
+
+static struct decide_output decide_halted(const struct decide_input *in)
+{
+    bool is_starting = in->step == WAIT_START;
+    if (in->step != WAIT_NONE && !is_starting)
+        return wait_for(in->step, DECIDE_NEVER);
+    if ((!is_starting && in->sequencer < SEQUENCER_MAY_RUN) || !in->may_command)
+        return wait_for(WAIT_HALT, DECIDE_NEVER);
+    return act_after(in, &in->stop, DECIDE_STOP, "an operator has halted the chain");
 }
 
 static struct decide_output decide_leader(const struct decide_input *in)
 {
     if (in->give_way.is_due && in->step != WAIT_BLOCK_END && in->step != WAIT_HANDOVER)
         return act(DECIDE_TRANSFER, in->give_way.why);
-    struct decide_output out = decide_staying(in);
+    struct decide_output out = in->order == ORDER_HALT ? decide_halted(in) : decide_staying(in);
     if (out.action != DECIDE_NOTHING)
         return out;
     if (out.wait.reason == WAIT_NONE)

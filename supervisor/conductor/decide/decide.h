@@ -17,6 +17,8 @@ enum decide_order {
     ORDER_SEQUENCE, /* when it leads */
     ORDER_PAUSE,    /* paused or stopped */
     ORDER_SHUT_DOWN,
+    ORDER_HALT,  /* only of a leader: it stops its sequencer, also one that an operator has started */
+    ORDER_DRAIN, /* it starts no sequencer. One that runs goes on until another node can take over */
     ORDER_COUNT
 };
 

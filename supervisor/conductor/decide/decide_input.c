@@ -12,7 +12,11 @@ static enum decide_order find_order(const struct facts *f)
 {
     if (f->orders.is_shutting_down)
         return ORDER_SHUT_DOWN;
-    return facts_is_left_alone(f) && !fence_is_left_over(f) ? ORDER_PAUSE : ORDER_SEQUENCE;
+    if (facts_is_halted_by_order(f) && cluster_is_led_here(&f->cluster))
+        return ORDER_HALT;
+    if (facts_is_left_alone(f) && !fence_is_left_over(f))
+        return ORDER_PAUSE;
+    return facts_is_drained(f) ? ORDER_DRAIN : ORDER_SEQUENCE;
 }
 
 static enum standing find_standing(const struct facts *f)
@@ -178,8 +182,10 @@ static unsigned find_grounds(const struct situation *s, enum ability *ret_abilit
     struct rank own = fitness_rank(s, &scale), best;
     if (facts_is_left_alone(f))
         own.ability = f->now_ns < fitness_tried_ns(s) ? ABILITY_MAYBE : ABILITY_NONE;
+    if (facts_is_drained(f))
+        own.ability = facts_is_building(f) ? ABILITY_MAYBE : ABILITY_NONE;
     *ret_ability = own.ability;
-    if (facts_is_left_alone(f) && is_kept_by_operator(s))
+    if ((facts_is_left_alone(f) && is_kept_by_operator(s)) || (facts_is_halted(f) && !facts_is_drained(f)))
         return 0;
     return find_heir(s, &scale, false, &best) != NULL ? rank_outranks(&best, &own) : 0;
 }
@@ -211,7 +217,8 @@ struct tenure_look decide_look(const struct situation *s)
     enum ability ability;
     unsigned grounds = find_grounds(s, &ability);
     return (struct tenure_look){
-        .is_excused = is_fenced || is_held_back || awaits_batch || (sequences && is_moving_in),
+        .is_excused =
+            facts_is_halted_by_order(f) || is_fenced || is_held_back || awaits_batch || (sequences && is_moving_in),
         .is_held_back = is_held_back,
         .needs_time = fitness_needs_time(s),
         .sequences = sequences,
@@ -238,7 +245,7 @@ static struct wait find_kept(const struct situation *s)
         /* Another leader would build on the old head, beside blocks that a majority may have. */
         {WAIT_ADOPTION, may_be_adopted(f) && !facts_is_left_alone(f) ? fitness_tried_ns(s) : 0},
     };
-    if (fitness_is_out(s))
+    if (fitness_is_out(s) || facts_is_drained(f))
         return (struct wait){0};
     return first_wait(waits, sizeof waits / sizeof waits[0], f->now_ns);
 }
@@ -250,6 +257,7 @@ static struct give_way find_give_way(const struct situation *s, const struct dec
         .now_ns = f->now_ns,
         .pace = facts_pace(f),
         .is_lost = fitness_is_lost(s),
+        .is_drained = facts_is_drained(f),
         .is_about_to_start =
             !s->tenure->has_started && f->node.sequencer != SEQUENCER_RUNS && decided->start.reason == WAIT_NONE,
         .kept = find_kept(s),

@@ -170,7 +170,7 @@ void fitness_report(const struct situation *s, struct msg_self_record *record)
     if (s->doing.step == WAIT_HANDOVER)
         record->fitness.ability =
             (uint32_t)limit_shorter(record->fitness.ability, s->tenure->gives_way ? ABILITY_DOUBTED : ABILITY_NONE);
-    if (facts_is_left_alone(f) || f->orders.is_shutting_down || record->reason == READY_RIVAL)
+    if (facts_is_left_alone(f) || facts_is_drained(f) || f->orders.is_shutting_down || record->reason == READY_RIVAL)
         record->fitness.ability = ABILITY_NONE;
     const struct rank own = rank_with(f, &record->fitness, &scale);
     record->goes_later = own.ability <= ABILITY_MAYBE ||

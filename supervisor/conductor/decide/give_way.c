@@ -34,14 +34,16 @@ static const char *explain(const struct give_way_input *in)
         [GROUND_BUILDER] = "the builder of another voter is healthier",
         [GROUND_DISK] = "its disk is slow, and that of another voter is not",
     };
+    if (in->is_drained)
+        return "it is drained";
     unsigned first = (unsigned)__builtin_ctz(in->grounds);
     return first == GROUND_ABILITY ? by_ability[in->ability] : by_ground[first];
 }
 
 struct give_way give_way_judge(const struct give_way_input *in)
 {
-    bool is_urgent = in->ability <= ABILITY_MAYBE || in->is_lost;
-    bool passes_on = in->is_about_to_start && (in->grounds & ~GROUNDS_PASSING) != 0;
+    bool is_urgent = in->ability < ABILITY_MAYBE || (in->ability == ABILITY_MAYBE && !in->is_drained) || in->is_lost;
+    bool passes_on = in->is_drained || (in->is_about_to_start && (in->grounds & ~GROUNDS_PASSING) != 0);
     if (in->grounds == 0)
         return (struct give_way){.why = ""};
     /* Each failed transfer stops the sequencer for a moment. A leader that builds can afford to try less often. */

@@ -4,6 +4,7 @@
  *   commits no blocks                 at once. If the transfer cannot succeed, it steps down
  *   is about to start its sequencer   at once
  *   commits blocks                    when the difference has lasted, and at the end of a block
+ *   is drained                        at once; if it commits blocks, at the end of one
  */
 #ifndef OC_SUPERVISOR_CONDUCTOR_DECIDE_GIVE_WAY_H
 #define OC_SUPERVISOR_CONDUCTOR_DECIDE_GIVE_WAY_H
@@ -18,6 +19,7 @@ struct give_way_input {
     unsigned grounds;                    /* on which the best other voter outranks it; 0: none does */
     uint64_t outranked_ns[GROUND_COUNT]; /* since when */
     bool is_lost;                        /* see fitness_is_lost */
+    bool is_drained;                     /* its ability is then MAYBE while it commits blocks */
     bool is_about_to_start;
     struct wait kept;     /* a reason to stay */
     unsigned transfers;   /* that have failed in a row … */

@@ -26,7 +26,7 @@ static struct fitness guess_fitness(const struct msg_self_record *r)
 /* The report of the last leader is still fresh when it has just died. */
 bool rank_is_candidate(const struct page_server *s)
 {
-    return s->suffrage == SUFFRAGE_VOTER && !s->is_absent && !s->record.paused &&
+    return s->suffrage == SUFFRAGE_VOTER && !s->is_absent && !s->is_drained && !s->record.paused &&
            s->contact_age_ms <= RECORD_MAX_AGE_MS && s->record_age_ms <= RECORD_MAX_AGE_MS;
 }
 

@@ -8,7 +8,7 @@ static bool is_old_like_the_chain(const struct facts *f)
 {
     if (f->place.placement == PLACED_LEFT)
         return true;
-    if (cluster_is_led_here(&f->cluster))
+    if (cluster_is_led_here(&f->cluster) && !facts_is_halted_by_order(f))
         return facts_is_building(f) && !progress_falls_behind(&f->progress, f->now_ns);
     return facts_head(f) != NULL && f->node.health.unsafe_head.number + 1 >= facts_head(f)->number;
 }
@@ -54,7 +54,9 @@ enum ready_reason readiness_for_peers(const struct situation *s)
     enum ready_reason own = readiness_of_node(s);
     if (own == READY_WITNESS && o->pause == PAUSE_UNSTARTED) /* the others must not wait for its head */
         return own;
-    return o->pause != PAUSE_NONE ? READY_PAUSED : own;
+    if (facts_is_paused(s->facts))
+        return READY_PAUSED;
+    return facts_is_drained(s->facts) && (own == READY_OK || own == READY_HELD_DOWN) ? READY_DRAINED : own;
 }
 
 enum ready_reason readiness_for_people(const struct situation *s)

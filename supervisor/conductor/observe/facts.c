@@ -5,6 +5,7 @@ void facts_init(struct facts *f, const struct options *opts, uint64_t now_ns)
     f->opts = opts;
     f->now_ns = f->cluster.since_ns = f->cluster.leaderless_ns = f->rpcd.down_ns = now_ns;
     f->orders.pause = opts->paused ? PAUSE_ASKED : PAUSE_NONE;
+    f->orders.word = WORD_NONE;
     f->cluster.self_id = opts->server_id;
     f->node.is_managed = opts->node_argv != NULL;
     f->node.sequencer = f->node.is_managed || opts->raft_witness ? SEQUENCER_DOWN : SEQUENCER_UNKNOWN;
@@ -146,7 +147,32 @@ bool facts_may_command(const struct facts *f)
     return f->healthd_up && facts_ownership(f).may_command;
 }
 
+static bool is_cluster_paused(const struct orders *o)
+{
+    return o->logged.halt == HALT_PAUSED && o->logged.halt_serial != o->lifts_halt;
+}
+
+bool facts_is_paused(const struct facts *f)
+{
+    return f->orders.pause != PAUSE_NONE || is_cluster_paused(&f->orders);
+}
+
+bool facts_is_halted(const struct facts *f)
+{
+    return facts_is_halted_by_order(f) || is_cluster_paused(&f->orders) || pause_watch_sees_halt(&f->pause_watch);
+}
+
+bool facts_is_halted_by_order(const struct facts *f)
+{
+    return f->orders.logged.halt == HALT_ORDERED;
+}
+
+bool facts_is_drained(const struct facts *f)
+{
+    return f->orders.logged.is_drained != 0;
+}
+
 bool facts_is_left_alone(const struct facts *f)
 {
-    return f->orders.pause != PAUSE_NONE || f->orders.stopped;
+    return facts_is_paused(f) || f->orders.stopped;
 }

@@ -8,6 +8,7 @@
 #include "supervisor/conductor/observe/op_node.h"
 #include "supervisor/conductor/observe/op_node_owner.h"
 #include "supervisor/conductor/observe/op_node_place.h"
+#include "supervisor/conductor/observe/pause_watch.h"
 #include "supervisor/conductor/observe/progress.h"
 #include "supervisor/conductor/observe/rpcd_health.h"
 #include "supervisor/conductor/observe/safe_lag.h"
@@ -25,6 +26,10 @@ struct orders {
     enum pause pause;
     bool stopped, overridden, is_shutting_down;
     uint64_t resumed_ns; /* 0: never */
+    enum pause_word word;
+    struct own_orders logged; /* those of the whole cluster. They stay while consensus is down */
+    uint64_t lifts_halt;      /* see msg_self_record */
+    uint64_t freed_ns;        /* when the logged orders last ceased to keep this node from sequencing */
 };
 
 struct facts {
@@ -33,6 +38,7 @@ struct facts {
     bool healthd_up;
     struct orders orders;
     struct known_cluster cluster;
+    struct pause_watch pause_watch;
     struct progress progress;
     struct op_node node;
     struct safe_lag safe_lag;
@@ -75,6 +81,13 @@ bool facts_is_at_safe_lag(const struct facts *f);
 struct ownership facts_ownership(const struct facts *f);
 /* Whether healthd is up, and op-node is this node's to command. */
 bool facts_may_command(const struct facts *f);
+/* Whether this node was paused, or the whole cluster. */
+bool facts_is_paused(const struct facts *f);
+/* Whether operators have halted the chain, in either way (enum halt_kind) … */
+bool facts_is_halted(const struct facts *f);
+/* … and whether no commit is accepted. */
+bool facts_is_halted_by_order(const struct facts *f);
+bool facts_is_drained(const struct facts *f);
 /* Whether an operator controls the sequencer, or wants none. */
 bool facts_is_left_alone(const struct facts *f);
 

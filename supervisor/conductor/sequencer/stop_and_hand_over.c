@@ -9,6 +9,8 @@
 /* A new leader's first block has flashblocks, too. */
 static bool is_in_block(const struct facts *f)
 {
+    if (facts_is_halted_by_order(f))
+        return false;
     return facts_is_building(f) || (f->node.sequencer == SEQUENCER_RUNS && cluster_is_led_here(&f->cluster) &&
                                     facts_head(f) != NULL && f->now_ns < f->cluster.since_ns + facts_late_ns(f));
 }
@@ -79,7 +81,7 @@ void handover_request_stop(struct sequencer *q)
     /* If op-node does not answer, its sequencer is stopped later, when it answers again. While the conductor is paused,
      * the operator controls the sequencer. */
     bool must_stop = f->node.sequencer >= SEQUENCER_MAY_RUN && op_node_answers(&f->node) && facts_may_command(f) &&
-                     f->orders.pause == PAUSE_NONE;
+                     !facts_is_paused(f);
     if (q->step == WORK_STOP_FIRST && !must_stop) {
         sequencer_on_event(q, EVENT_DONE);
         return;
@@ -155,7 +157,7 @@ void sequencer_on_transfer_result(struct sequencer *q, const struct chan_msg *ms
                  LOG_S("to", q->work.handover.target.target_id),
                  LOG_U("took_us", (f->now_ns - q->work.begun_ns) / 1000));
     bool ends = f->orders.is_shutting_down || q->work.handover.asked_verb == ADMIN_STOP;
-    work_handle(q, ends ? EVENT_DONE : EVENT_NOT_NEEDED, &r);
+    work_handle(q, ends && !facts_is_halted(f) ? EVENT_DONE : EVENT_NOT_NEEDED, &r);
 }
 
 /* ---- time ---- */

@@ -91,7 +91,7 @@ static struct fixture *fill(void **state)
 {
     struct fixture *f = *state;
     restart(f);
-    assert_int_equal(storage_enter_level_3(f->storage), 0);
+    assert_int_equal(storage_enter_level(f->storage, 3), 0);
     append(f, 2, 40);
     save_snapshot(f, 40, false);
     assert_int_equal(files_count(f, KEPT_SUFFIX), 5);
@@ -287,7 +287,7 @@ static void a_start_reads_only_the_end_of_the_log(void **state)
     const uint64_t file_bytes = 8 << 20;
     struct fixture *f = *state;
     assert_int_equal(open_with(f, file_bytes), 0);
-    assert_int_equal(storage_enter_level_3(f->storage), 0);
+    assert_int_equal(storage_enter_level(f->storage, 3), 0);
     append(f, 2, 100);
     for (uint64_t i = 101; i <= 110; i++)
         append_entry(f, i, make_entry(i, 1, 300000));

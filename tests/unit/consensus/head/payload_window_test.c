@@ -130,7 +130,7 @@ static struct entry *make_random(const struct window *w, uint64_t random, uint64
                            REWIND_L1_REORG);
     struct entry *e = make_adopt(expected, make_block(random >> 24 & 255, fork));
     if (random >> 32 & 1)
-        entry_payload(e)[6] = PROPOSAL_NAME_CHAIN + 1; /* a kind that is not known yet */
+        entry_payload(e)[6] = PROPOSAL_ORDERS + 1; /* a kind that is not known yet */
     return e;
 }
 
@@ -351,7 +351,7 @@ static void what_a_later_version_may_know_is_no_nonsense(void **state)
         {4, PROPOSAL_VERSION + 1, OC_EVERSION, PROPOSAL_LATER},
         {6, 0, OC_ECORRUPT, PROPOSAL_INVALID},               /* the kind */
         {6, PROPOSAL_REWIND, OC_ECORRUPT, PROPOSAL_INVALID}, /* which has no record */
-        {6, PROPOSAL_NAME_CHAIN + 1, OC_EVERSION, PROPOSAL_LATER},
+        {6, PROPOSAL_ORDERS + 1, OC_EVERSION, PROPOSAL_LATER},
         {PROPOSAL_HEADER_BYTES, 0, OC_ECORRUPT, PROPOSAL_INVALID},
         {PROPOSAL_HEADER_BYTES + 4, 2, OC_EVERSION, PROPOSAL_LATER}, /* the record's version */
     };

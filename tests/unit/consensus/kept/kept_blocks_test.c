@@ -346,12 +346,12 @@ static void from_level_3_on_a_snapshot_has_the_record_and_the_head(void **state)
     struct window *other = window_new(4, 1 << 20);
     struct snapshot *s = save();
     (void)state;
-    assert_true(!window_snapshot_has_record(s) && s->part_count == 5);
+    assert_true(window_snapshot_level(s) == 2 && s->part_count == 5);
     assert_int_equal(entry_payload(s->parts[0])[4], 2);
     snapshot_unref(s);
     enter_level_3();
     s = save();
-    assert_true(window_snapshot_has_record(s) && s->part_count == 3);
+    assert_true(window_snapshot_level(s) == 3 && s->part_count == 3);
     assert_int_equal(window_check_snapshot(other, s), 0);
     assert_int_equal(window_restore(other, s), 0);
     assert_true(chain_record_has(window_record(other), &(struct block_id[]){make_block(1, 1)}[0]));

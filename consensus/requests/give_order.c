@@ -1,0 +1,236 @@
+#include "consensus/requests/give_order.h"
+
+#include "consensus/dispatch_messages.h"
+#include "consensus/entries/identity.h"
+#include "consensus/entries/level.h"
+#include "consensus/node.h"
+#include "shared/base/clock.h"
+#include "shared/base/err.h"
+#include "shared/base/log.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+
+/* The orders at the end of the log. ret_scratch holds them if they are not applied yet. */
+static const struct standing_orders *find_newest(const struct node *n, struct standing_orders *ret_scratch)
+{
+    const struct driver_view view = node_view(n);
+    for (uint64_t i = view.last_index; i > view.applied_index; i--) {
+        struct entry *e = driver_entry_at(n->driver, i);
+        if (e != NULL && proposal_read_orders(e, ret_scratch))
+            return ret_scratch;
+    }
+    return window_orders(n->window);
+}
+
+bool order_refuses_commits(const struct node *n)
+{
+    struct standing_orders scratch;
+    return find_newest(n, &scratch)->halt.kind == HALT_ORDERED;
+}
+
+static int propose(struct node *n, const struct standing_orders *orders, uint64_t *ret_index, uint64_t *ret_term)
+{
+    struct proposal p = {.kind = PROPOSAL_ORDERS};
+    struct entry *e = proposal_entry_new_orders(orders);
+    int rc = e != NULL ? node_propose(n, e, &p, ret_index, ret_term) : -ENOMEM;
+    if (rc != 0)
+        entry_unref(e);
+    return rc;
+}
+
+static int check_leader(const struct node *n)
+{
+    int rc = node_check_leader(n);
+    return rc == 0 && !node_view(n).leader_ready ? OC_ETRANSFER : rc;
+}
+
+static bool get_record(const struct node *n, const struct member *m, struct msg_self_record *ret)
+{
+    uint64_t age_ms;
+    return peers_get_record(n->peers, m->id, clock_mono_ms(), ret, &age_ms) && age_ms <= RECORD_MAX_AGE_MS;
+}
+
+/* ---- operators ---- */
+
+static void explain_level(const struct node *n, char ret_text[TEXT_SIZE])
+{
+    const struct membership *all = node_membership(n);
+    const struct member *m = all->members;
+    char name[SERVER_ID_SIZE];
+    while (m + 1 < all->members + all->count && peers_announced_level(n->peers, m->id) >= LEVEL_ORDERS)
+        m++;
+    node_server_name(n, m->id, name);
+    snprintf(ret_text, TEXT_SIZE, "this needs level %d on every member, and %.64s %s", LEVEL_ORDERS, name,
+             peers_announced_level(n->peers, m->id) == 0
+                 ? "has not been heard yet: start it, or remove it"
+                 : "has a lower one: upgrade it, or remove its --raft.max-level");
+}
+
+/* A voter that is down now may come back, so it counts. */
+static bool leaves_a_sequencer(const struct node *n, const struct standing_orders *orders)
+{
+    const struct membership *all = node_membership(n);
+    for (const struct member *m = all->members; m < all->members + all->count; m++) {
+        struct msg_self_record record;
+        char name[SERVER_ID_SIZE];
+        node_server_name(n, m->id, name);
+        if (m->role == MEMBER_VOTER && !orders_drain(orders, name) &&
+            !(get_record(n, m, &record) && record.reason == READY_WITNESS))
+            return true;
+    }
+    return false;
+}
+
+/* A member that was removed stays drained, until its place is needed. */
+static void make_room(const struct node *n, struct standing_orders *orders)
+{
+    char *former = NULL;
+    for (unsigned i = 0; i < CLUSTER_SERVERS_MAX; i++) {
+        if (orders->drained[i][0] == '\0')
+            return;
+        if (identity_find_name(node_membership(n), orders->drained[i]) == NULL)
+            former = orders->drained[i];
+    }
+    if (former != NULL)
+        memset(former, 0, SERVER_ID_SIZE);
+}
+
+/* Changes `orders`, and proposes them. If they say so already, the caller still waits for a majority: the entry may
+ * not be committed, and this node may no longer lead. */
+static int carry_out(struct node *n, const struct msg_order *m, struct standing_orders *orders, struct log_wait *w,
+                     char ret_text[TEXT_SIZE])
+{
+    const struct order *order = &m->order;
+    const bool is_drain = order->verb == VERB_DRAIN;
+    if ((is_drain || (order->verb == VERB_UNDRAIN && !orders_drain(orders, order->text))) &&
+        identity_find_name(node_membership(n), order->text) == NULL) {
+        snprintf(ret_text, TEXT_SIZE, "no member is called %.128s", order->text);
+        return OC_EUNKNOWN;
+    }
+    if (is_drain)
+        make_room(n, orders);
+    const enum order_effect effect = orders_take(orders, order, clock_wall_ms());
+    if (effect != ORDER_CHANGES)
+        return effect == ORDER_IS_NEEDLESS ? driver_barrier(n->driver, clock_mono_ms(), &w->index, &w->term)
+                                           : OC_ERANGE;
+    if (is_drain && m->is_forced == 0 && !leaves_a_sequencer(n, orders)) {
+        snprintf(ret_text, TEXT_SIZE,
+                 "no voter would be left that may sequence: undrain another one first, or force it");
+        return OC_ECONFLICT;
+    }
+    int rc = propose(n, orders, &w->index, &w->term);
+    if (rc == OC_EVERSION)
+        explain_level(n, ret_text);
+    return rc;
+}
+
+static void finish(void *ctx, struct log_wait *w, int rc)
+{
+    struct node *n = ctx;
+    if (rc == 0)
+        publish_page(n); /* the caller may ask for the status next */
+    members_answer(n, w->request_id, rc,
+                   rc == 0 ? NULL : "no majority has confirmed the order. It may still take effect: repeat it");
+}
+
+void order_request(struct node *n, const struct chan_msg *msg)
+{
+    struct msg_order m = *(const struct msg_order *)msg->body;
+    struct standing_orders scratch, orders = *find_newest(n, &scratch);
+    struct log_wait *w = n->order_waits;
+    char text[TEXT_SIZE] = "";
+    m.order.by[sizeof m.order.by - 1] = m.order.text[sizeof m.order.text - 1] = '\0';
+    while (w < n->order_waits + ORDERS_IN_FLIGHT_MAX && w->is_waiting)
+        w++;
+    int rc = w < n->order_waits + ORDERS_IN_FLIGHT_MAX ? check_leader(n) : OC_EFULL;
+    if (rc == 0) {
+        *w = (struct log_wait){
+            .request_id = msg->request_id, .deadline_ns = m.deadline_mono_ns, .done = finish, .ctx = n};
+        rc = carry_out(n, &m, &orders, w, text);
+    }
+    if (rc == 0)
+        log_wait_start(&n->waits, w);
+    else
+        members_answer(n, msg->request_id, rc, text);
+}
+
+void order_drop_callers(struct node *n)
+{
+    for (unsigned i = 0; i < ORDERS_IN_FLIGHT_MAX; i++)
+        log_wait_cancel(&n->waits, &n->order_waits[i]);
+}
+
+/* ---- what the members report ---- */
+
+/* A member may be resumed while the entry is on its way. It then finds itself in the entry, and lifts the halt. */
+static bool pause_all(const struct node *n, struct standing_orders *orders)
+{
+    static const struct order order = {.verb = VERB_PAUSE_ALL,
+                                       .text = "the members were paused, and then the sequencer was stopped"};
+    const struct membership *all = node_membership(n);
+    if (orders_take(orders, &order, clock_wall_ms()) != ORDER_CHANGES)
+        return false;
+    for (unsigned i = 0; i < all->count; i++) {
+        struct msg_self_record record;
+        if (all->members[i].role == MEMBER_VOTER && get_record(n, &all->members[i], &record) &&
+            record.pause_word != WORD_RESUME)
+            orders->counted_on[i] = all->members[i].id;
+    }
+    return true;
+}
+
+static bool lift_pause(const struct node *n, struct standing_orders *orders)
+{
+    const struct membership *all = node_membership(n);
+    for (const struct member *m = all->members; m < all->members + all->count; m++) {
+        struct msg_self_record record;
+        struct order order = {.verb = VERB_END_HALT};
+        char name[SERVER_ID_SIZE];
+        if (!get_record(n, m, &record) || record.lifts_halt != orders->halt.serial)
+            continue;
+        node_server_name(n, m->id, name);
+        snprintf(order.by, sizeof order.by, "a resume on %.100s", name);
+        return orders_take(orders, &order, clock_wall_ms()) == ORDER_CHANGES;
+    }
+    return false;
+}
+
+/* A member that is down counts with a low level. So the cluster is raised now, not when an operator needs it. */
+static bool open_level(const struct node *n, struct standing_orders *orders)
+{
+    return chain_record_level(window_record(n->window)) >= LEVEL_KEPT_BLOCKS &&
+           orders_take(orders, &(struct order){.verb = VERB_OPEN}, 0) == ORDER_CHANGES;
+}
+
+void order_look(struct node *n, const struct msg_self_record *own)
+{
+    uint64_t index, term;
+    if (check_leader(n) != 0 || node_level(n) < LEVEL_ORDERS)
+        return;
+    struct standing_orders scratch, orders = *find_newest(n, &scratch);
+    if (orders.halt.kind == HALT_PAUSED ? lift_pause(n, &orders)
+        : own->asks_for_halt != 0       ? pause_all(n, &orders)
+                                        : open_level(n, &orders))
+        (void)propose(n, &orders, &index, &term);
+}
+
+/* ---- every member ---- */
+
+void order_report(struct node *n)
+{
+    static const char *const texts[VERB_COUNT] = {
+        [VERB_HALT] = "The chain is halted: no commit is accepted until conductorctl resume",
+        [VERB_PAUSE_ALL] = "The chain is halted: every member counts as paused until one is resumed",
+        [VERB_END_HALT] = "The halt has ended",
+        [VERB_DRAIN] = "A member is drained",
+        [VERB_UNDRAIN] = "A member is no longer drained",
+    };
+    const struct order *order = &window_orders(n->window)->last;
+    if (order->verb == VERB_OPEN)
+        return;
+    LOG_WARN(texts[order->verb], LOG_S(order->verb >= VERB_DRAIN ? "member" : "reason", order->text),
+             LOG_S("by", order->by));
+    channels_send_supervisor(n->channels, MSG_ORDER_NEWS, 0, order, -1);
+}

@@ -1,0 +1,267 @@
+"""Halts and drains: what operators order for the whole cluster."""
+import time
+
+from forming import empty_disk, own_dir
+from scene import BY_HAND, WitnessNode, cl, scenario, variants, wall_ms
+
+SMALL_LOG = ["--raft.snapshot-threshold=4", "--raft.trailing-logs=2", "--raft.snapshot-interval=200ms"]
+
+
+def refusal(node, method, *params):
+    try:
+        node.call(method, *params)
+    except cl.RpcError as e:
+        return str(e)
+    raise AssertionError(f"{node.name} has accepted {method}")
+
+
+def wait_level(s):
+    cl.wait_for(lambda: all((own_dir(n) / "identity").read_bytes()[8] == 4 for n in s.c.nodes), 10,
+                "storage format 4 on all nodes")
+
+
+def wait_halt(kind, *nodes):
+    for n in nodes:
+        cl.wait_for(lambda n=n: (x := n.try_status()) and x["leader"]["id"] and (x["halt"] or {}).get("kind") == kind,
+                    20, f"{n.name} to know the halt '{kind}'")
+
+
+def order_halt(s):
+    s.c.wait_sequencer().call("conductor_halt", "an exploit")
+
+
+def halt_like_go(s):
+    lead = s.c.wait_sequencer()
+    for n in s.c.nodes:
+        if n.running():
+            n.call("conductor_pause")
+    lead.node_call("admin_stopSequencer")
+
+
+HALTS = {"ordered": order_halt, "paused": halt_like_go}
+
+
+def halt(s, kind):
+    """Returns a check that nothing was started or committed since."""
+    HALTS[kind](s)
+    wait_halt(kind, *[n for n in s.c.nodes if n.running()])
+    cl.wait_for(lambda: not s.sequencing_nodes(), 5, "the sequencer to stop")
+    since_ms, head = wall_ms(), s.c.leader().status()["unsafe_head"]
+
+    def check(seconds=1.5):
+        wait_halt(kind, *[n for n in s.c.nodes if n.running()])
+        time.sleep(seconds)
+        assert not s.starts(since_ms), f"started in a halt: {s.starts(since_ms)}"
+        assert s.c.wait_leader().status()["unsafe_head"] == head
+
+    return check
+
+
+def outlasts_everything(s, kind):
+    wait_level(s)
+    check = halt(s, kind)
+    follower = s.others(s.c.leader())[0]
+    follower.stop()
+    s.start(follower)
+    check()
+    lead = s.c.leader()
+    lead.kill_tree()
+    s.c.wait_leader(not_this=lead)
+    s.start(lead)
+    check()
+    for n in s.c.nodes:
+        n.kill_tree()
+    for n in s.c.nodes:
+        s.start(n)
+    check()
+    lead = s.c.wait_leader()
+    emptied = s.others(lead)[0]
+    lead.call("conductor_removeServer", emptied.name, 0)
+    emptied.stop()
+    empty_disk(emptied)
+    for _ in range(6):  # so that it gets the halt by a snapshot
+        lead.call("conductor_drain", s.others(lead, emptied)[0].name)
+        lead.call("conductor_undrain", s.others(lead, emptied)[0].name)
+    s.start(emptied)
+    emptied.wait_rpc()
+    lead.call("conductor_addServerAsVoter", emptied.name, emptied.consensus_addr, 0)
+    wait_halt(kind, emptied)
+    assert emptied.status()["halt"] == lead.status()["halt"] and list(own_dir(emptied).glob("*.snap"))
+    assert s.transfer(lead, emptied) is None
+    check()
+    assert s.c.leader() is emptied
+    return check
+
+
+@scenario(flags=SMALL_LOG + BY_HAND)
+def an_ordered_halt_outlasts_everything(s):
+    """Restarts, a dead leader, a power cut, a new member with an empty disk that leads, and conductor_resume."""
+    check = outlasts_everything(s, "ordered")
+    for n in s.c.nodes:
+        n.call("conductor_resume")
+    check()
+    lead = s.c.leader()
+    status = lead.status()
+    assert (status["halt"]["reason"], status["waits_for"], status["ready_reason"]) == ("an exploit", "halt", "ready")
+    assert status["last_block_age_ms"] > 4000, status["last_block_age_ms"]
+    assert "not the leader" in refusal(s.others(lead)[0], "conductor_endHalt")
+    lead.call("conductor_endHalt")
+    s.wait_moving()
+    s.leads_for(lead, 1)
+
+
+@scenario(flags=SMALL_LOG + BY_HAND)
+def a_halt_by_pauses_outlasts_everything(s):
+    """The same for the steps that halt the Go op-conductor. A resume of any member ends it."""
+    outlasts_everything(s, "paused")
+    assert all(n.call("conductor_paused") for n in s.c.nodes)
+    s.others(s.c.leader())[0].call("conductor_resume")
+    s.wait_moving()
+    wait_halt(None, *s.c.nodes)
+    s.wait_ready(*s.c.nodes)
+
+
+@scenario()
+def a_sequencer_started_by_hand_in_a_halt(s):
+    """It commits if the members are only paused. An order stops it, and refuses its blocks."""
+    wait_level(s)
+    halt(s, "paused")()
+    lead = s.c.leader()
+
+    def start_by_hand():
+        lead.node_call("admin_startSequencer", lead.status()["unsafe_head"]["hash"])
+
+    start_by_hand()
+    s.c.wait_blocks(3, 10)
+    check = halt(s, "ordered")
+    check(0)
+    head = lead.status()["unsafe_head"]
+    start_by_hand()
+    cl.wait_for(lambda: not lead.sequencing(), 5, "the conductor to stop it")
+    assert lead.status()["unsafe_head"] == head and s.chain_head() == head["number"]
+    assert "halted the chain" in refusal(lead, "conductor_commitUnsafePayload", another_block(lead))
+    lead.call("conductor_endHalt")
+    s.others(lead)[0].call("conductor_resume")
+    s.wait_moving()
+
+
+def another_block(lead):
+    envelope = lead.call("conductor_latestUnsafePayload")
+    payload = envelope["executionPayload"]
+    payload.update(parentHash=payload["blockHash"], blockHash="0x" + "ab" * 32,
+                   blockNumber=hex(int(payload["blockNumber"], 16) + 1))
+    return envelope
+
+
+@variants(ordered={}, paused={})
+def a_halt_with_one_member_down(s):
+    """The leader has never heard that member. When it returns, the chain stays halted."""
+    wait_level(s)
+    s.c.stop()
+    away = s.c.nodes[2]
+    for n in s.others(away):
+        s.start(n)
+    s.c.wait_sequencer()
+    s.wait_moving()
+    check = halt(s, s.name.rsplit("_", 1)[1])
+    s.start(away)
+    check(3)
+
+
+@scenario()
+def pauses_alone_halt_nothing(s):
+    """One pause ends at a restart. So do the pauses of all, if nobody stops the sequencer."""
+    wait_level(s)
+    lead = s.c.wait_sequencer()
+    lead.call("conductor_pause")
+    lead.node_call("admin_stopSequencer")
+    heir = s.c.wait_sequencer(not_this=lead)
+    for n in s.c.nodes:
+        n.call("conductor_pause")
+        s.wait_seen(n, "paused")
+    heir.stop()
+    s.start(heir)
+    s.wait_moving(3)
+    assert all(n.status()["halt"] is None for n in s.c.nodes)
+
+
+@scenario(flags=["--raft.max-level=3"])
+def orders_need_their_level(s):
+    """Below it, they are refused with the cause. The leader still keeps a halt by pauses, as the Go op-conductor does."""
+    lead = s.c.wait_sequencer()
+    assert "needs level 4 on every member" in refusal(lead, "conductor_halt")
+    assert all((own_dir(n) / "identity").read_bytes()[8] == 3 for n in s.c.nodes)
+    for n in s.c.nodes:
+        n.call("conductor_pause")
+        s.wait_seen(n, "paused")
+    since_ms, follower = wall_ms(), s.others(lead)[0]
+    follower.stop()
+    s.start(follower)
+    s.wait_ready(follower)
+    lead.node_call("admin_stopSequencer")
+    time.sleep(4)
+    assert not s.starts(since_ms)
+    follower.call("conductor_resume")
+    assert s.c.wait_sequencer() is follower
+
+
+@scenario(form=False, flags=SMALL_LOG)
+def orders_before_the_first_block(s):
+    """They are no blocks: the cluster stays new. They outlast a snapshot and a restart."""
+    s.start_all()
+    first, second, third = s.c.nodes
+    first.wait_leading(30)
+    for n in (second, third):
+        n.wait_rpc()
+        first.call("conductor_addServerAsVoter", n.name, n.consensus_addr, 0)
+    first.call("conductor_halt")
+    for _ in range(4):
+        first.call("conductor_undrain", second.name)
+        first.call("conductor_drain", second.name)
+    cl.wait_for(lambda: all(list(own_dir(n).glob("*.snap")) for n in s.c.nodes), 10, "snapshots")
+    s.c.stop()
+    for n in s.c.nodes:
+        s.start(n)
+    wait_halt("ordered", *s.c.nodes)
+    for n in s.c.nodes:
+        cl.wait_for(lambda n=n: cl.try_resume(n), 30, f"{n.name} to resume")
+        assert n.status()["drained"] == [second.name] and n.status()["unsafe_head"] is None
+    cl.wait_for(lambda: s.c.leader() not in (None, second), 10, "a leader that is not drained")
+    s.c.leader().call("conductor_endHalt")
+    assert s.c.wait_sequencer(30) is not second
+    s.wait_moving()
+
+
+@scenario(block_time_ms=500)
+def a_drained_node_does_not_lead(s):
+    """The leader hands over without missing a block. It stays out after a restart, also when nobody else can build."""
+    drained = s.c.wait_sequencer()
+    heir = s.cost("the leader is drained", lambda: drained.call("conductor_drain", drained.name),
+                  lambda: s.c.wait_sequencer(not_this=drained), 3)
+    assert s.costs[-1]["missed_slots"] == 0
+    since_ms, third = wall_ms(), s.others(drained, heir)[0]
+    drained.stop()
+    s.start(drained)
+    s.wait_reason(drained, "drained")
+    assert "is drained" in s.transfer(heir, drained)
+    assert "no member is called nobody" in refusal(heir, "conductor_drain", "nobody")
+    assert s.failover("the leader dies beside a drained node", lambda n: n.kill_tree()) is third
+    third.call("conductor_stopNode")
+    time.sleep(3)
+    assert drained.name not in s.starts(since_ms)
+    s.c.wait_leader().call("conductor_undrain", drained.name)
+    assert s.c.wait_sequencer() is drained
+
+
+@scenario(kinds={2: WitnessNode})
+def the_last_sequencer_is_drained_only_by_force(s):
+    """Then it builds until another node can take over."""
+    lead = s.c.wait_sequencer()
+    other = s.others(lead, s.c.nodes[2])[0]
+    lead.call("conductor_drain", other.name)
+    assert "no voter would be left" in refusal(lead, "conductor_drain", lead.name)
+    with s.no_handover():
+        lead.call("conductor_drain", lead.name, True)
+        s.wait_moving(5)
+    lead.call("conductor_undrain", other.name)
+    assert s.c.wait_sequencer(not_this=lead) is other
