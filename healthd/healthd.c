@@ -145,6 +145,11 @@ void healthd_take(struct healthd *d, enum msg_type type, uint64_t request_id, co
     }
 }
 
+void healthd_note_settings(struct healthd *d)
+{
+    monitor_note_settings(d->monitor);
+}
+
 uint64_t healthd_tick(struct healthd *d, uint64_t now_ns)
 {
     uint64_t commands_ns = commands_tick(d->commands, now_ns);

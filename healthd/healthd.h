@@ -28,6 +28,9 @@ void healthd_free(struct healthd *d); /* accepts NULL */
 /* Handles a message from the supervisor. The caller keeps the fd (-1: none). */
 void healthd_take(struct healthd *d, enum msg_type type, uint64_t request_id, const void *body, int fd);
 
+/* Call this when the limits in the config have changed. */
+void healthd_note_settings(struct healthd *d);
+
 /* Does what is due. Returns the time by which it must be called again. */
 uint64_t healthd_tick(struct healthd *d, uint64_t now_ns);
 

@@ -11,6 +11,7 @@
 #include <curl/curl.h>
 #include <errno.h>
 #include <limits.h>
+#include <string.h>
 
 /* How long op-node may take to stop its sequencer after the supervisor has died. */
 #define LAST_STOP_MS 2000
@@ -46,6 +47,17 @@ static int take_start(struct loop *l, const struct msg_start *start)
         log_set_level((enum log_level)start->log_level);
     l->healthd = healthd_new(l->http, &l->config, &output);
     return l->healthd != NULL ? worker_ready(&l->worker) : -ENOMEM;
+}
+
+/* The checks read the limits where they stand. The addresses never change, because the sandbox knows only these. */
+static int take_settings(void *ctx, const void *config, char *ret_error)
+{
+    struct loop *l = ctx;
+    *ret_error = '\0';
+    memcpy(&l->config, config, sizeof l->config);
+    if (l->healthd != NULL)
+        healthd_note_settings(l->healthd);
+    return 0;
 }
 
 static int on_message(void *ctx, struct chan_msg *msg)
@@ -138,6 +150,8 @@ int main(void)
     int code = worker_open(&l.worker, ROLE_HEALTHD, &l.config, sizeof l.config, sizeof(struct page_health));
     if (code != 0)
         return code;
+    l.worker.take_settings = take_settings;
+    l.worker.ctx = &l;
     enter_sandbox(&l.config);
     if (curl_global_init(CURL_GLOBAL_DEFAULT) == CURLE_OK)
         l.http = http_new();

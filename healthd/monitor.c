@@ -117,6 +117,12 @@ void monitor_set_clock(struct monitor *m, bool is_trusted)
     m->full_wanted = true;
 }
 
+void monitor_note_settings(struct monitor *m)
+{
+    m->page.safe_interval_ms = m->config->safe_interval_ms;
+    monitor_request_check(m);
+}
+
 void monitor_request_check(struct monitor *m)
 {
     m->full_wanted = true;

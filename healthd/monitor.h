@@ -48,6 +48,9 @@ void monitor_set_clock(struct monitor *m, bool is_trusted);
  * idle connections while they are well. */
 void monitor_note_loss(struct monitor *m, uint64_t now_ns);
 
+/* Call this when the limits in the config have changed. Requests a full check. */
+void monitor_note_settings(struct monitor *m);
+
 /* Requests a full check. If a round is in progress, the check starts after it. */
 void monitor_request_check(struct monitor *m);
 

@@ -3,6 +3,7 @@
 #include "shared/base/err.h"
 #include "shared/base/fd.h"
 #include "shared/base/log.h"
+#include "supervisor/process/sealed_file.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -10,8 +11,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
-/* Several files change one after the other. They are read when they have stayed the same for one period. */
-#define CHECK_PERIOD_NS (UINT64_C(2) * 1000000000)
+#define PATHS(o) ((const char *const[]){(o)->tls_cert, (o)->tls_key, (o)->tls_ca, NULL})
 
 /* Appends the file to `pem`. Returns 0, or a negative code with a message in `error`. */
 static int append(struct config_tls *tls, size_t *at, const char *flag, const char *path, uint32_t *ret_bytes,
@@ -68,47 +68,24 @@ int certificate_files_read_rpc(const struct options *o, struct config_tls *ret, 
     return rc < 0 ? rc : append(ret, &at, "rpc.tls.key", o->rpc_tls_key, &ret->key_bytes, error, error_size);
 }
 
-/* A number that changes with the files. It does not read them, so it does not wait for a disk. */
-static uint64_t stamp(const struct options *o)
-{
-    const char *const paths[] = {o->tls_cert, o->tls_key, o->tls_ca};
-    uint64_t sum = 0;
-    for (unsigned i = 0; i < 3; i++) {
-        struct stat st = {.st_size = 0};
-        (void)stat(paths[i], &st);
-        const uint64_t parts[] = {(uint64_t)st.st_ino, (uint64_t)st.st_size, (uint64_t)st.st_mtim.tv_sec,
-                                  (uint64_t)st.st_mtim.tv_nsec};
-        for (unsigned j = 0; j < sizeof parts / sizeof parts[0]; j++)
-            sum = (sum ^ parts[j]) * UINT64_C(0x100000001b3);
-    }
-    return sum;
-}
-
 int certificate_files_init(struct certificate_files *f, const struct options *opts, char *error, size_t error_size)
 {
     f->opts = opts;
     f->is_used = opts->tls_cert[0] != '\0';
     if (!f->is_used)
         return 0;
-    f->seen_stamp = f->read_stamp = stamp(opts);
+    file_watch_note_read(&f->watch, PATHS(opts));
     return read_files(opts, &f->in_use, error, error_size);
 }
 
 void certificate_files_read_again(struct certificate_files *f)
 {
-    f->is_asked = true;
+    f->is_asked = f->is_used;
 }
 
 static bool is_due(struct certificate_files *f, uint64_t now_ns)
 {
-    if (f->is_asked)
-        return true;
-    if (!f->is_used || now_ns < f->next_check_ns)
-        return false;
-    uint64_t before = f->seen_stamp;
-    f->next_check_ns = now_ns + CHECK_PERIOD_NS;
-    f->seen_stamp = stamp(f->opts);
-    return f->seen_stamp == before && f->seen_stamp != f->read_stamp;
+    return f->is_asked || (f->is_used && file_watch_has_news(&f->watch, PATHS(f->opts), now_ns));
 }
 
 int certificate_files_take_new(struct certificate_files *f, uint64_t now_ns)
@@ -117,19 +94,16 @@ int certificate_files_take_new(struct certificate_files *f, uint64_t now_ns)
     if (f->is_checking || !is_due(f, now_ns))
         return -1;
     f->is_asked = false;
-    f->read_stamp = f->seen_stamp = stamp(f->opts);
+    file_watch_note_read(&f->watch, PATHS(f->opts));
     f->is_refused = read_files(f->opts, &f->sent, error, sizeof error) < 0;
     if (f->is_refused) {
         LOG_ERROR("The certificates have changed, but the old ones stay in use", LOG_S("reason", error));
         return -1;
     }
-    int fd = fd_make_memfd("op-conductor-certificates", 0);
-    int rc = fd < 0 ? fd : fd_write_all(fd, &f->sent, sizeof f->sent);
-    if (rc == 0)
-        rc = fd_seal(fd, FD_SEALS_FINAL);
-    if (rc < 0) {
-        LOG_ERROR("Cannot pass the certificates on", LOG_E(rc));
-        fd_close(&fd);
+    int fd = sealed_file_make("op-conductor-certificates", &f->sent, sizeof f->sent);
+    if (fd < 0) {
+        LOG_ERROR("Cannot pass the certificates on", LOG_E(fd));
+        fd = -1;
     }
     f->is_checking = fd >= 0;
     return fd;

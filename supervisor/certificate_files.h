@@ -5,6 +5,7 @@
 
 #include "shared/proto/message_bodies.h"
 #include "supervisor/config/options.h"
+#include "supervisor/file_watch.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -16,9 +17,7 @@ struct certificate_files {
     struct config_tls in_use;   /* consensus starts with these */
     struct config_tls sent;     /* consensus is checking these */
     bool is_checking;           /* `sent` waits for the answer */
-    uint64_t read_stamp;        /* of the files that were read last */
-    uint64_t seen_stamp;        /* of the files at the last check */
-    uint64_t next_check_ns;
+    struct file_watch watch;
     bool is_asked;   /* read them now */
     bool is_refused; /* the newest files cannot be used, so the next start would fail */
 };

@@ -99,6 +99,8 @@ static void worker_changed(struct runtime *rt, struct child *c, struct worker_ch
 {
     if (old == LIFE_RUNNING)
         conductor_on_worker(rt->conductor, now_ns, channel->role, false);
+    if (old == LIFE_RUNNING && channel->role == ROLE_RPCD)
+        reload_on_rpcd_gone(rt, now_ns);
     switch (c->state) {
     case LIFE_STARTING:
         if (channel->page != NULL)
@@ -174,7 +176,7 @@ static void on_changed(void *ctx, struct child *c, enum lifecycle_state old, uin
         stop_processes_begin(rt, now_ns, exit_code_after(c), c->reason);
 }
 
-static int on_message(void *ctx, struct chan_msg *msg)
+static int on_message(void *ctx, enum proc_role from, struct chan_msg *msg)
 {
     struct runtime *rt = ctx;
     struct child *node = &rt->children[CHILD_NODE];
@@ -191,6 +193,14 @@ static int on_message(void *ctx, struct chan_msg *msg)
     }
     if (msg->type == MSG_CERTIFICATES_RESULT) {
         certificate_files_on_result(&rt->certificates, msg->body);
+        return 0;
+    }
+    if (msg->type == MSG_ASK_SETTINGS) {
+        reload_on_question(rt, msg);
+        return 0;
+    }
+    if (msg->type == MSG_SETTINGS_RESULT) {
+        reload_on_result(rt, from, msg, now_ns);
         return 0;
     }
     return conductor_on_message(rt->conductor, now_ns, msg);
@@ -251,8 +261,16 @@ void children_init(struct runtime *rt)
     child_init(node, LIFE_KIND_NODE, "op-node", &node_style, &rt->hooks, rt->loop, rt->out);
     node_log.instance = clock_wall_ms();
     node->limits_ms[LIFE_SPAWNING] = 5000;
-    node->limits_ms[LIFE_TERMINATING] = rt->opts->node_stop_timeout_ms > 0 ? rt->opts->node_stop_timeout_ms : 1;
     node->limits_ms[LIFE_KILLING] = 2000;
+    children_take_options(rt);
+}
+
+void children_take_options(struct runtime *rt)
+{
+    struct child *node = &rt->children[CHILD_NODE];
+    for (unsigned i = 0; i < CHILD_NODE; i++)
+        rt->channels[i].log_level = rt->opts->log_level;
+    node->limits_ms[LIFE_TERMINATING] = rt->opts->node_stop_timeout_ms > 0 ? rt->opts->node_stop_timeout_ms : 1;
     node->backoff_cap_ms = rt->opts->node_restart_delay_max_ms;
 }
 

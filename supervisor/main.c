@@ -2,7 +2,7 @@
 #include "shared/base/fd.h"
 #include "shared/base/log.h"
 #include "shared/worker/memory.h"
-#include "supervisor/config/options.h"
+#include "supervisor/config/config_file.h"
 #include "supervisor/output/standard_output.h"
 #include "supervisor/runtime.h"
 
@@ -27,7 +27,8 @@ static bool fill_standard_fds(void)
     return true;
 }
 
-static int run(const struct options *opts, const struct options_report *report, struct output *out)
+static int run(struct options *opts, const struct config_file *config, const struct options_report *report,
+               struct output *out)
 {
     const struct log_options log = {
         .level = opts->log_level,
@@ -44,7 +45,7 @@ static int run(const struct options *opts, const struct options_report *report, 
         return EXIT_SUCCESS;
     case OPTIONS_RUN:
         options_log_warnings(opts);
-        return runtime_run(opts, environ, out);
+        return runtime_run(opts, config, out);
     default:
         LOG_CRIT("Application failed", LOG_S("message", report->error));
         return EXIT_FAILURE;
@@ -53,6 +54,7 @@ static int run(const struct options *opts, const struct options_report *report, 
 
 int main(int argc, char *argv[])
 {
+    static struct config_file config;
     static struct options opts;
     static struct options_report report;
     memory_hide();
@@ -64,12 +66,13 @@ int main(int argc, char *argv[])
         (void)fd_write_all(STDERR_FILENO, text, sizeof text - 1);
         return EXIT_FAILURE;
     }
-    options_parse(argc, argv, environ, isatty(STDOUT_FILENO) == 1, &opts, &report);
-    int code = run(&opts, &report, out);
+    config_file_start(&config, argc, argv, environ, isatty(STDOUT_FILENO) == 1, &opts, &report);
+    int code = run(&opts, &config, &report, out);
     output_finish(out, LAST_LINES_MS);
     log_set_sink(NULL, NULL);
     output_free(out);
     options_report_free(&report);
     options_free(&opts);
+    config_file_free(&config);
     return code;
 }

@@ -37,8 +37,8 @@ static void on_signal(void *ctx, uint32_t events)
 
         if (info.ssi_signo == SIGCHLD)
             children_check_exits(rt, now_ns);
-        else if (info.ssi_signo == SIGHUP && rt->certificates.is_used)
-            certificate_files_read_again(&rt->certificates);
+        else if (info.ssi_signo == SIGHUP && reload_on_signal(rt))
+            LOG_DEBUG("Reloading after SIGHUP");
         else if (rt->stage == STOP_NOT)
             stop_processes_begin(rt, now_ns, 0, strsignal((int)info.ssi_signo));
         else
@@ -74,7 +74,7 @@ void runtime_publish(struct runtime *rt, uint64_t now_ns)
     if (rt->children[CHILD_NODE].pid > 0)
         (void)process_usage_read(rt->children[CHILD_NODE].pid, &node);
     rt->status.children[CHILD_NODE].resident_bytes = node.resident_bytes;
-    rt->status.certificates_refused = rt->certificates.is_refused;
+    rt->status.certificates_refused = rt->certificates.is_refused || rt->reload.are_certificates_refused;
     rt->status.relay_port = rt->broker.relay_port;
     snprintf(rt->status.relay_host, sizeof rt->status.relay_host, "%s", rt->relay_host);
     rt->status.log_dropped_total = output_dropped_count(rt->out);
@@ -158,6 +158,7 @@ static uint64_t turn(struct runtime *rt, uint64_t now_ns, uint64_t slept_ns)
     for (unsigned i = 0; i < CHILD_COUNT; i++)
         child_tick(&rt->children[i], now_ns);
     children_sweep_orphans(rt);
+    reload_tick(rt, now_ns);
     send_certificates(rt, now_ns);
     uint64_t deadline_ns = conductor_tick(rt->conductor, now_ns);
     /* Right after the conductor's record, so that consensus wakes up once for both. */
@@ -205,7 +206,7 @@ static int run_loop(struct runtime *rt)
     }
 }
 
-int runtime_run(const struct options *opts, char *const envp[], struct output *out)
+int runtime_run(struct options *opts, const struct config_file *config, struct output *out)
 {
     static struct runtime runtime;
     struct runtime *rt = &runtime;
@@ -213,6 +214,7 @@ int runtime_run(const struct options *opts, char *const envp[], struct output *o
     *rt = (struct runtime){
         .opts = opts,
         .out = out,
+        .reload.config = config,
         .signal_fd = -1,
         .signal_source.fd = -1,
         .stdout_source.fd = -1,
@@ -225,7 +227,7 @@ int runtime_run(const struct options *opts, char *const envp[], struct output *o
         .admin.fd = -1,
         .service_manager.fd = -1,
     };
-    int rc = setup_make(rt, envp, error, sizeof error);
+    int rc = setup_make(rt, config->at_start.envp, error, sizeof error);
     if (rc == 0)
         rc = watch_signals(rt);
     if (rc < 0) {

@@ -12,6 +12,7 @@
 #include "supervisor/process/op_node.h"
 #include "supervisor/process/worker_channel.h"
 #include "supervisor/process/worker_start.h"
+#include "supervisor/reload.h"
 #include "supervisor/runtime.h"
 #include "supervisor/service_manager.h"
 
@@ -29,7 +30,7 @@ enum stop_stage {
 };
 
 struct runtime {
-    const struct options *opts;
+    struct options *opts; /* only a reload changes them */
     struct output *out;
     struct loop *loop;
     struct service_manager service_manager;
@@ -48,6 +49,7 @@ struct runtime {
     int spawn_config_fd;
 
     struct certificate_files certificates;
+    struct reload reload;
     struct admin_socket admin;
     struct broker broker;   /* also holds the fds of the ports */
     const char *relay_host; /* where the relay listens; "": there is none */
@@ -84,6 +86,8 @@ void setup_free(struct runtime *rt);
 
 /* children.c: starts the workers and op-node, and reacts when their state changes. */
 void children_init(struct runtime *rt);
+/* Passes on the options that a reload can change. */
+void children_take_options(struct runtime *rt);
 void children_start_workers(struct runtime *rt);
 /* Starts op-node as soon as healthd and rpcd run. */
 void children_start_node_when_due(struct runtime *rt);
@@ -91,6 +95,15 @@ void children_start_node_when_due(struct runtime *rt);
 void children_check_exits(struct runtime *rt, uint64_t now_ns);
 /* Reaps orphans of op-node, and kills them if op-node has ended. */
 void children_sweep_orphans(struct runtime *rt);
+
+/* reload.c: changes settings while everything runs. Call reload_tick in every turn of the loop. */
+void reload_tick(struct runtime *rt, uint64_t now_ns);
+/* Returns false if this conductor has no file that it could read again. */
+bool reload_on_signal(struct runtime *rt);
+void reload_on_question(struct runtime *rt, const struct chan_msg *msg);
+void reload_on_result(struct runtime *rt, enum proc_role role, const struct chan_msg *msg, uint64_t now_ns);
+void reload_on_rpcd_gone(struct runtime *rt, uint64_t now_ns);
+void reload_free(struct runtime *rt);
 
 /* conductor_io.c: the callbacks of the conductor. */
 void conductor_io_fill(struct runtime *rt, struct conductor_io *ret);

@@ -133,6 +133,7 @@ int setup_make(struct runtime *rt, char *const envp[], char *error, size_t error
 
 void setup_free(struct runtime *rt)
 {
+    reload_free(rt);
     conductor_free(rt->conductor);
     for (unsigned i = 0; i < CHILD_NODE; i++)
         if (rt->channels[i].loop != NULL) /* NULL: the setup failed before children_init */

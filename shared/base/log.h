@@ -63,6 +63,8 @@ void log_set_sink(log_sink_fn sink, void *ctx); /* NULL: the default sink */
 void log_set_level(enum log_level level);
 bool log_enabled(enum log_level level);
 
+const char *log_level_name(enum log_level level);
+
 /* Parse the values of the flags. Only format names are case-sensitive. Return 0 or OC_ESYNTAX. */
 int log_parse_level(const char *text, enum log_level *ret_level);
 int log_parse_format(const char *text, enum log_format *ret_format);

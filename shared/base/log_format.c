@@ -161,6 +161,11 @@ static bool fit_attr(struct line *l, const struct log_attr *attr)
     return false;
 }
 
+const char *log_level_name(enum log_level level)
+{
+    return level_names[level];
+}
+
 static void put_prefix(struct line *l, const struct log_options *options, uint64_t wall_ns, enum log_level level)
 {
     bool is_json = l->style == STYLE_JSON;

@@ -186,7 +186,8 @@ static void describe_bad_value(const struct flag *flag, enum given_by by, const 
 
 /* Stores defaults and given values. Continues after an invalid value, so that the log options are always set.
  * Reports the first error. */
-static int values_store(struct options *opts, const struct given *given, char *err, size_t err_size)
+static int values_store(struct options *opts, const struct given *given, struct options_report *report, char *err,
+                        size_t err_size)
 {
     int rc = 0;
     for (unsigned i = 0; i < flag_count; i++) {
@@ -197,8 +198,11 @@ static int values_store(struct options *opts, const struct given *given, char *e
             (void)flag_store(flag, flag->default_text, opts, &want);
         if (given->by[i] == GIVEN_NO || flag_store(flag, given->text[i], opts, &want) == 0)
             continue;
-        if (rc == 0)
+        if (rc == 0) {
             describe_bad_value(flag, given->by[i], given->text[i], want, err, err_size);
+            report->bad_flag = flag->name;
+            report->want = want;
+        }
         rc = OC_ESYNTAX;
     }
     return rc;
@@ -213,6 +217,16 @@ static enum options_outcome usage_error(struct options_report *report, const cha
     return report->outcome = OPTIONS_USAGE_ERROR;
 }
 
+const char *options_find_config(int argc, char *const argv[], char *const envp[], bool *ret_is_flag)
+{
+    struct line line = {.given.envp = envp};
+    int rc = line_read(&line, argc, argv);
+    *ret_is_flag = given_text(&line.given, "config") != NULL;
+    env_read(&line.given, envp);
+    const char *path = given_text(&line.given, "config");
+    return rc == 0 && !line.help && !line.version && path != NULL && *path != '\0' ? path : NULL;
+}
+
 enum options_outcome options_parse(int argc, char *const argv[], char *const envp[], bool stdout_is_tty,
                                    struct options *opts, struct options_report *ret_report)
 {
@@ -223,7 +237,8 @@ enum options_outcome options_parse(int argc, char *const argv[], char *const env
     opts->log_color = stdout_is_tty;
     int rc = line_read(&line, argc, argv);
     env_read(&line.given, envp);
-    if (values_store(opts, &line.given, err, sizeof err) != 0 && rc == 0 && !line.help && !line.version)
+    memcpy(opts->given, line.given.text, sizeof opts->given);
+    if (values_store(opts, &line.given, ret_report, err, sizeof err) != 0 && rc == 0 && !line.help && !line.version)
         return usage_error(ret_report, err);
     if (line.help || line.version) {
         ret_report->out = line.help ? help_render(NULL) : help_render_version();
@@ -234,7 +249,7 @@ enum options_outcome options_parse(int argc, char *const argv[], char *const env
     env_warn_unknown(opts, envp);
     if (options_check(opts, &line.given, err, sizeof err) != 0) {
         char message[sizeof ret_report->error];
-        snprintf(message, sizeof message, "failed to setup: failed to read config: %s", err);
+        snprintf(message, sizeof message, CONFIG_ERROR_PREFIX "%s", err);
         options_hide_keys(message, ret_report->error, sizeof ret_report->error);
         return ret_report->outcome = OPTIONS_CONFIG_ERROR;
     }

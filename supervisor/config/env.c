@@ -18,7 +18,7 @@ void env_name_from_flag(const char *flag_name, char ret_name[ENV_NAME_SIZE])
 
 const char *env_find(char *const envp[], const char *name)
 {
-    size_t len = strlen(name);
+    size_t len = strcspn(name, "=");
     for (; envp != NULL && *envp != NULL; envp++) {
         if (strncmp(*envp, name, len) == 0 && (*envp)[len] == '=')
             return *envp + len + 1;
@@ -26,19 +26,23 @@ const char *env_find(char *const envp[], const char *name)
     return NULL;
 }
 
+int env_find_flag(const char *entry)
+{
+    const size_t len = strcspn(entry, "=");
+    char name[ENV_NAME_SIZE];
+    for (unsigned i = 0; i < flag_count; i++) {
+        env_name_from_flag(flag_table[i].name, name);
+        if (strlen(name) == len && memcmp(name, entry, len) == 0)
+            return (int)i;
+    }
+    return -1;
+}
+
 bool env_is_unknown(const char *entry)
 {
-    const char *equals = strchr(entry, '=');
-    size_t len = equals != NULL ? (size_t)(equals - entry) : strlen(entry);
-    char name[ENV_NAME_SIZE];
     if (strncmp(entry, ENV_PREFIX, sizeof ENV_PREFIX - 1) != 0)
         return false;
     if (strncmp(entry, ENV_PREFIX "_OVERRIDE_", strlen(ENV_PREFIX "_OVERRIDE_")) == 0) /* any --override.* is a flag */
         return false;
-    for (unsigned i = 0; i < flag_count; i++) {
-        env_name_from_flag(flag_table[i].name, name);
-        if (strlen(name) == len && memcmp(name, entry, len) == 0)
-            return false;
-    }
-    return true;
+    return env_find_flag(entry) < 0;
 }

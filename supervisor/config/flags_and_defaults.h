@@ -37,6 +37,12 @@ enum flag_group {
 
 enum flag_need { NEED_NO, NEED_YES, NEED_UNLESS_WITNESS };
 
+enum flag_trait {
+    FLAG_RELOADS = 1, /* a reload applies it; changes.c has the exceptions */
+    FLAG_MATCHES = 2, /* all members should have the same value */
+    FLAG_UNUSED = 4,  /* its value changes nothing */
+};
+
 struct flag {
     const char *name;
     enum flag_type type;
@@ -45,12 +51,12 @@ struct flag {
     const char *value_name;   /* in --help; NULL for booleans */
     const char *default_text; /* "": none */
     const char *help;
-    size_t offset; /* in struct options; FLAG_NO_FIELD: the value is not stored */
-    size_t size;   /* of the field in bytes */
+    size_t offset;   /* in struct options; FLAG_NO_FIELD: the value is not stored */
+    size_t size;     /* of the field in bytes */
+    unsigned traits; /* enum flag_trait */
 };
 
 #define FLAG_NO_FIELD ((size_t)-1)
-#define FLAG_COUNT_MAX 128
 
 extern const struct flag flag_table[];
 extern const unsigned flag_count;

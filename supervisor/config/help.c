@@ -23,6 +23,11 @@ static void print_flag(FILE *out, const struct flag *flag)
     env_name_from_flag(flag->name, env);
     fprintf(out, "  --%s%s%s\n      %s\n      ", flag->name, flag->value_name != NULL ? " " : "",
             flag->value_name != NULL ? flag->value_name : "", flag->help);
+    if ((flag->traits & (FLAG_RELOADS | FLAG_MATCHES)) != 0)
+        fprintf(out, "%s\n      ",
+                (flag->traits & FLAG_MATCHES) == 0   ? "Reloads."
+                : (flag->traits & FLAG_RELOADS) == 0 ? "Should match."
+                                                     : "Reloads. Should match.");
     if (flag->need != NEED_NO)
         used = fprintf(out, "(required) ");
     else if (has_default)
@@ -39,7 +44,9 @@ static void print_all(FILE *out)
             "VERSION:\n   %s\n\n"
             "DESCRIPTION:\n   Keeps exactly one sequencer of a cluster producing blocks: takes part in a Raft\n"
             "   cluster, watches op-node and the execution client, starts and stops sequencing.\n"
-            "   A flag wins over its environment variable (in brackets), which wins over the default.\n",
+            "   A flag wins over its environment variable (in brackets), which wins over the default.\n"
+            "   The file of --config stands between the variable and the default.\n"
+            "   Reloads: conductorctl reload applies a change. Should match: use one value on all members.\n",
             OC_VERSION);
     for (unsigned g = 0; g < GROUP_COUNT; g++) {
         fprintf(out, "\n%s:\n", flag_group_title((enum flag_group)g));

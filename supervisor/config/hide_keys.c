@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define HIDDEN "(hidden)"
+#define SECRET_MIN_DIGITS 32
 
 /* Whether this is only a host and a port. A key stands in a password, a path or a query. */
 static bool is_only_server(const char *text, size_t len)
@@ -35,6 +35,22 @@ void options_hide_keys(const char *message, char *ret, size_t size)
         snprintf(ret + used, size - used, HIDDEN);
         used += strlen(ret + used);
         at += len;
+    }
+    ret[used] = '\0';
+}
+
+void options_hide_values(const char *message, char *ret, size_t size)
+{
+    size_t used = 0;
+    for (const char *at = message; *at != '\0' && used + 1 < size;) {
+        const size_t digits = strspn(at, "0123456789abcdefABCDEF");
+        if (*at != '"' && digits < SECRET_MIN_DIGITS) {
+            ret[used++] = *at++;
+            continue;
+        }
+        snprintf(ret + used, size - used, HIDDEN);
+        used += strlen(ret + used);
+        at = *at == '"' ? strrchr(at, '"') + 1 : at + digits; /* the value may have quotes of its own */
     }
     ret[used] = '\0';
 }

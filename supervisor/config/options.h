@@ -1,4 +1,4 @@
-/* The configuration of all processes, read once from the command line and the environment. Names, defaults and
+/* The configuration of all processes, read from the command line and the environment. Names, defaults and
  * precedence are those of the Go op-conductor. Host names are not resolved here. */
 #ifndef OC_SUPERVISOR_CONFIG_OPTIONS_H
 #define OC_SUPERVISOR_CONFIG_OPTIONS_H
@@ -14,6 +14,7 @@
 #define OPTIONS_USER_SIZE 64
 #define OPTIONS_SOCKET_SIZE 108 /* of a Unix socket's path */
 #define OPTIONS_WARNINGS_MAX 32
+#define FLAG_COUNT_MAX 128
 
 /* A problem that does not prevent the start. It is logged when the log is set up. */
 struct options_warning {
@@ -106,12 +107,16 @@ struct options {
     const char *relay_proxy, *relay_no_proxy; /* for the source; borrowed from the environment */
 
     /* ---- operation ---- */
+    char config_path[CONFIG_PATH_SIZE]; /* "": none */
     bool paused;
     char leader_hook[OPTIONS_COMMAND_SIZE]; /* "": none */
     enum log_level log_level;
     enum log_format log_format;
     bool log_color;
     bool log_pid;
+
+    /* What each flag of flag_table was set to when these options were parsed; NULL: not set. Borrowed. */
+    const char *given[FLAG_COUNT_MAX];
 
     unsigned warning_count;
     struct options_warning warnings[OPTIONS_WARNINGS_MAX];
@@ -126,8 +131,9 @@ enum options_outcome {
 
 struct options_report {
     enum options_outcome outcome;
-    char *out;        /* text for stdout; owned; NULL: none */
-    char error[1024]; /* why the start failed */
+    char *out;                   /* text for stdout; owned; NULL: none */
+    char error[1024];            /* why the start failed */
+    const char *bad_flag, *want; /* if a value was refused: whose, and which values are valid; literals */
 };
 
 /* Parses argv and envp, both NULL-terminated. The log options are set even on error, so that the error is logged in the

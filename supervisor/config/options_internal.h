@@ -5,6 +5,9 @@
 #include "supervisor/config/flags_and_defaults.h"
 #include "supervisor/config/options.h"
 
+#define HIDDEN "(hidden)"
+#define CONFIG_ERROR_PREFIX "failed to setup: failed to read config: "
+
 enum given_by { GIVEN_NO, GIVEN_BY_ENV, GIVEN_BY_LINE };
 
 struct given {
@@ -16,6 +19,9 @@ struct given {
 
 /* The text that a flag was set to. NULL: it was not set. */
 const char *given_text(const struct given *given, const char *flag_name);
+
+/* The value of --config, or NULL. Reads no file. NULL also if nothing will run, as with --help. */
+const char *options_find_config(int argc, char *const argv[], char *const envp[], bool *ret_is_flag);
 
 void options_warn(struct options *opts, const char *env_var, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
@@ -51,6 +57,10 @@ const char *options_find_node_setting(const struct options *opts, const struct g
 
 /* Copies a message. Of a URL with more than a host and a port, only the scheme stays. */
 void options_hide_keys(const char *message, char *ret, size_t size);
+
+/* Copies a message for those who may not read the configuration: without what it quotes, and without what looks like a
+ * secret. */
+void options_hide_values(const char *message, char *ret, size_t size);
 
 /* What a message may show of an argument that belongs to no flag. That may be a URL without a scheme. */
 const char *options_hide_stray_key(const char *argument);

@@ -18,7 +18,7 @@
 #define SUPERVISOR_INCARNATION 1
 
 void worker_channel_init(struct worker_channel *w, enum proc_role role, size_t page_bytes, enum log_level log_level,
-                         struct child *child, struct loop *loop, chan_handler_fn handler, void *handler_ctx)
+                         struct child *child, struct loop *loop, worker_handler_fn handler, void *handler_ctx)
 {
     *w = (struct worker_channel){
         .role = role,
@@ -102,7 +102,7 @@ static int on_message(void *ctx, struct chan_msg *msg)
             w->ping_sent_ns = 0;
         return 0;
     default:
-        return w->handler(w->handler_ctx, msg);
+        return w->handler(w->handler_ctx, w->role, msg);
     }
 }
 

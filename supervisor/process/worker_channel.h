@@ -19,13 +19,16 @@
 #define WORKER_CHANNEL_PONG_LIMIT_MS 1000
 #define WORKER_CHANNEL_PONG_LIMIT_CONSENSUS_MS 2000
 
+/* Like chan_handler_fn. */
+typedef int (*worker_handler_fn)(void *ctx, enum proc_role from, struct chan_msg *msg);
+
 struct worker_channel {
     enum proc_role role;
     size_t page_bytes; /* size of the shared page's body; 0: the supervisor does not read it */
     enum log_level log_level;
     struct child *child;
     struct loop *loop;
-    chan_handler_fn handler;
+    worker_handler_fn handler;
     void *handler_ctx;
 
     struct chan *chan; /* NULL: closed */
@@ -40,7 +43,7 @@ struct worker_channel {
 
 /* All pointers are borrowed. */
 void worker_channel_init(struct worker_channel *w, enum proc_role role, size_t page_bytes, enum log_level log_level,
-                         struct child *child, struct loop *loop, chan_handler_fn handler, void *handler_ctx);
+                         struct child *child, struct loop *loop, worker_handler_fn handler, void *handler_ctx);
 
 /* Opens a channel for a new process. The caller closes *ret_child_fd after the spawn. Returns 0 or a negative code. */
 int worker_channel_open(struct worker_channel *w, int *ret_child_fd);

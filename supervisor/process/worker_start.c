@@ -7,6 +7,7 @@
 #include "shared/worker/worker.h"
 #include "supervisor/config/worker_settings.h"
 #include "supervisor/process/child_environment.h"
+#include "supervisor/process/sealed_file.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -117,8 +118,8 @@ void workers_remember(struct workers *w, const struct page_consensus *page)
     w->had_cluster = w->had_cluster || w->had_blocks || page->server_count > 1;
 }
 
-/* Writes the configuration to a sealed memory file. Returns its fd or a negative code. */
-static int make_config(const struct workers *w, enum proc_role role, uint32_t incarnation)
+int workers_make_config(const struct workers *w, const struct options *opts, const struct config_tls *rpc_tls,
+                        enum proc_role role, uint32_t incarnation)
 {
     union {
         struct config_consensus consensus;
@@ -130,7 +131,7 @@ static int make_config(const struct workers *w, enum proc_role role, uint32_t in
 
     switch (role) {
     case ROLE_CONSENSUS:
-        worker_settings_for_consensus(w->opts, incarnation, &config.consensus);
+        worker_settings_for_consensus(opts, incarnation, &config.consensus);
         config.consensus.tls = *w->tls;
         if (config.consensus.bind_port == 0)
             config.consensus.bind_port = w->consensus_port;
@@ -140,29 +141,21 @@ static int make_config(const struct workers *w, enum proc_role role, uint32_t in
         bytes = sizeof config.consensus;
         break;
     case ROLE_HEALTHD:
-        worker_settings_for_healthd(w->opts, incarnation, &config.healthd);
+        worker_settings_for_healthd(opts, incarnation, &config.healthd);
         bytes = sizeof config.healthd;
         break;
     case ROLE_RELAY:
-        worker_settings_for_relay(w->opts, incarnation, &config.relay);
+        worker_settings_for_relay(opts, incarnation, &config.relay);
         bytes = sizeof config.relay;
         break;
     default:
-        worker_settings_for_rpcd(w->opts, incarnation, &config.rpcd);
+        worker_settings_for_rpcd(opts, incarnation, &config.rpcd);
         memcpy(config.rpcd.node_token, w->node_token, sizeof w->node_token);
-        config.rpcd.tls = w->rpc_tls;
+        config.rpcd.tls = *rpc_tls;
         bytes = sizeof config.rpcd;
         break;
     }
-    int fd = fd_make_memfd("op-conductor-config", 0);
-    if (fd < 0)
-        return fd;
-    int rc = fd_write_all(fd, &config, bytes);
-    if (rc == 0)
-        rc = fd_seal(fd, FD_SEALS_FINAL);
-    if (rc < 0)
-        fd_close(&fd);
-    return rc < 0 ? rc : fd;
+    return sealed_file_make("op-conductor-config", &config, bytes);
 }
 
 int workers_prepare(struct workers *w, enum proc_role role, uint32_t incarnation, int control_fd, int *ret_config_fd,
@@ -174,7 +167,7 @@ int workers_prepare(struct workers *w, enum proc_role role, uint32_t incarnation
         snprintf(error, error_size, "cannot execute %s: %s", w->path, err_text(rc));
         return rc;
     }
-    int config_fd = make_config(w, role, incarnation);
+    int config_fd = workers_make_config(w, w->opts, &w->rpc_tls, role, incarnation);
     if (config_fd < 0) {
         snprintf(error, error_size, "cannot write the configuration of %s: %s", proc_role_name(role),
                  err_text(config_fd));

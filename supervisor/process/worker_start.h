@@ -37,6 +37,10 @@ void workers_free(struct workers *w);
  * form a new one, even if its disk is empty now. */
 void workers_remember(struct workers *w, const struct page_consensus *page);
 
+/* Writes a worker's configuration to a sealed memory file. Returns its fd or a negative code. */
+int workers_make_config(const struct workers *w, const struct options *opts, const struct config_tls *rpc_tls,
+                        enum proc_role role, uint32_t incarnation);
+
 /* Fills `spec`, including fds 3 and 4, to start a worker. `spec` borrows from `w` until the next call. The caller
  * closes control_fd and *ret_config_fd. Returns 0, or a negative code with a message in `error`. */
 int workers_prepare(struct workers *w, enum proc_role role, uint32_t incarnation, int control_fd, int *ret_config_fd,

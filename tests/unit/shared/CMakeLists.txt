@@ -5,6 +5,7 @@ endforeach()
 oc_add_unit_test(shared_log SOURCES log_test.c LIBS PkgConfig::CJSON)
 oc_add_unit_test(shared_json_scan SOURCES json/json_scan_test.c)
 oc_add_unit_test(shared_jwt_secret SOURCES config/jwt_secret_test.c)
+oc_add_unit_test(shared_env_file SOURCES config/env_file_test.c)
 
 oc_add_unit_test(shared_sandbox SOURCES sandbox/sandbox_test.c LIBS oc_sandbox)
 

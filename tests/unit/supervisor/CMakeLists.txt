@@ -2,6 +2,8 @@
 oc_add_unit_test(config_options SOURCES config/options_test.c config/options_error_test.c config/l1_endpoint_test.c
                  config/go_flags_test.c LIBS oc_conductor)
 target_compile_definitions(config_options PRIVATE JWT_SECRET_FILE="${CMAKE_CURRENT_SOURCE_DIR}/config/jwt.hex")
+oc_add_unit_test(config_reload SOURCES config/reload_test.c LIBS oc_conductor)
+target_compile_definitions(config_reload PRIVATE JWT_SECRET_FILE="${CMAKE_CURRENT_SOURCE_DIR}/config/jwt.hex")
 
 foreach(name clock_check commit_permit course decide foreign_blocks give_way op_node_owner op_node_place progress ranking
              sequencer_states tenure)

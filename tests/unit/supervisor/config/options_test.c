@@ -139,6 +139,7 @@ static const struct value_case value_cases[] = {
     {"log.format", "json", "JSON", NULL},
     {"log.color", "true", "red", NULL},
     {"log.pid", "true", "pid", NULL},
+    {"config", "/etc/conductor.env", NULL, NULL},
     {"paused", "true", "later", NULL},
     {"hook.leader-change", "/bin/true", NULL, NULL},
     {"network", "op-mainnet", NULL, NULL},

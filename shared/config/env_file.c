@@ -1,0 +1,213 @@
+#include "shared/config/env_file.h"
+
+#include "shared/base/err.h"
+#include "shared/base/fd.h"
+#include "shared/base/utf8.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdbool.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#define BLANKS " \t"
+#define LINE_ENDS "\r\n"
+#define DIGITS "0123456789"
+#define NAME_CHARACTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz_" DIGITS
+
+struct reader {
+    const char *at, *end;
+    unsigned line;
+    char *out; /* never ahead of `at` by more than the last NUL */
+    struct env_file *file;
+};
+
+static bool is_at(const struct reader *r, const char *characters)
+{
+    return r->at < r->end && strchr(characters, *r->at) != NULL;
+}
+
+static bool is_line_over(const struct reader *r)
+{
+    return r->at == r->end || is_at(r, LINE_ENDS);
+}
+
+static char take(struct reader *r)
+{
+    r->line += *r->at == '\n';
+    return *r->at++;
+}
+
+static void skip(struct reader *r, const char *characters)
+{
+    while (is_at(r, characters))
+        take(r);
+}
+
+static void blame(struct env_file *file, unsigned line, const char *problem)
+{
+    if (file->bad_line != 0)
+        return;
+    file->bad_line = line;
+    file->problem = problem;
+}
+
+/* A backslash continues even a comment. */
+static void skip_comment(struct reader *r)
+{
+    while (!is_line_over(r))
+        if (take(r) == '\\' && r->at < r->end)
+            take(r);
+}
+
+/* Returns whether the quote is closed. */
+static bool copy_quoted(struct reader *r)
+{
+    const char quote = take(r);
+    while (r->at < r->end) {
+        const char c = take(r);
+        if (c == quote)
+            return true;
+        if (c != '\\' || quote == '\'' || (r->at < r->end && !is_at(r, "\"\\`$\n")))
+            *r->out++ = c;
+        else if (is_at(r, "\n"))
+            take(r);
+        else if (r->at < r->end)
+            *r->out++ = take(r);
+    }
+    return false;
+}
+
+/* Copies the rest of the line, without the blanks at its end. Quotes mean nothing here. */
+static void copy_bare(struct reader *r)
+{
+    char *kept = r->out;
+    while (!is_line_over(r)) {
+        const bool is_blank = is_at(r, BLANKS);
+        const char c = take(r);
+        if (c != '\\')
+            *r->out++ = c;
+        else if (is_at(r, LINE_ENDS))
+            take(r);
+        else if (r->at < r->end)
+            *r->out++ = take(r);
+        if (!is_blank)
+            kept = r->out;
+    }
+    r->out = kept;
+}
+
+/* Copies up to the first '='. Returns false if the line has none. */
+static bool copy_name(struct reader *r)
+{
+    char *kept = r->out;
+    do {
+        const bool is_blank = is_at(r, BLANKS);
+        *r->out++ = take(r);
+        if (!is_blank)
+            kept = r->out;
+    } while (!is_line_over(r) && !is_at(r, "="));
+    r->out = kept;
+    return is_at(r, "=");
+}
+
+static int keep(struct env_file *file, char *entry, unsigned line)
+{
+    const int known = env_file_find(file, entry);
+    if (known < 0 && file->count == ENV_FILE_ENTRIES_MAX)
+        return OC_ERANGE;
+    const size_t index = known < 0 ? file->count++ : (size_t)known;
+    file->entries[index] = entry;
+    file->lines[index] = line;
+    return 0;
+}
+
+static int read_entry(struct reader *r)
+{
+    const unsigned line = r->line;
+    char *entry = r->out;
+    if (!copy_name(r)) {
+        blame(r->file, line, "it has no '='");
+        return 0;
+    }
+    const size_t name_len = (size_t)(r->out - entry);
+    *r->out++ = take(r);
+    for (skip(r, BLANKS); is_at(r, "\"'"); skip(r, BLANKS))
+        if (!copy_quoted(r))
+            blame(r->file, line, "a quote is not closed");
+    copy_bare(r);
+    *r->out++ = '\0';
+    if (strspn(entry, NAME_CHARACTERS) != name_len || strspn(entry, DIGITS) > 0) {
+        blame(r->file, line, "a name may have only letters, digits and '_', and no \"export\" before it");
+        return 0;
+    }
+    if (!utf8_is_valid(entry, strlen(entry)))
+        blame(r->file, line, "it is not UTF-8");
+    return keep(r->file, entry, line);
+}
+
+int env_file_parse(const char *text, size_t len, struct env_file *ret)
+{
+    memset(ret, 0, sizeof *ret);
+    if (len > ENV_FILE_MAX_BYTES)
+        return OC_ERANGE;
+    ret->text = malloc(len + 1);
+    if (ret->text == NULL)
+        return -ENOMEM;
+    struct reader r = {.at = text, .end = text + strnlen(text, len), .line = 1, .out = ret->text, .file = ret};
+    int rc = 0;
+    for (skip(&r, BLANKS LINE_ENDS); rc == 0 && r.at < r.end; skip(&r, BLANKS LINE_ENDS)) {
+        if (is_at(&r, "#;"))
+            skip_comment(&r);
+        else
+            rc = read_entry(&r);
+    }
+    if (r.end != text + len)
+        blame(ret, r.line, "it has a zero byte");
+    if (rc < 0)
+        env_file_free(ret);
+    return rc;
+}
+
+int env_file_read(const char *path, struct env_file *ret)
+{
+    struct stat st = {.st_size = 0};
+    char *text = NULL;
+    int rc = 0;
+    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
+    memset(ret, 0, sizeof *ret);
+    if (fd < 0 || fstat(fd, &st) < 0)
+        rc = -errno;
+    else if (!S_ISREG(st.st_mode))
+        rc = -EINVAL;
+    else if (st.st_size > ENV_FILE_MAX_BYTES)
+        rc = OC_ERANGE;
+    if (rc < 0)
+        goto out;
+    text = malloc((size_t)st.st_size + 1);
+    rc = text != NULL ? fd_pread_all(fd, text, (size_t)st.st_size, 0) : -ENOMEM;
+    if (rc == OC_ERANGE) /* somebody is writing it */
+        rc = -EAGAIN;
+    if (rc == 0)
+        rc = env_file_parse(text, (size_t)st.st_size, ret);
+out:
+    free(text);
+    fd_close(&fd);
+    return rc;
+}
+
+void env_file_free(struct env_file *file)
+{
+    free(file->text);
+    memset(file, 0, sizeof *file);
+}
+
+int env_file_find(const struct env_file *file, const char *name)
+{
+    const size_t len = strcspn(name, "=");
+    for (size_t i = 0; i < file->count; i++)
+        if (strncmp(file->entries[i], name, len) == 0 && file->entries[i][len] == '=')
+            return (int)i;
+    return -1;
+}

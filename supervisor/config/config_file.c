@@ -1,0 +1,164 @@
+#include "supervisor/config/config_file.h"
+
+#include "shared/base/err.h"
+#include "supervisor/config/env.h"
+#include "supervisor/config/options_internal.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+static size_t count_entries(char *const envp[])
+{
+    size_t count = 0;
+    while (envp[count] != NULL)
+        count++;
+    return count;
+}
+
+static bool is_in_environment(const struct env_file *file, char *const envp[])
+{
+    for (size_t i = 0; i < file->count; i++)
+        if (env_find(envp, file->entries[i]) == NULL)
+            return false;
+    return true;
+}
+
+/* NULL when out of memory. */
+static char **pick_own_variables(const struct env_file *file, char *const envp[])
+{
+    const bool has_copies = is_in_environment(file, envp);
+    char **own = calloc(count_entries(envp) + 1, sizeof *own);
+    for (size_t count = 0; own != NULL && *envp != NULL; envp++) {
+        const int index = has_copies ? env_file_find(file, *envp) : -1;
+        if (index < 0 || strcmp(file->entries[index], *envp) != 0)
+            own[count++] = *envp;
+    }
+    return own;
+}
+
+static int join(char *const own_envp[], struct config_reading *reading)
+{
+    size_t count = count_entries(own_envp);
+    reading->envp = calloc(count + reading->file.count + 1, sizeof *reading->envp);
+    if (reading->envp == NULL)
+        return -ENOMEM;
+    memcpy(reading->envp, own_envp, count * sizeof *own_envp);
+    for (size_t i = 0; i < reading->file.count; i++)
+        if (env_find(own_envp, reading->file.entries[i]) == NULL)
+            reading->envp[count++] = reading->file.entries[i];
+    return 0;
+}
+
+static const char *why_unreadable(int rc)
+{
+    switch (rc) {
+    case -EACCES:
+        return "permission denied; it must belong to the user of the supervisor";
+    case -EINVAL:
+        return "it is not a regular file";
+    case OC_ERANGE:
+        return "it has more than 256 KiB or 1024 variables";
+    default:
+        return err_text(rc);
+    }
+}
+
+enum options_outcome config_file_start(struct config_file *c, int argc, char *const argv[], char *const envp[],
+                                       bool stdout_is_tty, struct options *ret_opts, struct options_report *ret_report)
+{
+    const struct env_file *file = &c->at_start.file;
+    bool is_flag;
+    *c = (struct config_file){.argc = argc, .argv = argv, .stdout_is_tty = stdout_is_tty};
+    c->path = options_find_config(argc, argv, envp, &is_flag);
+    if (c->path != NULL)
+        c->start_rc = env_file_read(c->path, &c->at_start.file);
+    c->own_envp = pick_own_variables(file, envp);
+    const bool is_joined = c->own_envp != NULL && join(c->own_envp, &c->at_start) == 0;
+    options_parse(argc, argv, is_joined ? c->at_start.envp : envp, stdout_is_tty, ret_opts, ret_report);
+    /* The service names its file in the variable, and has its values in any case. */
+    if (!is_joined || (c->start_rc < 0 && (is_flag || ret_report->outcome == OPTIONS_CONFIG_ERROR))) {
+        char before[sizeof ret_report->error];
+        memcpy(before, ret_report->error, sizeof before);
+        snprintf(ret_report->error, sizeof ret_report->error, "%.600s%scannot read %.200s of --config: %s",
+                 is_flag ? "" : before, is_flag ? "" : "; ", c->path != NULL ? c->path : "the file",
+                 why_unreadable(is_joined ? c->start_rc : -ENOMEM));
+        return ret_report->outcome = OPTIONS_CONFIG_ERROR;
+    }
+    if (c->start_rc < 0)
+        options_warn(ret_opts, "", "No reload will work: cannot read %.200s of --config: %s", c->path,
+                     why_unreadable(c->start_rc));
+    if (file->bad_line != 0)
+        options_warn(ret_opts, "", "Mend line %u of %.200s before a reload: %s", file->bad_line, c->path,
+                     file->problem);
+    return ret_report->outcome;
+}
+
+void config_reading_free(struct config_reading *reading)
+{
+    env_file_free(&reading->file);
+    free(reading->envp);
+    reading->envp = NULL;
+}
+
+void config_file_free(struct config_file *c)
+{
+    config_reading_free(&c->at_start);
+    free(c->own_envp);
+    c->own_envp = NULL;
+}
+
+static int read_strictly(const struct config_file *c, struct env_file *ret, char *error, size_t error_size)
+{
+    int rc = env_file_read(c->path, ret);
+    if (rc < 0) {
+        snprintf(error, error_size, "cannot read %s: %s", c->path, why_unreadable(rc));
+        return rc;
+    }
+    if (c->start_rc < 0) { /* then nothing tells which variables came from the file */
+        snprintf(error, error_size, "%s could not be read at the start: restart once, and reloads will work", c->path);
+        return c->start_rc;
+    }
+    if (ret->bad_line == 0)
+        return 0;
+    snprintf(error, error_size, "line %u of %s: %s", ret->bad_line, c->path, ret->problem);
+    return OC_ESYNTAX;
+}
+
+static void describe_error(const struct config_file *c, const struct env_file *file,
+                           const struct options_report *report, char *error, size_t error_size)
+{
+    char name[ENV_NAME_SIZE] = "";
+    if (report->bad_flag != NULL)
+        env_name_from_flag(report->bad_flag, name);
+    const int index = env_file_find(file, name);
+    if (index >= 0)
+        snprintf(error, error_size, "line %u of %s: --%s: %s", file->lines[index], c->path, report->bad_flag,
+                 report->want);
+    else
+        options_hide_values(report->error + (report->outcome == OPTIONS_CONFIG_ERROR ? strlen(CONFIG_ERROR_PREFIX) : 0),
+                            error, error_size);
+}
+
+int config_file_read_again(const struct config_file *c, struct config_reading *ret, struct options *ret_opts,
+                           char *error, size_t error_size)
+{
+    struct options_report report;
+    memset(ret, 0, sizeof *ret);
+    memset(ret_opts, 0, sizeof *ret_opts);
+    int rc = c->path != NULL ? read_strictly(c, &ret->file, error, error_size) : 0;
+    if (rc < 0)
+        return rc;
+    rc = join(c->own_envp, ret);
+    if (rc < 0) {
+        snprintf(error, error_size, "out of memory");
+        return rc;
+    }
+    if (options_parse(c->argc, c->argv, ret->envp, c->stdout_is_tty, ret_opts, &report) != OPTIONS_RUN) {
+        describe_error(c, &ret->file, &report, error, error_size);
+        rc = OC_ESYNTAX;
+    }
+    options_report_free(&report);
+    return rc;
+}
