@@ -36,7 +36,7 @@ def check_unit(bin_dir, errors):
         # Without the two things that only an installed package has: the path of the executable and the man page.
         unit = pathlib.Path(scratch) / "op-conductor.service"
         unit.write_text(re.sub(r"^Documentation=.*\n", "", text, flags=re.M)
-                        .replace("ExecStart=/usr/bin/", f"ExecStart={bin_dir.resolve()}/"), encoding="utf-8")
+                        .replace("=/usr/bin/", f"={bin_dir.resolve()}/"), encoding="utf-8")
         said = output_of("systemd-analyze", "verify", "--man=no", unit)
         exposure = output_of("systemd-analyze", "security", "--offline=true", "--no-pager", unit).splitlines()[-1]
     # Other services of this machine may be wrong too. They are not ours.
@@ -132,14 +132,42 @@ def check_installer(errors):
             errors.append(f"packaging/install {' '.join(arguments)} misses an L1 endpoint")
 
 
+def installer_functions():
+    text = (PACKAGING / "install").read_text(encoding="utf-8")
+    return re.findall(r"^(?:with_entry|quoted|set_option)\(\) \{.*?^\}", text, re.M | re.S)
+
+
+# A file, the value of A in it, and the file after A was set to "new".
+ENTRIES = (
+    ("", "", "@=new\n"),
+    ("#@=1\n#@=2\n", "", "@=new\n#@=2\n"),
+    ("#@=1\n@=2\n  @ = '3 $x' \r\nB=1\r\n", "3 $x", "#@=1\n@=2\n  @=new\r\nB=1\r\n"),
+    ("@=x \\\n y \nB=1", "x  y", "@=new\nB=1\n"),
+    ('@="\\"\\n\\\n\\\\"\nB="\n@=2"\n', '"\\n\\', '@=new\nB="\n@=2"\n'),
+    ("; \\\n@=1\n@B=2\n", "", "; \\\n@=1\n@B=2\n@=new\n"),
+)
+
+
+def check_entries(errors):
+    """packaging/install reads the entry that systemd reads, and replaces that one."""
+    for before, value, after in ENTRIES:
+        with tempfile.TemporaryDirectory() as scratch:
+            copy = pathlib.Path(scratch) / "env"
+            copy.write_bytes(before.replace("@", "OP_CONDUCTOR_A").encode())
+            said = output_of("sh", "-euc", "\n".join([f"dry=0 env_file={copy} temp={copy}", *installer_functions(),
+                                                      f"with_entry {copy} A 'print found'", "set_option A new"]))
+            written = copy.read_bytes().decode().replace("OP_CONDUCTOR_A", "@")
+        if (said, written) != (value, after):
+            errors.append(f"packaging/install reads {said!r} from {before!r}, and writes {written!r}")
+
+
 def check_secrecy(errors):
     """Runs set_option of packaging/install on a copy of the configuration, and looks at the rights of the file it writes."""
-    functions = re.findall(r"^(?:configured|quoted|set_option)\(\) \{.*?^\}", (PACKAGING / "install").read_text(encoding="utf-8"), re.M | re.S)
     with tempfile.TemporaryDirectory() as scratch:
         copy = pathlib.Path(scratch) / "env"
         shutil.copy(PACKAGING / "debian/op-conductor.env", copy)
-        script = "\n".join(["umask 022", "dry=0", "env_file=/dev/null", f"temp={copy}", 'awk() { stat -c %a "$temp"?* >&2; command awk "$@"; }',
-                            *functions, "set_option NODE_RPC http://secret@node"])
+        script = "\n".join(["umask 022", "dry=0", "env_file=/no/such/file", f"temp={copy}", 'awk() { stat -c %a "$temp"?* >&2; command awk "$@"; }',
+                            *installer_functions(), "set_option NODE_RPC http://secret@node"])
         said = output_of("sh", "-euc", script)
         if said != "600" or "OP_CONDUCTOR_NODE_RPC=http://secret@node\n" not in copy.read_text(encoding="utf-8"):
             errors.append(f"packaging/install writes the configuration into a file with the rights {said}, not 600")
@@ -163,6 +191,7 @@ def main():
     check_variables(errors)
     check_installer(errors)
     check_secrecy(errors)
+    check_entries(errors)
     print("\n".join(errors) if errors else "the packaging is right")
     return 1 if errors else 0
 

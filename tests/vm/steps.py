@@ -150,13 +150,44 @@ def look_at_unit(c):
     say(vm.shell("systemd-analyze --no-pager security op-conductor | tail -n 1").strip())
     show = vm.shell("systemctl show op-conductor -p User,WatchdogUSec,NotifyAccess,NRestarts,StatusText,MainPID")
     assert "User=op-conductor-supervisor" in show and "NRestarts=0" in show and "StatusText=" in show, show
-    assert vm.shell("stat -c %U:%G:%a /etc/op-conductor/op-conductor.env").strip() == "root:root:600"
+    assert vm.shell("stat -c %U:%G:%a /etc/op-conductor/op-conductor.env").strip() == "op-conductor-supervisor:root:600"
     main_pid = vm.shell("systemctl show op-conductor -p MainPID")
     again = vm.shell("cd op-conductor && packaging/install --yes")
     assert vm.shell("systemctl show op-conductor -p MainPID") == main_pid, f"a second install restarted it:\n{again}"
     say("packaging/install again: nothing restarted")
-    vm.shell("cd op-conductor && packaging/install --yes --set log.level=debug")
+    vm.shell("cd op-conductor && packaging/install --yes --set raft.snapshot-threshold=300")
     assert vm.shell("systemctl show op-conductor -p MainPID") != main_pid, "a changed setting was not taken over"
+    c.wait_ready(*c.vms)
+
+
+def reload_settings(c):
+    print("== reloads", flush=True)
+    vm = cl.wait_for(c.leader, 20, "a leader")
+    file, keys = "/etc/op-conductor/op-conductor.env", "/etc/op-conductor/tls"
+    main_pid = vm.shell("systemctl show op-conductor -p MainPID")
+
+    def setting(name):
+        return next(s["value"] for s in json.loads(vm.shell(f"{CTL} call conductor_settings '[]'"))["settings"] if s["name"] == name)
+
+    def reload_in_all_ways():
+        vm.shell("stage/packaging/install --yes --set log.level=debug")
+        assert setting("log.level") == "debug"
+        vm.shell(f"sed -i /^OP_CONDUCTOR_HEALTHCHECK_UNSAFE_INTERVAL=/s/=.*/=soon/ {file}; ! systemctl reload op-conductor")
+        cl.wait_for(lambda: "--healthcheck.unsafe-interval: want" in vm.shell("journalctl -q -u op-conductor -o cat"), 10, "the reason")
+        vm.shell(f"sed -i -e s/=soon/=11/ -e /^OP_CONDUCTOR_LOG_LEVEL=/d {file}; systemctl reload op-conductor")
+        assert (setting("log.level"), setting("healthcheck.unsafe-interval")) == ("info", "11s")
+        vm.shell("printf '\\n%064d\\n' 7 >> /etc/op-conductor/jwt.hex; systemctl reload op-conductor; stage/packaging/install --yes")
+        assert len(json.loads(vm.shell(f"{CTL} call conductor_settings '[]'"))["secret_fingerprints"]) == 2
+        vm.shell(f"install -m 600 {keys}/{vm.name}.key {keys}/rpc.key; install -m 600 {keys}/{vm.name}.crt {keys}/rpc.crt; "
+                 f"stage/packaging/install --yes --set rpc.tls.cert={keys}/rpc.crt --set rpc.tls.key={keys}/rpc.key "
+                 "--set rpc.tls.allow-plain=true")
+        assert setting("rpc.tls.key") == f"{keys}/rpc.key"
+
+    c.cost(f"{vm.name}, the leader, reloads", reload_in_all_ways, 2 * BLOCK_MS)
+    assert vm.shell("systemctl show op-conductor -p MainPID") == main_pid, "a reload restarted the conductor"
+    vm.shell("sed -i 2d /etc/op-conductor/jwt.hex; "
+             "stage/packaging/install --yes --set rpc.tls.cert= --set rpc.tls.key= --set rpc.tls.allow-plain=false")
+    assert setting("rpc.tls.key") == ""
     c.wait_ready(*c.vms)
 
 
@@ -280,6 +311,7 @@ def play(c, deb):
     files_before = {vm.name: files_of(vm) for vm in c.vms[1:]}
     install_all(c, deb)
     look_at_unit(c)
+    reload_settings(c)
     look_at_certificates(c)
     relay_flashblocks(c)
     move_leadership(c)
