@@ -6,7 +6,7 @@ target_link_libraries(oc_consensus_core PUBLIC oc_shared PRIVATE PkgConfig::RAFT
 
 file(GLOB OC_CONSENSUS_PEERS_SOURCES CONFIGURE_DEPENDS peers/*.c tls/*.c calls/*.c)
 add_library(oc_consensus_peers STATIC ${OC_CONSENSUS_PEERS_SOURCES})
-target_link_libraries(oc_consensus_peers PUBLIC oc_consensus_core PkgConfig::UV PkgConfig::OPENSSL)
+target_link_libraries(oc_consensus_peers PUBLIC oc_consensus_core oc_tls PkgConfig::UV)
 
 # What the worker does between its loop (node.c), its channels, its disk and its peers: the simulator of whole
 # conductors runs it with simulated ones.

@@ -2,6 +2,7 @@
 
 #include "rpcd/admin_credentials.h"
 #include "rpcd/routes.h"
+#include "rpcd/rpc_tls.h"
 #include "shared/base/clock.h"
 #include "shared/base/err.h"
 #include "shared/base/log.h"
@@ -23,6 +24,8 @@ int http_servers_init(struct rpcd *app)
     if (app->config.max_body_bytes > 0)
         options.max_body_bytes = app->config.max_body_bytes;
     options.handler = routes_on_rpc;
+    options.judge_plain = rpc_tls_judge_plain;
+    options.on_tls_failure = rpc_tls_log_failure;
     options.ctx = app;
     app->rpc_server = http_server_new(&app->loop, &options);
     http_server_options_init(&options);

@@ -4,13 +4,17 @@
 #include "rpcd/methods/commit_calls.h"
 #include "rpcd/methods/methods.h"
 #include "rpcd/metrics/call_metrics.h"
+#include "rpcd/rpc_tls.h"
 #include "rpcd/rpcd.h"
+#include "rpcd/take_settings.h"
 #include "shared/base/clock.h"
 #include "shared/base/log.h"
 #include "shared/curl/authorities.h"
 #include "shared/loop/loop_init.h"
 #include "shared/sandbox/sandbox.h"
 #include "shared/shm/page_contents.h"
+
+#include <stdlib.h>
 
 #define PROXY_ANSWER_MAX_BYTES (UINT64_C(64) << 20)
 
@@ -36,6 +40,7 @@ static int build(struct rpcd *app)
     app->client = http_client_new(&app->loop, PROXY_ANSWER_MAX_BYTES);
     if (app->metrics == NULL || app->commits == NULL || app->client == NULL || http_servers_init(app) < 0)
         return -1;
+    rpc_tls_start(app);
     app->rpc = (struct rpc_service){.app = app,
                                     .client_queue = &app->client_queue,
                                     .handlers = method_handlers,
@@ -56,6 +61,11 @@ int main(void)
     if (code != 0)
         return code;
     credentials_init(&app.credentials, &app.config); /* now, because OpenSSL may read its configuration */
+    if (rpc_tls_load_first(&app) < 0)
+        return WORKER_EXIT_CONFIG;
+    (void)setenv("UV_THREADPOOL_SIZE", "1", 1); /* only for handshakes, which come one at a time */
+    app.worker.take_settings = rpcd_take_settings;
+    app.worker.ctx = &app;
     int reserve_fd = loop_open_reserve();
     enter_sandbox(&app.config);
     if (loop_init(&app.loop, reserve_fd) < 0 || build(&app) < 0) {

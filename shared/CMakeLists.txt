@@ -21,6 +21,11 @@ target_link_libraries(oc_loop PUBLIC oc_shared PkgConfig::UV)
 add_library(oc_jwt STATIC jwt/jwt.c)
 target_link_libraries(oc_jwt PUBLIC oc_shared PkgConfig::CRYPTO)
 
+# TLS without input or output: consensus and the HTTP server.
+file(GLOB OC_TLS_SOURCES CONFIGURE_DEPENDS tls/*.c)
+add_library(oc_tls STATIC ${OC_TLS_SOURCES})
+target_link_libraries(oc_tls PUBLIC oc_shared PkgConfig::OPENSSL)
+
 # What all users of libcurl need.
 file(GLOB OC_CURL_SOURCES CONFIGURE_DEPENDS curl/*.c)
 add_library(oc_curl STATIC ${OC_CURL_SOURCES})
@@ -38,7 +43,7 @@ target_link_libraries(oc_socket_rpc PUBLIC oc_websocket_wire)
 # The HTTP server (llhttp) and client (curl) on a libuv loop: rpcd and the op-node simulator.
 file(GLOB OC_HTTP_SOURCES CONFIGURE_DEPENDS http/*.c)
 add_library(oc_http STATIC ${OC_HTTP_SOURCES})
-target_link_libraries(oc_http PUBLIC oc_shared PkgConfig::UV PRIVATE llhttp oc_socket_rpc)
+target_link_libraries(oc_http PUBLIC oc_shared oc_tls PkgConfig::UV PRIVATE llhttp oc_socket_rpc)
 
 # The WebSocket server and client on a libuv loop: the relay, conductorctl and the op-node simulator.
 file(GLOB OC_WEBSOCKET_SOURCES CONFIGURE_DEPENDS websocket/*.c)

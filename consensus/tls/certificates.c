@@ -4,8 +4,6 @@
 #include <openssl/pem.h>
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
-#include <stdarg.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -15,18 +13,8 @@
 
 struct certificates {
     SSL_CTX *context;
-    int64_t begin_s, expire_s; /* when all certificates on the way to the CA are valid */
+    struct tls_validity valid; /* of all certificates on the way to the CA */
 };
-
-__attribute__((format(printf, 2, 3))) static int fail(char error[CERTIFICATES_ERROR_SIZE], const char *format, ...)
-{
-    va_list args;
-    va_start(args, format);
-    vsnprintf(error, CERTIFICATES_ERROR_SIZE, format, args);
-    va_end(args);
-    ERR_clear_error();
-    return -1;
-}
 
 /* ---- names ---- */
 
@@ -54,22 +42,11 @@ bool certificate_is_for(const X509 *certificate, const char *server_name)
 
 /* ---- trust ---- */
 
-static int64_t seconds_of(const ASN1_TIME *time)
-{
-    struct tm when;
-    return ASN1_TIME_to_tm(time, &when) == 1 ? timegm(&when) : 0;
-}
-
 static void note_times(struct certificates *c, const STACK_OF(X509) * way)
 {
-    c->begin_s = 0;
-    c->expire_s = INT64_MAX;
-    for (int i = 0; i < sk_X509_num(way); i++) {
-        int64_t begin_s = seconds_of(X509_get0_notBefore(sk_X509_value(way, i)));
-        int64_t expire_s = seconds_of(X509_get0_notAfter(sk_X509_value(way, i)));
-        c->begin_s = begin_s > c->begin_s ? begin_s : c->begin_s;
-        c->expire_s = expire_s < c->expire_s ? expire_s : c->expire_s;
-    }
+    c->valid = TLS_ALWAYS_VALID;
+    for (int i = 0; i < sk_X509_num(way); i++)
+        tls_validity_narrow(&c->valid, sk_X509_value(way, i));
 }
 
 /* Returns a code of X509_verify_cert. ret_own: gets the times of the certificates on the way to the CA; may be NULL. */
@@ -98,61 +75,6 @@ bool certificates_trust(const struct certificates *c, X509 *certificate, STACK_O
 
 /* ---- reading ---- */
 
-/* An encrypted key must not make OpenSSL ask for its password on a terminal. */
-static int no_password(char *buffer, int size, int is_writing, void *ctx)
-{
-    (void)buffer, (void)size, (void)is_writing, (void)ctx;
-    return -1;
-}
-
-static int read_key(const struct certificates *c, const struct pem_text *pem, char error[CERTIFICATES_ERROR_SIZE])
-{
-    BIO *in = BIO_new_mem_buf(pem->key, (int)pem->key_bytes);
-    EVP_PKEY *key = PEM_read_bio_PrivateKey(in, NULL, no_password, NULL);
-    int rc = 0;
-    if (key == NULL)
-        rc = fail(error, "the file of --consensus.tls.key has no private key in PEM format, or one with a password");
-    else if (SSL_CTX_use_PrivateKey(c->context, key) != 1)
-        rc = fail(error, "the key of --consensus.tls.key does not belong to the certificate of --consensus.tls.cert");
-    EVP_PKEY_free(key);
-    BIO_free(in);
-    return rc;
-}
-
-/* Returns NULL at the end, or if the next certificate is damaged. */
-static X509 *read_next(BIO *in, bool *ret_is_damaged)
-{
-    ERR_clear_error();
-    X509 *certificate = PEM_read_bio_X509(in, NULL, no_password, NULL);
-    *ret_is_damaged = certificate == NULL && ERR_GET_REASON(ERR_peek_last_error()) != PEM_R_NO_START_LINE;
-    return certificate;
-}
-
-/* The first certificate is our own. Those of the CAs between it and a trusted one may follow. */
-static int read_own(const struct certificates *c, const struct pem_text *pem, char error[CERTIFICATES_ERROR_SIZE])
-{
-    BIO *in = BIO_new_mem_buf(pem->cert, (int)pem->cert_bytes);
-    bool is_damaged;
-    X509 *certificate = read_next(in, &is_damaged);
-    int rc = certificate != NULL && SSL_CTX_use_certificate(c->context, certificate) == 1 ? 0 : -1;
-    int bytes = i2d_X509(certificate, NULL), count = 1;
-    X509_free(certificate);
-    while (rc == 0 && (certificate = read_next(in, &is_damaged)) != NULL) {
-        bytes += i2d_X509(certificate, NULL);
-        count++;
-        rc = SSL_CTX_add0_chain_cert(c->context, certificate) == 1 ? 0 : -1;
-        if (rc != 0)
-            X509_free(certificate);
-    }
-    BIO_free(in);
-    if (rc != 0 || is_damaged)
-        return fail(error, "the file of --consensus.tls.cert has no certificate in PEM format, or a damaged one");
-    if (count > CHAIN_MAX || bytes > CHAIN_MAX_BYTES)
-        return fail(error, "the file of --consensus.tls.cert is too long: %d certificates and %d bytes are allowed",
-                    CHAIN_MAX, CHAIN_MAX_BYTES);
-    return 0;
-}
-
 static int read_authorities(const struct certificates *c, const struct pem_text *pem,
                             char error[CERTIFICATES_ERROR_SIZE])
 {
@@ -160,14 +82,14 @@ static int read_authorities(const struct certificates *c, const struct pem_text 
     X509 *ca;
     unsigned count = 0;
     bool is_damaged;
-    while ((ca = read_next(in, &is_damaged)) != NULL) {
+    while ((ca = tls_read_certificate(in, &is_damaged)) != NULL) {
         count += X509_STORE_add_cert(SSL_CTX_get_cert_store(c->context), ca) == 1;
         X509_free(ca);
     }
     BIO_free(in);
     return count > 0 && !is_damaged
                ? 0
-               : fail(error, "the file of --consensus.tls.ca has no certificate in PEM format, or a damaged one");
+               : tls_fail(error, "the file of --consensus.tls.ca has no certificate in PEM format, or a damaged one");
 }
 
 static int check_own(struct certificates *c, const char *server_name, char error[CERTIFICATES_ERROR_SIZE])
@@ -176,16 +98,17 @@ static int check_own(struct certificates *c, const char *server_name, char error
     X509 *own = SSL_CTX_get0_certificate(c->context);
     STACK_OF(X509) *chain = NULL;
     if (!certificate_is_for(own, server_name))
-        return fail(error,
-                    "the certificate of --consensus.tls.cert is not for %s: its common name or a DNS name must be that "
-                    "of --raft.server.id",
-                    server_name);
+        return tls_fail(
+            error,
+            "the certificate of --consensus.tls.cert is not for %s: its common name or a DNS name must be that "
+            "of --raft.server.id",
+            server_name);
     SSL_CTX_get0_chain_certs(c->context, &chain);
     for (unsigned i = 0; i < 2; i++) {
         int code = verify(c, own, chain, purposes[i], c);
         if (code != X509_V_OK)
-            return fail(error, "the certificate of --consensus.tls.cert is not valid with --consensus.tls.ca: %s",
-                        X509_verify_cert_error_string(code));
+            return tls_fail(error, "the certificate of --consensus.tls.cert is not valid with --consensus.tls.ca: %s",
+                            X509_verify_cert_error_string(code));
     }
     return 0;
 }
@@ -226,9 +149,16 @@ struct certificates *certificates_new(const struct pem_text *pem, const char *se
                                       char error[CERTIFICATES_ERROR_SIZE])
 {
     struct certificates *c = calloc(1, sizeof *c);
+    const struct tls_own_files own = {.flags = "--consensus.tls",
+                                      .cert = pem->cert,
+                                      .key = pem->key,
+                                      .cert_bytes = pem->cert_bytes,
+                                      .key_bytes = pem->key_bytes,
+                                      .chain_max = CHAIN_MAX,
+                                      .chain_max_bytes = CHAIN_MAX_BYTES};
     if (c == NULL || (c->context = make_context()) == NULL) {
-        (void)fail(error, "out of memory");
-    } else if (read_own(c, pem, error) == 0 && read_key(c, pem, error) == 0 && read_authorities(c, pem, error) == 0 &&
+        (void)tls_fail(error, "out of memory");
+    } else if (tls_use_own(c->context, &own, error) == 0 && read_authorities(c, pem, error) == 0 &&
                check_own(c, server_name, error) == 0) {
         ERR_clear_error();
         return c;
@@ -247,14 +177,12 @@ void certificates_free(struct certificates *c)
 
 int64_t certificates_expire_s(const struct certificates *c)
 {
-    return c->expire_s;
+    return c->valid.expire_s;
 }
 
 const char *certificates_check_time(const struct certificates *c, int64_t now_s)
 {
-    return now_s > c->expire_s  ? "the certificate has expired: renew it"
-           : now_s < c->begin_s ? "the certificate is not valid yet: check the clocks of this machine and of the CA's"
-                                : NULL;
+    return tls_validity_check(&c->valid, now_s);
 }
 
 SSL_CTX *certificates_context(const struct certificates *c)

@@ -4,12 +4,14 @@
 #ifndef OC_CONSENSUS_TLS_CERTIFICATES_H
 #define OC_CONSENSUS_TLS_CERTIFICATES_H
 
+#include "shared/tls/own_certificate.h"
+
 #include <openssl/x509.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
-#define CERTIFICATES_ERROR_SIZE 512
+#define CERTIFICATES_ERROR_SIZE TLS_ERROR_SIZE
 
 struct certificates;
 

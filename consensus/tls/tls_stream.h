@@ -1,39 +1,12 @@
-/* TLS 1.3 for one connection. It sends and receives nothing itself: the caller puts in what arrived, and sends what
- * tls_stream_output returns. Both sides show a certificate. */
+/* TLS 1.3 on one connection between conductors. Both sides show a certificate. */
 #ifndef OC_CONSENSUS_TLS_TLS_STREAM_H
 #define OC_CONSENSUS_TLS_TLS_STREAM_H
 
 #include "consensus/tls/certificates.h"
-
-#include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
-
-/* The first byte that a TLS client sends. */
-#define TLS_FIRST_BYTE 0x16
-
-struct tls_stream;
+#include "shared/tls/stream.h"
 
 /* is_client: this side dialed. A client has output at once. Returns NULL when out of memory. */
 struct tls_stream *tls_stream_new(const struct certificates *c, bool is_client);
-void tls_stream_free(struct tls_stream *s); /* accepts NULL */
-
-/* Bytes that arrived. They must stay valid until tls_stream_read returns 0. */
-void tls_stream_put(struct tls_stream *s, const void *at, size_t len);
-/* Continues the handshake and decrypts. Returns the number of bytes, 0 if it needs more input, or OC_EPROTO; then
- * tls_stream_error says why. There may be new output in any case. */
-int tls_stream_read(struct tls_stream *s, void *buf, size_t size);
-/* Whether the handshake is done. Before that, nothing can be written. */
-bool tls_stream_is_ready(const struct tls_stream *s);
-/* Encrypts into the output. Returns 0 or OC_EPROTO. */
-int tls_stream_write(struct tls_stream *s, const void *at, size_t len);
-/* Returns what has to be sent. The next call of another function may change it. */
-const uint8_t *tls_stream_output(const struct tls_stream *s, size_t *ret_len);
-/* Call it when the output was sent or copied. */
-void tls_stream_clear_output(struct tls_stream *s);
-
-/* A sentence without a full stop. */
-const char *tls_stream_error(const struct tls_stream *s);
 
 /* Whether the other side's certificate is for this server. */
 bool tls_stream_is_with(const struct tls_stream *s, const char *server_name);

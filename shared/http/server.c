@@ -3,6 +3,7 @@
 #include "shared/http/server_internal.h"
 
 #include <errno.h>
+#include <openssl/ssl.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -25,6 +26,8 @@ void http_server_options_init(struct http_server_options *options)
     options->write_queue_bytes = 1 << 20;
     options->unsent_total_bytes = UINT64_C(256) << 20;
     options->read_ahead_bytes = 64 << 10;
+    options->handshake_timeout_ms = 10000;
+    options->max_handshakes = 128;
     options->keep_alive = true;
 }
 
@@ -55,9 +58,9 @@ static void start_tick(struct http_server *s)
     if (uv_is_active((uv_handle_t *)&s->tick))
         return;
     const struct http_server_options *o = &s->options;
-    uint32_t period_ms =
-        min_u32(min_u32(o->header_timeout_ms, o->body_timeout_ms), min_u32(o->idle_timeout_ms, o->write_timeout_ms)) /
-        8;
+    uint32_t shortest_ms =
+        min_u32(min_u32(o->header_timeout_ms, o->body_timeout_ms), min_u32(o->idle_timeout_ms, o->write_timeout_ms));
+    uint32_t period_ms = min_u32(shortest_ms, o->handshake_timeout_ms) / 8;
     if (period_ms > 500)
         period_ms = 500;
     if (period_ms < 5)
@@ -82,8 +85,18 @@ struct http_server *http_server_new(uv_loop_t *loop, const struct http_server_op
     http_share_end_turn(s);
     uv_check_start(&s->turn_end, on_turn_end);
     uv_unref((uv_handle_t *)&s->turn_end);
-    s->open_handles = 2;
+    uv_timer_init(loop, &s->handshakes.pause);
+    s->handshakes.pause.data = s;
+    s->open_handles = 3;
     return s;
+}
+
+void http_server_set_tls(struct http_server *s, SSL_CTX *context)
+{
+    if (context != NULL)
+        SSL_CTX_up_ref(context);
+    SSL_CTX_free(s->tls);
+    s->tls = context;
 }
 
 /* Finds the connection to close for a new one. There are two groups: regular clients and all others. The victim comes
@@ -201,7 +214,7 @@ void http_server_stop_accepting(struct http_server *s)
     }
     for (struct http_conn *c = s->conns, *next; c != NULL; c = next) {
         next = c->next;
-        if (http_conn_is_idle(c))
+        if (http_conn_is_idle(c) || c->state == CONN_HANDSHAKE)
             http_conn_close(c);
     }
 }
@@ -218,8 +231,9 @@ void http_server_conn_gone(struct http_server *s)
 
 void http_server_maybe_free(struct http_server *s)
 {
-    if (!s->closing || s->open_handles > 0 || s->conn_count > 0 || s->pending_count > 0)
+    if (!s->closing || s->open_handles > 0 || s->conn_count > 0 || s->pending_count > 0 || s->handshakes.is_computing)
         return;
+    SSL_CTX_free(s->tls);
     free(s);
 }
 
@@ -242,6 +256,7 @@ void http_server_close(struct http_server *s)
     }
     uv_close((uv_handle_t *)&s->tick, on_own_closed);
     uv_close((uv_handle_t *)&s->turn_end, on_own_closed);
+    uv_close((uv_handle_t *)&s->handshakes.pause, on_own_closed);
 }
 
 uint32_t http_server_connection_count(const struct http_server *s)

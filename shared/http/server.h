@@ -1,8 +1,10 @@
-/* An HTTP/1.1 server on a libuv loop. It supports keep-alive, pipelining, chunked bodies and "Expect: 100-continue".
- * Everything that a client could make large or slow has a limit. Call all functions from the loop's thread. */
+/* An HTTP/1.1 server on a libuv loop. It supports keep-alive, pipelining, chunked bodies and "Expect: 100-continue",
+ * and TLS beside plain HTTP on the same port. Everything that a client could make large or slow has a limit. Call all
+ * functions from the loop's thread. */
 #ifndef OC_SHARED_HTTP_SERVER_H
 #define OC_SHARED_HTTP_SERVER_H
 
+#include <openssl/types.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -28,8 +30,15 @@ struct http_server_options {
     uint64_t unsent_total_bytes; /* unsent answers of all clients; an answer that exceeds this is cut off, unless it is
                                     the only one */
     uint32_t read_ahead_bytes;   /* pipelined bytes kept while a request is being answered */
-    bool keep_alive;             /* false: one request for each connection */
+    uint32_t handshake_timeout_ms; /* from the first byte of TLS to the end of its handshake */
+    uint32_t max_handshakes;       /* beyond this, each new one replaces the oldest */
+    bool keep_alive;               /* false: one request for each connection */
     http_handler_fn handler;
+    /* Asked while the server has TLS, after the head of each request that comes from another machine without it.
+     * Returns NULL to serve it, or a text for status 403. If this is NULL, all are served. */
+    const char *(*judge_plain)(void *ctx, const struct http_request *req);
+    /* Says why a client got no TLS connection. May be NULL. */
+    void (*on_tls_failure)(void *ctx, const char *peer, const char *reason);
     void *ctx;
 };
 
@@ -46,6 +55,10 @@ typedef const char *(*http_guard_fn)(int fd);
 /* Serves a listening stream socket, TCP or Unix. Takes over the fd, even on failure. May be called several times. guard
  * may be NULL. Returns 0 or -errno. */
 int http_server_add_listener(struct http_server *s, int listen_fd, http_guard_fn guard);
+
+/* From now on, a new TCP connection that begins with TLS is served with this context. NULL: no TLS. Keeps a reference.
+ * Open connections go on as they began. Handshakes run in libuv's thread pool. */
+void http_server_set_tls(struct http_server *s, SSL_CTX *context);
 
 /* Stops accepting and closes idle connections. Requests in progress are still answered. */
 void http_server_stop_accepting(struct http_server *s);
@@ -97,7 +110,7 @@ void http_respond_text(struct http_request *req, int status, const char *text);
 /* Takes over the body, which must come from malloc. */
 void http_respond_take(struct http_request *req, int status, const char *content_type, char *body, size_t len);
 /* Sends `head`, a whole "101 Switching Protocols", and gives the socket to the caller. Returns its fd or a negative
- * code. Only for servers without keep_alive, where no earlier answer can be on its way. */
+ * code. Only for servers without TLS and without keep_alive, where no earlier answer can be on its way. */
 int http_respond_upgrade(struct http_request *req, const char *head, size_t len);
 /* Closes the connection without an answer. */
 void http_respond_abort(struct http_request *req);

@@ -20,6 +20,7 @@ static void on_closed(uv_handle_t *handle)
 {
     struct http_conn *c = handle->data;
     struct http_server *s = c->server;
+    tls_stream_free(c->tls);
     free(c->ahead);
     free(c);
     http_server_conn_gone(s);
@@ -42,21 +43,24 @@ void http_conn_close(struct http_conn *c)
         if (!is_handed_over)
             http_request_free(req);
     }
+    http_handshake_abandon(c);
+    if (c->tls != NULL)
+        http_tls_close(c);
     uv_close(&c->uv.handle, on_closed);
 }
 
 bool http_conn_is_idle(const struct http_conn *c)
 {
-    return c->state == CONN_HEAD && c->req == NULL && uv_stream_get_write_queue_size(&c->uv.stream) == 0;
+    return c->state == CONN_HEAD && c->req == NULL && http_conn_unsent_bytes(c) == 0;
 }
 
 bool http_conn_is_regular(const struct http_conn *c)
 {
     bool is_idle_or_served = c->state == CONN_BUSY || (c->state == CONN_HEAD && c->req == NULL);
-    return c->was_answered && is_idle_or_served && uv_stream_get_write_queue_size(&c->uv.stream) == 0;
+    return c->was_answered && is_idle_or_served && http_conn_unsent_bytes(c) == 0;
 }
 
-static void start_next(struct http_conn *c)
+void http_conn_start_next(struct http_conn *c)
 {
     c->state = CONN_HEAD;
     c->state_since_ms = now_ms(c);
@@ -84,7 +88,7 @@ static void alloc_buffer(uv_handle_t *handle, size_t suggested, uv_buf_t *buf)
         *buf = uv_buf_init(NULL, 0); /* reads nothing; libuv asks again in the loop's next iteration */
         return;
     }
-    if (c->state == CONN_BODY && c->req->body_length_known) {
+    if (c->state == CONN_BODY && c->req->body_length_known && c->tls == NULL) {
         /* Read straight into the body, which has room for the whole length. */
         size_t left = (size_t)c->parser.content_length;
         if (left > 0 && left <= c->req->body_size - c->req->body_len) {
@@ -98,7 +102,7 @@ static void alloc_buffer(uv_handle_t *handle, size_t suggested, uv_buf_t *buf)
 
 static void on_read(uv_stream_t *stream, ssize_t nread, const uv_buf_t *buf);
 
-static void set_reading(struct http_conn *c, bool on)
+void http_conn_set_reading(struct http_conn *c, bool on)
 {
     if (c->state == CONN_CLOSED || c->is_reading == on || (on && c->is_eof))
         return;
@@ -106,6 +110,20 @@ static void set_reading(struct http_conn *c, bool on)
     if (!on)
         uv_read_stop(&c->uv.stream);
     else if (uv_read_start(&c->uv.stream, alloc_buffer, on_read) < 0)
+        http_conn_close(c);
+}
+
+/* libuv sends what it has before it shuts the sending side down. What is not encrypted yet has to reach it first. */
+static void shut_when_queued(struct http_conn *c)
+{
+    if (c->state != CONN_LINGER || c->is_shut || c->clear != NULL)
+        return;
+    c->is_shut = true;
+    if (c->tls != NULL) {
+        tls_stream_end(c->tls);
+        http_tls_flush(c);
+    }
+    if (c->state != CONN_CLOSED && uv_shutdown(&c->shutdown, &c->uv.stream, on_shutdown) < 0)
         http_conn_close(c);
 }
 
@@ -119,9 +137,8 @@ static void finish(struct http_conn *c)
     c->state_since_ms = now_ms(c);
     c->write_progress_ms = c->state_since_ms;
     c->ahead_len = c->ahead_off = 0;
-    set_reading(c, true);
-    if (c->state != CONN_CLOSED && uv_shutdown(&c->shutdown, &c->uv.stream, on_shutdown) < 0)
-        http_conn_close(c);
+    http_conn_set_reading(c, true);
+    shut_when_queued(c);
 }
 
 static void reject(struct http_conn *c, int status, const char *text)
@@ -234,7 +251,7 @@ static void keep_ahead(struct http_conn *c, const char *data, size_t len)
     memcpy(c->ahead + c->ahead_len, data, len);
     c->ahead_len += len;
     if (c->ahead_len >= c->server->options.read_ahead_bytes)
-        set_reading(c, false);
+        http_conn_set_reading(c, false);
 }
 
 /* Parses the bytes that were kept, then starts reading again if there is room. */
@@ -251,9 +268,35 @@ static void pump(struct http_conn *c)
         c->ahead_off = c->ahead_len = c->ahead_size = 0;
     }
     if (c->ahead_len - c->ahead_off < c->server->options.read_ahead_bytes)
-        set_reading(c, true);
+        http_conn_set_reading(c, true);
     if (c->is_eof && (c->state == CONN_HEAD || c->state == CONN_BODY))
         finish(c);
+}
+
+void http_conn_take_end(struct http_conn *c, int status)
+{
+    c->is_eof = true;
+    c->is_reading = false;
+    uv_read_stop(&c->uv.stream);
+    if (status == UV_EOF && c->state == CONN_BUSY) {
+        if (c->req != NULL)
+            c->req->is_gone = true;
+        return; /* the client may have closed only its sending side, and still read the answer */
+    }
+    /* Send queued answers before closing. */
+    if (status != UV_EOF || http_conn_unsent_bytes(c) == 0)
+        http_conn_close(c);
+    else
+        finish(c);
+}
+
+void http_conn_take(struct http_conn *c, char *data, size_t len)
+{
+    size_t used = 0;
+    if (c->state != CONN_BUSY)
+        used = feed(c, data, len);
+    if (c->state == CONN_BUSY && used < len)
+        keep_ahead(c, data + used, len - used);
 }
 
 static void on_read(uv_stream_t *stream, ssize_t nread, const uv_buf_t *buf)
@@ -262,29 +305,23 @@ static void on_read(uv_stream_t *stream, ssize_t nread, const uv_buf_t *buf)
     if (nread == 0 || nread == UV_ENOBUFS || c->state == CONN_CLOSED)
         return;
     if (nread < 0) {
-        c->is_eof = true;
-        c->is_reading = false;
-        uv_read_stop(stream);
-        if (nread == UV_EOF && c->state == CONN_BUSY) {
-            if (c->req != NULL)
-                c->req->is_gone = true;
-            return; /* the client may have closed only its sending side, and still read the answer */
-        }
-        /* Send queued answers before closing. */
-        if (nread != UV_EOF || uv_stream_get_write_queue_size(stream) == 0)
-            http_conn_close(c);
-        else
-            finish(c);
+        http_conn_take_end(c, (int)nread);
         return;
     }
     http_share_count(c, (size_t)nread);
-    if (c->state == CONN_LINGER)
+    if (!c->has_begun && buf->base[0] == TLS_FIRST_BYTE && c->server->tls != NULL && c->uv.handle.type == UV_TCP)
+        http_handshake_begin(c);
+    c->has_begun = true;
+    if (c->state == CONN_LINGER || c->state == CONN_CLOSED)
         return;
-    size_t used = 0;
-    if (c->state != CONN_BUSY)
-        used = feed(c, buf->base, (size_t)nread);
-    if (c->state == CONN_BUSY && used < (size_t)nread)
-        keep_ahead(c, buf->base + used, (size_t)nread - used);
+    if (c->state == CONN_HANDSHAKE) {
+        http_handshake_take(c, buf->base, (size_t)nread);
+    } else if (c->tls != NULL) {
+        tls_stream_put(c->tls, buf->base, (size_t)nread);
+        http_tls_decrypt(c);
+    } else {
+        http_conn_take(c, buf->base, (size_t)nread);
+    }
 }
 
 void http_conn_answered(struct http_conn *c)
@@ -295,10 +332,10 @@ void http_conn_answered(struct http_conn *c)
         finish(c);
         return;
     }
-    if (uv_stream_get_write_queue_size(&c->uv.stream) > c->server->options.write_queue_bytes)
+    if (http_conn_unsent_bytes(c) > c->server->options.write_queue_bytes)
         return; /* http_conn_on_written continues when the client has read some of its answers */
     c->was_answered = true;
-    start_next(c);
+    http_conn_start_next(c);
     if (!c->is_feeding)
         pump(c);
 }
@@ -306,6 +343,8 @@ void http_conn_answered(struct http_conn *c)
 void http_conn_on_written(struct http_conn *c)
 {
     c->write_progress_ms = now_ms(c);
+    http_tls_write_more(c);
+    shut_when_queued(c);
     if (c->state == CONN_BUSY && c->req == NULL)
         http_conn_answered(c);
 }
@@ -313,7 +352,7 @@ void http_conn_on_written(struct http_conn *c)
 void http_conn_check_deadline(struct http_conn *c, uint64_t now)
 {
     const struct http_server_options *o = &c->server->options;
-    size_t queued = uv_stream_get_write_queue_size(&c->uv.stream);
+    size_t queued = http_conn_unsent_bytes(c);
     uint64_t age_ms = now - c->state_since_ms;
     if (queued != c->write_queue_seen) {
         c->write_queue_seen = queued;
@@ -327,6 +366,8 @@ void http_conn_check_deadline(struct http_conn *c, uint64_t now)
     bool is_linger_over = c->state == CONN_LINGER && queued == 0 && age_ms > HTTP_LINGER_MS;
     if (is_idle_too_long || is_linger_over)
         http_conn_close(c);
+    else if (c->state == CONN_HANDSHAKE && age_ms > o->handshake_timeout_ms)
+        http_handshake_fail(c, "the handshake took too long");
     else if ((c->state == CONN_HEAD && c->req != NULL && age_ms > o->header_timeout_ms) ||
              (c->state == CONN_BODY && age_ms > o->body_timeout_ms))
         reject(c, 408, "the request took too long to arrive");
@@ -362,12 +403,12 @@ int http_conn_open(struct http_server *s, int fd, http_guard_fn guard)
     c->write_progress_ms = uv_now(s->loop);
     llhttp_init(&c->parser, HTTP_REQUEST, &s->settings);
     c->parser.data = c;
-    start_next(c);
+    http_conn_start_next(c);
     if (rc < 0) {
         http_conn_close(c);
         goto fail_fd;
     }
-    set_reading(c, true);
+    http_conn_set_reading(c, true);
     return 0;
 fail:
     free(c);

@@ -4,6 +4,7 @@
 
 #include "shared/http/scan.h"
 #include "shared/http/server.h"
+#include "shared/tls/stream.h"
 
 #include <llhttp.h>
 
@@ -31,6 +32,13 @@ struct http_read_group {
     bool has_waiting;     /* a connection that has not read in this round found the limit reached */
 };
 
+/* See server_handshake.c. */
+struct http_handshakes {
+    uv_timer_t pause;
+    bool is_computing;
+    uint64_t period_start_ms, period_busy_ns;
+};
+
 struct http_server {
     uv_loop_t *loop;
     struct http_server_options options;
@@ -50,16 +58,21 @@ struct http_server {
     bool is_full; /* a listener has stopped accepting until a connection closes */
     bool closing;
     llhttp_settings_t settings;
+    SSL_CTX *tls; /* NULL: none */
+    struct http_handshakes handshakes;
     char read_buf[HTTP_READ_CHUNK_BYTES];
 };
 
 enum http_conn_state {
-    CONN_HEAD,   /* idle, or reading a request's head */
-    CONN_BODY,   /* reading the request's body */
-    CONN_BUSY,   /* the handler has the request, or too many answers are unsent */
-    CONN_LINGER, /* sending the last answers, then waiting for the client to close */
-    CONN_CLOSED, /* libuv is closing the handle */
+    CONN_HANDSHAKE, /* of TLS */
+    CONN_HEAD,      /* idle, or reading a request's head */
+    CONN_BODY,      /* reading the request's body */
+    CONN_BUSY,      /* the handler has the request, or too many answers are unsent */
+    CONN_LINGER,    /* sending the last answers, then waiting for the client to close */
+    CONN_CLOSED,    /* libuv is closing the handle */
 };
+
+enum http_peer_place { PEER_UNKNOWN, PEER_HERE, PEER_ELSEWHERE };
 
 struct http_conn {
     struct http_conn *next, **link; /* link: the pointer to this connection */
@@ -94,6 +107,13 @@ struct http_conn {
     /* Pipelined bytes that wait until the current request is answered: [ahead_off, ahead_len) of the buffer. */
     char *ahead;
     size_t ahead_off, ahead_len, ahead_size;
+    bool has_begun; /* its first byte has told TLS from plain */
+    bool is_shut;   /* its sending side */
+    enum http_peer_place place;
+    struct tls_stream *tls;                     /* NULL: plain, or `step` has it */
+    struct http_handshake_step *step;           /* waits for its turn, or is computed */
+    struct http_clear_text *clear, *clear_last; /* answers that are not encrypted yet */
+    size_t clear_bytes;
 };
 
 struct http_header {
@@ -132,6 +152,13 @@ void http_server_maybe_free(struct http_server *s);
  */
 int http_conn_open(struct http_server *s, int fd, http_guard_fn guard);
 void http_conn_close(struct http_conn *c);
+void http_conn_set_reading(struct http_conn *c, bool on);
+/* Begins to wait for a request. */
+void http_conn_start_next(struct http_conn *c);
+/* Takes bytes of HTTP that have arrived. */
+void http_conn_take(struct http_conn *c, char *data, size_t len);
+/* The client sends no more. status: UV_EOF, or why the connection broke. */
+void http_conn_take_end(struct http_conn *c, int status);
 /* Closes or rejects a connection whose deadline has passed. */
 void http_conn_check_deadline(struct http_conn *c, uint64_t now_ms);
 /* Continues after an answer: takes the next request, or closes. */
@@ -153,6 +180,37 @@ bool http_share_take(struct http_conn *c);
 void http_share_count(struct http_conn *c, size_t read_bytes);
 void http_share_end_turn(struct http_server *s);
 
+/* server_handshake.c */
+/* Makes it a TLS connection, or closes it. */
+void http_handshake_begin(struct http_conn *c);
+/* Copies bytes that have arrived. The connection reads no more until they were used. */
+void http_handshake_take(struct http_conn *c, const char *data, size_t len);
+/* Closes the connection, and tells the server's owner why. */
+void http_handshake_fail(struct http_conn *c, const char *reason);
+/* Call it when a connection closes. */
+void http_handshake_abandon(struct http_conn *c);
+
+/* server_peer.c */
+/* The client's address, without its port; "" if it has none. */
+void http_conn_peer(const struct http_conn *c, char *ret, size_t size);
+/* Whether what it sends can be read on a network: it is plain, and comes from another machine. */
+bool http_conn_is_exposed(struct http_conn *c);
+/* Whether a connection between these addresses stays on this machine. Pure. */
+bool http_peer_is_here(const struct sockaddr_storage *peer, const struct sockaddr_storage *own);
+
+/* server_tls.c */
+/* Decrypts all that was put into c->tls, and passes it to http_conn_take. */
+void http_tls_decrypt(struct http_conn *c);
+/* Sends the output of c->tls. */
+void http_tls_flush(struct http_conn *c);
+/* As http_conn_write. */
+void http_tls_write(struct http_conn *c, const char *head, size_t head_len, const char *body, size_t body_len,
+                    char *owned);
+/* Encrypts and sends the next part of a long answer, if the last one has left. */
+void http_tls_write_more(struct http_conn *c);
+/* Call it before the handle closes. Drops the unsent answers. */
+void http_tls_close(struct http_conn *c);
+
 /* server_parse.c */
 void http_parse_init_settings(llhttp_settings_t *settings);
 /* Parses bytes and returns how many were used. May set message_complete or reject_status. */
@@ -164,6 +222,14 @@ int http_parse_refuse(struct http_conn *c, int status, const char *text);
 /* Writes an answer. `owned` is the malloc'd body to take over, or NULL if the body must be copied. */
 void http_conn_write(struct http_conn *c, const char *head, size_t head_len, const char *body, size_t body_len,
                      char *owned);
+/* Like that, but the bytes go to the socket as they are. */
+void http_conn_send(struct http_conn *c, const char *head, size_t head_len, const char *body, size_t body_len,
+                    char *owned);
+/* Sends malloc'd bytes without a look at the limits. http_conn_on_written follows, but not in this turn. */
+void http_conn_queue(struct http_conn *c, char *owned, size_t len);
+/* Whether the server may keep that many more bytes of answers. */
+bool http_server_has_room(const struct http_server *s, size_t bytes);
+size_t http_conn_unsent_bytes(const struct http_conn *c);
 /* Builds an answer's head into buf. Returns its length. */
 #define HTTP_LENGTH_UNKNOWN SIZE_MAX /* as body_len: the body ends with the connection */
 size_t http_format_head(char *buf, size_t size, int status, const char *content_type, size_t body_len,

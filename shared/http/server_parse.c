@@ -135,6 +135,11 @@ static int on_headers_complete(llhttp_t *parser)
     req->piece = PIECE_NONE;
     req->method = parser->method;
     req->http_minor = parser->http_minor;
+    if (c->server->tls != NULL && o->judge_plain != NULL && http_conn_is_exposed(c)) {
+        const char *refusal = o->judge_plain(o->ctx, req);
+        if (refusal != NULL)
+            return http_parse_refuse(c, 403, refusal);
+    }
     parser->upgrade = 0; /* a normal request, unless the handler takes the socket */
     c->state = CONN_BODY;
     c->state_since_ms = uv_now(c->server->loop);

@@ -121,12 +121,9 @@ bool http_request_is_guarded(const struct http_request *req)
 
 void http_request_peer(const struct http_request *req, char *ret, size_t size)
 {
-    struct sockaddr_storage addr;
-    int len = sizeof addr;
-    const struct http_conn *c = req->conn;
     ret[0] = '\0';
-    if (c != NULL && c->uv.handle.type == UV_TCP && uv_tcp_getpeername(&c->uv.tcp, (struct sockaddr *)&addr, &len) == 0)
-        (void)uv_ip_name((const struct sockaddr *)&addr, ret, size);
+    if (req->conn != NULL)
+        http_conn_peer(req->conn, ret, size);
 }
 
 bool http_request_peer_uid(const struct http_request *req, uint32_t *ret_uid)
@@ -208,7 +205,7 @@ void http_respond_take(struct http_request *req, int status, const char *content
 int http_respond_upgrade(struct http_request *req, const char *head, size_t len)
 {
     int fd, rc = -EPIPE;
-    if (req->conn != NULL && uv_fileno(&req->conn->uv.handle, &fd) == 0 &&
+    if (req->conn != NULL && req->conn->tls == NULL && uv_fileno(&req->conn->uv.handle, &fd) == 0 &&
         send(fd, head, len, MSG_NOSIGNAL) == (ssize_t)len) {
         rc = fcntl(fd, F_DUPFD_CLOEXEC, 0); /* libuv closes the original */
         rc = rc < 0 ? -errno : rc;
@@ -241,7 +238,7 @@ bool http_stream_send(struct http_request *req, const void *data, size_t len, si
         return false;
     if (len > 0)
         http_conn_write(req->conn, data, len, NULL, 0, NULL);
-    return !req->is_gone && uv_stream_get_write_queue_size(&req->conn->uv.stream) <= queue_max_bytes;
+    return !req->is_gone && http_conn_unsent_bytes(req->conn) <= queue_max_bytes;
 }
 
 void http_respond_abort(struct http_request *req)

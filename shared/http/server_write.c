@@ -81,13 +81,62 @@ static void on_written(uv_write_t *req, int status)
         http_conn_on_written(c);
 }
 
-void http_conn_write(struct http_conn *c, const char *head, size_t head_len, const char *body, size_t body_len,
-                     char *owned)
+bool http_server_has_room(const struct http_server *s, size_t bytes)
 {
-    struct http_server *s = c->server;
+    return s->queued_bytes == 0 || s->queued_bytes + bytes <= s->options.unsent_total_bytes;
+}
+
+size_t http_conn_unsent_bytes(const struct http_conn *c)
+{
+    return uv_stream_get_write_queue_size(&c->uv.stream) + c->clear_bytes;
+}
+
+/* Queues all but the first `sent` bytes. */
+static void queue_rest(struct http_conn *c, const char *head, size_t head_len, const char *body, size_t body_len,
+                       char *owned, size_t sent)
+{
+    /* Copy the unsent part of the head, and that of the body unless this function owns it. */
+    size_t head_left = sent < head_len ? head_len - sent : 0;
+    size_t body_sent = sent > head_len ? sent - head_len : 0;
+    size_t body_copied = owned == NULL ? body_len - body_sent : 0;
+    struct pending_write *w = malloc(sizeof *w + head_left + body_copied);
+    if (w == NULL)
+        goto fail;
+    if (head_left > 0)
+        memcpy(w->tail, head + (head_len - head_left), head_left);
+    if (body_copied > 0)
+        memcpy(w->tail + head_left, body + body_sent, body_copied);
+    w->req.data = w;
+    w->bytes = head_len + body_len - sent;
+    w->owned = owned;
+    uv_buf_t left[2];
+    unsigned count = 0;
+    if (head_left + body_copied > 0)
+        left[count++] = uv_buf_init(w->tail, (unsigned)(head_left + body_copied));
+    if (owned != NULL && body_len > body_sent)
+        left[count++] = uv_buf_init(owned + body_sent, (unsigned)(body_len - body_sent));
+    if (uv_stream_get_write_queue_size(&c->uv.stream) == 0)
+        c->write_progress_ms = uv_now(c->server->loop);
+    if (uv_write(&w->req, &c->uv.stream, left, count, on_written) < 0)
+        goto fail;
+    c->server->queued_bytes += w->bytes;
+    return;
+fail:
+    free(w);
+    free(owned);
+    http_conn_close(c);
+}
+
+void http_conn_queue(struct http_conn *c, char *owned, size_t len)
+{
+    queue_rest(c, NULL, 0, owned, len, owned, 0);
+}
+
+void http_conn_send(struct http_conn *c, const char *head, size_t head_len, const char *body, size_t body_len,
+                    char *owned)
+{
     const uv_buf_t bufs[2] = {uv_buf_init((char *)(uintptr_t)head, (unsigned)head_len),
                               uv_buf_init((char *)(uintptr_t)body, (unsigned)body_len)};
-    struct pending_write *w = NULL;
     size_t sent = 0;
     if (c->state == CONN_CLOSED)
         goto out;
@@ -100,42 +149,21 @@ void http_conn_write(struct http_conn *c, const char *head, size_t head_len, con
     }
     if (sent == head_len + body_len)
         goto out;
-    size_t unsent = head_len + body_len - sent;
-    if (s->queued_bytes > 0 && s->queued_bytes + unsent > s->options.unsent_total_bytes) {
+    if (!http_server_has_room(c->server, head_len + body_len - sent)) {
         http_conn_close(c); /* otherwise clients that never read could use up all memory */
         goto out;
     }
-    /* Copy the unsent part of the head, and that of the body unless this function owns it. */
-    size_t head_left = sent < head_len ? head_len - sent : 0;
-    size_t body_sent = sent > head_len ? sent - head_len : 0;
-    size_t body_copied = owned == NULL ? body_len - body_sent : 0;
-    w = malloc(sizeof *w + head_left + body_copied);
-    if (w == NULL) {
-        http_conn_close(c);
-        goto out;
-    }
-    if (head_left > 0)
-        memcpy(w->tail, head + (head_len - head_left), head_left);
-    if (body_copied > 0)
-        memcpy(w->tail + head_left, body + body_sent, body_copied);
-    w->req.data = w;
-    w->bytes = unsent;
-    w->owned = owned;
-    uv_buf_t left[2];
-    unsigned count = 0;
-    if (head_left + body_copied > 0)
-        left[count++] = uv_buf_init(w->tail, (unsigned)(head_left + body_copied));
-    if (owned != NULL && body_len > body_sent)
-        left[count++] = uv_buf_init(owned + body_sent, (unsigned)(body_len - body_sent));
-    if (uv_stream_get_write_queue_size(&c->uv.stream) == 0)
-        c->write_progress_ms = uv_now(c->server->loop);
-    if (uv_write(&w->req, &c->uv.stream, left, count, on_written) < 0) {
-        free(w);
-        http_conn_close(c);
-        goto out;
-    }
-    s->queued_bytes += unsent;
+    queue_rest(c, head, head_len, body, body_len, owned, sent);
     return;
 out:
     free(owned);
+}
+
+void http_conn_write(struct http_conn *c, const char *head, size_t head_len, const char *body, size_t body_len,
+                     char *owned)
+{
+    if (c->tls != NULL && c->state != CONN_CLOSED)
+        http_tls_write(c, head, head_len, body, body_len, owned);
+    else
+        http_conn_send(c, head, head_len, body, body_len, owned);
 }

@@ -28,3 +28,7 @@ class Authority:
 
 def flags(cert, key, ca):
     return [f"--consensus.tls.cert={cert}", f"--consensus.tls.key={key}", f"--consensus.tls.ca={ca}"]
+
+
+def rpc_flags(cert, key):
+    return [f"--rpc.tls.cert={cert}", f"--rpc.tls.key={key}"]

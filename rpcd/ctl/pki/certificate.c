@@ -3,11 +3,14 @@
 #include <openssl/bn.h>
 #include <openssl/x509v3.h>
 #include <stdbool.h>
+#include <stdio.h>
 #include <time.h>
 
 /* A certificate that expires at night stops a chain, and hinders nobody who has stolen a key: against him helps a new
  * CA. So both last longer than the machines. */
 #define VALID_DAYS (30 * 365)
+/* Apple's systems refuse a web server's certificate of more than 825 days, with the one before today. */
+#define WEB_VALID_DAYS 823
 #define SERIAL_BITS 127
 
 struct extension {
@@ -54,8 +57,9 @@ static bool add_extensions(X509 *cert, X509 *ca, const struct extension *list)
     return true;
 }
 
-/* `ca` is NULL for the certificate of a CA, which signs itself. */
-static X509 *make(const char *name, EVP_PKEY *key, X509 *ca, EVP_PKEY *ca_key)
+/* `ca` is NULL for the certificate of a CA, which signs itself. days: 0 for as long as `ca`. */
+static X509 *make(const char *name, const struct extension *extensions, int days, EVP_PKEY *key, X509 *ca,
+                  EVP_PKEY *ca_key)
 {
     X509 *cert = X509_new(), *issuer = ca != NULL ? ca : cert;
     if (cert != NULL && X509_set_version(cert, X509_VERSION_3) == 1 && set_serial(cert) &&
@@ -64,26 +68,40 @@ static X509 *make(const char *name, EVP_PKEY *key, X509 *ca, EVP_PKEY *ca_key)
         X509_set_issuer_name(cert, X509_get_subject_name(issuer)) == 1 && X509_set_pubkey(cert, key) == 1 &&
         /* A day earlier, for machines whose clocks are slow. */
         X509_time_adj_ex(X509_getm_notBefore(cert), -1, 0, NULL) != NULL &&
-        X509_time_adj_ex(X509_getm_notAfter(cert), VALID_DAYS, 0, NULL) != NULL &&
-        (ca == NULL || X509_set1_notAfter(cert, X509_get0_notAfter(ca)) == 1) &&
-        add_extensions(cert, issuer, ca != NULL ? member_extensions : ca_extensions) &&
-        X509_sign(cert, ca_key, EVP_sha256()) > 0)
+        X509_time_adj_ex(X509_getm_notAfter(cert), days, 0, NULL) != NULL &&
+        (days > 0 || X509_set1_notAfter(cert, X509_get0_notAfter(ca)) == 1) &&
+        add_extensions(cert, issuer, extensions) && X509_sign(cert, ca_key, EVP_sha256()) > 0)
         return cert;
     X509_free(cert);
     return NULL;
 }
 
-X509 *certificate_make_ca(EVP_PKEY *key)
+X509 *certificate_make_ca(const char *title, EVP_PKEY *key)
 {
-    char name[CERTIFICATE_NAME_MAX + 1];
+    char name[CERTIFICATE_NAME_MAX + 1], date[sizeof "2000-01-01 00:00:00"];
     struct tm tm;
     time_t now = time(NULL);
     /* While a cluster changes its CA, it has two. The time tells them apart. */
-    (void)strftime(name, sizeof name, "op-conductor CA of %Y-%m-%d %H:%M:%S", gmtime_r(&now, &tm));
-    return make(name, key, NULL, key);
+    (void)strftime(date, sizeof date, "%Y-%m-%d %H:%M:%S", gmtime_r(&now, &tm));
+    snprintf(name, sizeof name, "%s of %s", title, date);
+    return make(name, ca_extensions, VALID_DAYS, key, NULL, key);
 }
 
 X509 *certificate_issue(const char *name, EVP_PKEY *key, X509 *ca, EVP_PKEY *ca_key)
 {
-    return make(name, key, ca, ca_key);
+    return make(name, member_extensions, 0, key, ca, ca_key);
+}
+
+X509 *certificate_issue_for_hosts(const char *name, const char *hosts, EVP_PKEY *key, X509 *ca, EVP_PKEY *ca_key)
+{
+    const struct extension extensions[] = {
+        {NID_basic_constraints, "critical,CA:FALSE"},
+        {NID_key_usage, "critical,digitalSignature"},
+        {NID_ext_key_usage, "serverAuth"},
+        {NID_subject_alt_name, hosts},
+        {NID_subject_key_identifier, "hash"},
+        {NID_authority_key_identifier, "keyid:always"},
+        {NID_undef, NULL},
+    };
+    return make(name, extensions, WEB_VALID_DAYS, key, ca, ca_key);
 }

@@ -8,8 +8,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define CA "ca"
-
 bool pki_name_files(const char *dir, const char *name, struct pki_files *ret)
 {
     if (snprintf(ret->key, sizeof ret->key, "%s/%s.key", dir, name) < (int)sizeof ret->key &&
@@ -23,7 +21,7 @@ bool pki_open_ca(const char *dir, struct pki_ca *ret)
 {
     struct pki_files files;
     *ret = (struct pki_ca){NULL, NULL};
-    if (!pki_name_files(dir, CA, &files))
+    if (!pki_name_files(dir, PKI_CA, &files))
         return false;
     if (access(files.key, F_OK) != 0 && errno == ENOENT) {
         fprintf(stderr,
@@ -43,17 +41,24 @@ void pki_close_ca(struct pki_ca *ca)
     X509_free(ca->cert);
 }
 
-X509 *pki_issue(const struct pki_ca *ca, const char *name, EVP_PKEY *key)
+bool pki_check_name(const char *name)
 {
     if (name[0] == '\0' || strpbrk(name, "/@ \t\r\n") != NULL || strcmp(name, ".") == 0 || strcmp(name, "..") == 0 ||
-        strcmp(name, CA) == 0 || strlen(name) > CERTIFICATE_NAME_MAX) {
+        strcmp(name, PKI_CA) == 0 || strlen(name) > CERTIFICATE_NAME_MAX) {
         fprintf(
             stderr,
             "conductorctl: '%s' cannot be the name in a certificate: give the --raft.server.id of the member, which "
-            "must have at most %d characters and not be '" CA "'\n",
+            "must have at most %d characters and not be '" PKI_CA "'\n",
             name, CERTIFICATE_NAME_MAX);
-        return NULL;
+        return false;
     }
+    return true;
+}
+
+X509 *pki_issue(const struct pki_ca *ca, const char *name, EVP_PKEY *key)
+{
+    if (!pki_check_name(name))
+        return NULL;
     X509 *cert = certificate_issue(name, key, ca->cert, ca->key);
     if (cert == NULL)
         fprintf(stderr, "conductorctl: cannot make a certificate for '%s': %s\n", name,
@@ -61,23 +66,22 @@ X509 *pki_issue(const struct pki_ca *ca, const char *name, EVP_PKEY *key)
     return cert;
 }
 
-int ctl_pki_init(const struct ctl_request *req)
+bool pki_make_ca(const char *dir, const char *title, const char *users)
 {
-    const char *dir = req->word_count > 0 ? req->words[0] : PKI_DIR;
     struct pki_files files;
-    if (!pki_name_files(dir, CA, &files))
-        return CTL_REFUSED;
+    if (!pki_name_files(dir, PKI_CA, &files))
+        return false;
     (void)umask(S_IWGRP | S_IWOTH); /* the conductor must find its certificate here, whatever root's own umask is */
     if (mkdir(dir, S_IRWXU | S_IRGRP | S_IXGRP | S_IROTH | S_IXOTH) != 0 && errno != EEXIST) {
         fprintf(stderr, "conductorctl: cannot make %s: %s\n", dir, strerror(errno));
-        return CTL_REFUSED;
+        return false;
     }
     if (access(files.key, F_OK) == 0 || access(files.cert, F_OK) == 0) {
         fprintf(stderr, "conductorctl: %s has a CA already, and nothing was changed\n", dir);
-        return CTL_REFUSED;
+        return false;
     }
     EVP_PKEY *key = certificate_make_key();
-    X509 *cert = key != NULL ? certificate_make_ca(key) : NULL;
+    X509 *cert = key != NULL ? certificate_make_ca(title, key) : NULL;
     if (cert == NULL)
         fprintf(stderr, "conductorctl: cannot make a CA: %s\n", ERR_reason_error_string(ERR_get_error()));
     bool is_written = cert != NULL && pem_write_certificate(files.cert, cert);
@@ -86,17 +90,25 @@ int ctl_pki_init(const struct ctl_request *req)
         is_written = false;
     }
     if (is_written)
-        printf("%s is the certificate of the new CA, for every member\n"
+        printf("%s is the certificate of the new CA, for %s\n"
                "%s makes certificates: keep it on this machine, and a copy in a safe place\n",
-               files.cert, files.key);
+               files.cert, users, files.key);
     X509_free(cert);
     EVP_PKEY_free(key);
-    return is_written ? CTL_OK : CTL_REFUSED;
+    return is_written;
+}
+
+int ctl_pki_init(const struct ctl_request *req)
+{
+    const char *dir = req->word_count > 0 ? req->words[0] : PKI_DIR;
+    return pki_make_ca(dir, "op-conductor CA", "every member") ? CTL_OK : CTL_REFUSED;
 }
 
 int ctl_pki_issue(const struct ctl_request *req)
 {
     const char *name = req->words[0], *dir = req->word_count > 1 ? req->words[1] : PKI_DIR;
+    if (strchr(name, ',') != NULL)
+        return pki_issue_rpc(name, dir);
     struct pki_files files;
     struct pki_ca ca;
     bool is_written = false;

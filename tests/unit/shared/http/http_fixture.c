@@ -69,6 +69,13 @@ static void handle(void *ctx, struct http_request *req)
     }
 }
 
+static void on_tls_failure(void *ctx, const char *peer, const char *reason)
+{
+    (void)ctx;
+    if (strcmp(peer, "127.0.0.1") == 0 && reason[0] != '\0')
+        atomic_fetch_add(&http_fixture.tls_failures, 1);
+}
+
 static void on_stop(uv_async_t *async)
 {
     http_server_close(http_fixture.server);
@@ -85,7 +92,6 @@ static void *run(void *arg)
 int http_fixture_setup(void **state)
 {
     struct http_server_options o;
-    (void)state;
     (void)signal(SIGPIPE, SIG_IGN); /* as every worker does */
     memset(&http_fixture, 0, sizeof http_fixture);
     http_server_options_init(&o);
@@ -99,10 +105,14 @@ int http_fixture_setup(void **state)
     o.write_timeout_ms = 500;
     o.write_queue_bytes = 65536;
     o.unsent_total_bytes = 4u << 20;
+    o.handshake_timeout_ms = 1000;
+    o.max_handshakes = 3;
     o.handler = handle;
+    o.on_tls_failure = on_tls_failure;
     assert_int_equal(uv_loop_init(&http_fixture.loop), 0);
     http_fixture.server = http_server_new(&http_fixture.loop, &o);
     assert_true(http_fixture.server != NULL);
+    http_server_set_tls(http_fixture.server, *state);
     int fd = listen_on_ipv4("127.0.0.1", 0, &http_fixture.port);
     assert_true(fd >= 0);
     assert_int_equal(http_server_add_listener(http_fixture.server, fd, NULL), 0);

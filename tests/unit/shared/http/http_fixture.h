@@ -19,9 +19,10 @@ extern struct http_fixture {
     uv_async_t stop;
     struct http_server *server;
     uint16_t port;
-    atomic_uint handled, gone;
+    atomic_uint handled, gone, tls_failures;
 } http_fixture;
 
+/* *state: NULL, or an SSL_CTX for the server. */
 int http_fixture_setup(void **state);
 int http_fixture_teardown(void **state); /* fails when a handle was leaked */
 

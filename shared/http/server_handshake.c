@@ -1,0 +1,159 @@
+/* The handshakes of TLS. One takes a millisecond, or ten with a large RSA key, and anybody can ask for it. So they are
+ * computed in another thread, one step at a time, and together get only a part of one core. */
+#include "shared/http/server_internal.h"
+
+#include <netinet/in.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define PERIOD_MS 100
+#define PERIOD_BUSY_MAX_NS UINT64_C(25000000)
+
+/* Bytes of a handshake that have arrived, with the stream that they are for. */
+struct http_handshake_step {
+    uv_work_t work;
+    struct http_server *server;
+    struct http_conn *conn; /* NULL: it was closed while the step was computed */
+    struct tls_stream *tls;
+    bool is_started;
+    int result;
+    uint64_t busy_ns;
+    char input[];
+};
+
+static void start_next_step(struct http_server *s);
+
+void http_handshake_fail(struct http_conn *c, const char *reason)
+{
+    const struct http_server_options *o = &c->server->options;
+    char peer[INET6_ADDRSTRLEN];
+    if (o->on_tls_failure != NULL && c->state != CONN_CLOSED) {
+        http_conn_peer(c, peer, sizeof peer);
+        o->on_tls_failure(o->ctx, peer, reason);
+    }
+    http_conn_close(c);
+}
+
+/* The connection whose handshake began first, or NULL. */
+static struct http_conn *find_oldest(const struct http_server *s, bool needs_step, uint32_t *ret_count)
+{
+    struct http_conn *oldest = NULL;
+    *ret_count = 0;
+    for (struct http_conn *c = s->conns; c != NULL; c = c->next) {
+        if (c->state != CONN_HANDSHAKE || (needs_step && c->step == NULL))
+            continue;
+        ++*ret_count;
+        if (oldest == NULL || c->state_since_ms <= oldest->state_since_ms)
+            oldest = c;
+    }
+    return oldest;
+}
+
+void http_handshake_begin(struct http_conn *c)
+{
+    uint32_t count;
+    struct http_conn *oldest = find_oldest(c->server, false, &count);
+    if (oldest != NULL && count >= c->server->options.max_handshakes)
+        http_handshake_fail(oldest, "too many handshakes at once");
+    c->state = CONN_HANDSHAKE;
+    c->state_since_ms = uv_now(c->server->loop);
+    c->tls = tls_stream_open(c->server->tls, false);
+    if (c->tls == NULL)
+        http_handshake_fail(c, "out of memory");
+}
+
+/* In the other thread. */
+static void compute(uv_work_t *work)
+{
+    struct http_handshake_step *step = work->data;
+    const uint64_t start_ns = uv_hrtime();
+    step->result = tls_stream_shake_hands(step->tls);
+    step->busy_ns = uv_hrtime() - start_ns;
+}
+
+static void go_on(struct http_conn *c, int result)
+{
+    http_tls_flush(c); /* after a failure, an alert */
+    if (result < 0)
+        http_handshake_fail(c, tls_stream_error(c->tls));
+    http_conn_set_reading(c, true);
+    if (c->state == CONN_CLOSED || !tls_stream_is_ready(c->tls))
+        return;
+    http_conn_start_next(c);
+    http_tls_decrypt(c); /* a request may have come with the end of the handshake */
+}
+
+static void on_computed(uv_work_t *work, int status)
+{
+    struct http_handshake_step *step = work->data;
+    struct http_server *s = step->server;
+    struct http_conn *c = step->conn;
+    (void)status;
+    s->handshakes.period_busy_ns += step->busy_ns;
+    if (c != NULL) {
+        c->tls = step->tls;
+        c->step = NULL;
+        go_on(c, step->result);
+    } else {
+        tls_stream_free(step->tls);
+    }
+    free(step);
+    s->handshakes.is_computing = false;
+    start_next_step(s);
+    http_server_maybe_free(s);
+}
+
+static void on_pause_over(uv_timer_t *timer)
+{
+    start_next_step(timer->data);
+}
+
+/* The oldest goes first, so that a handshake which has begun is finished before others begin. */
+static void start_next_step(struct http_server *s)
+{
+    struct http_handshakes *h = &s->handshakes;
+    const uint64_t now_ms = uv_now(s->loop);
+    uint32_t count;
+    struct http_conn *c = h->is_computing ? NULL : find_oldest(s, true, &count);
+    if (c == NULL)
+        return;
+    if (now_ms - h->period_start_ms >= PERIOD_MS) {
+        h->period_start_ms = now_ms;
+        h->period_busy_ns = 0;
+    }
+    if (h->period_busy_ns >= PERIOD_BUSY_MAX_NS) {
+        uv_timer_start(&h->pause, on_pause_over, h->period_start_ms + PERIOD_MS - now_ms, 0);
+        return;
+    }
+    h->is_computing = c->step->is_started = true;
+    (void)uv_queue_work(s->loop, &c->step->work, compute, on_computed); /* fails only without a function */
+}
+
+void http_handshake_take(struct http_conn *c, const char *data, size_t len)
+{
+    struct http_handshake_step *step = malloc(sizeof *step + len);
+    if (step == NULL) {
+        http_handshake_fail(c, "out of memory");
+        return;
+    }
+    *step = (struct http_handshake_step){.work.data = step, .server = c->server, .conn = c, .tls = c->tls};
+    memcpy(step->input, data, len);
+    tls_stream_put(step->tls, step->input, len);
+    c->tls = NULL; /* no two threads may use it */
+    c->step = step;
+    http_conn_set_reading(c, false);
+    start_next_step(c->server);
+}
+
+void http_handshake_abandon(struct http_conn *c)
+{
+    struct http_handshake_step *step = c->step;
+    if (step == NULL)
+        return;
+    c->step = NULL;
+    step->conn = NULL;
+    if (step->is_started)
+        return; /* on_computed frees it */
+    tls_stream_free(step->tls);
+    free(step);
+}

@@ -1,0 +1,55 @@
+/* Where a client is. */
+#include "shared/http/server_internal.h"
+
+#include <netinet/in.h>
+#include <string.h>
+
+void http_conn_peer(const struct http_conn *c, char *ret, size_t size)
+{
+    struct sockaddr_storage addr;
+    int len = sizeof addr;
+    ret[0] = '\0';
+    if (c->uv.handle.type == UV_TCP && uv_tcp_getpeername(&c->uv.tcp, (struct sockaddr *)&addr, &len) == 0)
+        (void)uv_ip_name((const struct sockaddr *)&addr, ret, size);
+}
+
+/* An address of IPv4 becomes what a socket of IPv6 shows for it. */
+static struct in6_addr as_ipv6(const struct sockaddr_storage *addr)
+{
+    struct sockaddr_in v4;
+    struct sockaddr_in6 v6 = {.sin6_addr.s6_addr = {[10] = 0xff, [11] = 0xff}};
+    memcpy(&v4, addr, sizeof v4);
+    if (addr->ss_family == AF_INET)
+        memcpy(&v6.sin6_addr.s6_addr[12], &v4.sin_addr, sizeof v4.sin_addr);
+    else
+        memcpy(&v6, addr, sizeof v6);
+    return v6.sin6_addr;
+}
+
+bool http_peer_is_here(const struct sockaddr_storage *peer, const struct sockaddr_storage *own)
+{
+    const struct in6_addr from = as_ipv6(peer), to = as_ipv6(own);
+    return IN6_IS_ADDR_LOOPBACK(&from) || (IN6_IS_ADDR_V4MAPPED(&from) && from.s6_addr[12] == IN_LOOPBACKNET) ||
+           memcmp(&from, &to, sizeof from) == 0;
+}
+
+static enum http_peer_place find_place(const struct http_conn *c)
+{
+    struct sockaddr_storage peer = {0}, own = {0};
+    int peer_len = sizeof peer, own_len = sizeof own;
+    if (c->uv.handle.type != UV_TCP)
+        return PEER_HERE;
+    if (uv_tcp_getpeername(&c->uv.tcp, (struct sockaddr *)&peer, &peer_len) < 0 ||
+        uv_tcp_getsockname(&c->uv.tcp, (struct sockaddr *)&own, &own_len) < 0)
+        return PEER_ELSEWHERE;
+    return http_peer_is_here(&peer, &own) ? PEER_HERE : PEER_ELSEWHERE;
+}
+
+bool http_conn_is_exposed(struct http_conn *c)
+{
+    if (c->tls != NULL)
+        return false;
+    if (c->place == PEER_UNKNOWN)
+        c->place = find_place(c);
+    return c->place == PEER_ELSEWHERE;
+}
