@@ -20,6 +20,7 @@ endfunction()
 # no_checksums.c stands in for the product's crc32c.c, so it comes before the libraries.
 add_custom_target(fuzz)
 oc_add_fuzz_target(authorization PRODUCT rpcd/access/credentials.c rpcd/access/token.c LIBS oc_jwt)
+oc_add_fuzz_target(calls LIBS oc_consensus_peers)
 oc_add_fuzz_target(child_output PRODUCT supervisor/output/child_line.c supervisor/output/last_words.c
                                         supervisor/output/node_log.c LIBS oc_shared)
 oc_add_fuzz_target(conductor LIBS oc_conductor)
@@ -41,6 +42,8 @@ oc_add_fuzz_target(op_node_commands SOURCES op_node_http.c ../unit/healthd/fake_
                            healthd/op_node_calls.c healthd/op_node_starts.c
                            healthd/op_node_commands.c healthd/op_node_steps.c healthd/payloads.c
                    LIBS oc_shared PkgConfig::CJSON PkgConfig::CMOCKA)
+oc_add_fuzz_target(passed_call PRODUCT rpcd/access/caller.c rpcd/access/passed_call.c rpcd/rpc/jsonrpc.c
+                                       rpcd/rpc/method_table.c LIBS oc_jwt)
 oc_add_fuzz_target(payload LIBS oc_consensus_core)
 oc_add_fuzz_target(storage SOURCES member.c no_checksums.c LIBS oc_consensus_core)
 oc_add_fuzz_target(websocket LIBS oc_websocket)

@@ -33,6 +33,8 @@ static void send_again(const struct frame *f)
         frame_put_want(&out, &f->block);
     } else if (f->kind == FRAME_BLOCK) {
         frame_put_block(&out, f->block.number, f->kept);
+    } else if (f->kind == FRAME_CALL) {
+        frame_put_call(&out, &f->call);
     }
 }
 

@@ -90,6 +90,13 @@ static void make_frames(void)
         snprintf(name, sizeof name, "%u", which);
         write_seed("frame", name);
     }
+    static struct frame_out call;
+    frame_put_call(&call,
+                   &(struct frame_call){.step = CALL_STEP_PIECE, .id = 1, .total = 9, .bytes = frame.data, .len = 4});
+    add("\0\0", 2);
+    add(call.header, sizeof call.header);
+    add(call.payload, call.payload_len);
+    write_seed("frame", "call");
     seed.len = configuration_len(&s->membership);
     configuration_encode(&s->membership, seed.data);
     write_seed("configuration", "two-members");

@@ -106,6 +106,17 @@ def make_authorizations():
     yield from (base64.urlsafe_b64encode(claims).rstrip(b"=") for claims in (b'{"iat":1700000000}', b'{"exp":1e9,"iat":"x"}'))
 
 
+def make_passed_calls():
+    call = {"jsonrpc": "2.0", "id": 1, "method": "conductor_events", "params": [0, 5]}
+    yield bytes(64) + json.dumps({"to": "a", "access": 1, "by": "uid 0", "time_ms": 1, "number": 2, "call": call}).encode()
+
+
+def make_call_steps():
+    """A call in each direction, with an answer of several pieces (see calls.c)."""
+    yield bytes([0, 3, 6, 1, 3, 8, 1, 0, 8, 4, 2, 1, 3, 8, 1, 4, 8, 4])
+    yield bytes([3, 1, 7, 3, 2, 7, 1, 1, 12, 1, 3, 4, 7, 4, 3, 5, 7])
+
+
 def make_websockets():
     """Frames of a source and of a client, and both halves of a handshake."""
     yield b"\0\3" + b"\x01\x02ab\x89\x01p\x80\x7e\x13\x88" + 5000 * b"c" + b"\x88\x02\x03\xe8"
@@ -116,7 +127,7 @@ def make_websockets():
 
 MAKERS = {"authorization": make_authorizations, "http": make_requests, "jsonrpc": make_calls,
           "op_node_answers": make_answers, "op_node_commands": make_commands, "payload": make_payloads,
-          "websocket": make_websockets}
+          "websocket": make_websockets, "passed_call": make_passed_calls, "calls": make_call_steps}
 
 
 def write(directory):

@@ -38,6 +38,8 @@ oc_add_unit_test(peers_peers SOURCES peers/peers_test.c ${PEER_RIG} LIBS oc_cons
 add_test(NAME unit.peers_peers_with_tls COMMAND peers_peers)
 set_tests_properties(unit.peers_peers_with_tls PROPERTIES TIMEOUT 120 ENVIRONMENT PEERS_TLS=1)
 oc_add_unit_test(peers_kept_frames SOURCES peers/kept_frames_test.c peers/frame_examples.c ${PEER_RIG} LIBS oc_consensus_peers)
+oc_add_unit_test(peers_call_frames SOURCES peers/call_frames_test.c peers/frame_examples.c ${PEER_RIG} LIBS oc_consensus_peers)
+oc_add_unit_test(consensus_calls SOURCES calls/calls_test.c LIBS oc_consensus_peers)
 oc_add_unit_test(peers_tls SOURCES peers/peers_tls_test.c ${PEER_RIG} LIBS oc_consensus_peers)
 oc_add_unit_test(tls_certificates SOURCES tls/certificates_test.c tls/make_certificate.c LIBS oc_consensus_peers)
 oc_add_unit_test(peers_strangers SOURCES peers/strangers_test.c peers/caller.c ${PEER_RIG} LIBS oc_consensus_peers)

@@ -18,6 +18,7 @@
 
 uv_loop_t loop;
 uint64_t starts;
+uint32_t side_features;
 struct side a, b;
 
 static int on_receive(void *ctx, uint64_t from, struct wire_msg *msg)
@@ -71,6 +72,15 @@ static int on_block(void *ctx, uint64_t from, uint64_t number, struct entry *e)
     return 0;
 }
 
+static int on_call(void *ctx, uint64_t from, const struct frame_call *call)
+{
+    struct side *s = ctx;
+    (void)call;
+    s->calls++;
+    s->from = from;
+    return 0;
+}
+
 void side_open(struct side *s, const char *name, uint8_t storage, uint8_t cluster, uint16_t port)
 {
     const struct peers_events events = {.ctx = s,
@@ -80,7 +90,8 @@ void side_open(struct side *s, const char *name, uint8_t storage, uint8_t cluste
                                         .gone = on_gone,
                                         .progress = on_progress,
                                         .wanted = on_wanted,
-                                        .block = on_block};
+                                        .block = on_block,
+                                        .call = on_call};
     char text[64];
     memset(s, 0, sizeof *s);
     snprintf(s->self.name, sizeof s->self.name, "%s", name);
@@ -89,6 +100,7 @@ void side_open(struct side *s, const char *name, uint8_t storage, uint8_t cluste
     s->self.election_timeout_ms = 300;
     s->self.proposal_level = storage;
     snprintf(s->self.version, sizeof s->self.version, "v1.0.%u", storage);
+    s->self.features = side_features;
     s->self.process_nonce = ++starts;
     s->self.raft_id = identity_raft_id(name, s->self.storage_uuid);
     s->peers = peers_new(&loop, &s->self, 0, &events);

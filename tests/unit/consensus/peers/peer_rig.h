@@ -17,7 +17,7 @@ struct side {
     char host_port[SERVER_ADDR_SIZE];
     unsigned connected, gone, progress, added_elsewhere;
     unsigned received[8]; /* by wire kind */
-    unsigned wanted, blocks;
+    unsigned wanted, blocks, calls;
     struct block_id block; /* of the last of those */
     size_t block_bytes;
     uint64_t from;
@@ -25,7 +25,8 @@ struct side {
 };
 
 extern uv_loop_t loop;
-extern uint64_t starts; /* the next process's nonce is one more */
+extern uint64_t starts;        /* the next process's nonce is one more */
+extern uint32_t side_features; /* of the sides that are opened from now on */
 extern struct side a, b;
 
 int rig_setup(void **state);

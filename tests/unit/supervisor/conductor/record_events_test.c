@@ -182,10 +182,12 @@ static void requests_to_consensus_are_told_with_their_result(void **state)
     memset(note.request, 'r', sizeof note.request);
     memset(note.params, 'p', sizeof note.params);
     memset(note.text, 't', sizeof note.text);
+    memset(note.who, 'w', sizeof note.who);
     assert_int_equal(conductor_on_message(f.c, f.now_ns, &msg), 0);
     assert_int_equal(strspn(told(RECORDED_OPERATOR)->subject, "r"), SERVER_ID_SIZE - 1);
     assert_int_equal(strspn(told(RECORDED_OPERATOR)->text, "t"), TEXT_SIZE - 1);
     assert_int_equal(strspn(told(RECORDED_OPERATOR)->detail, "p"), TEXT_SIZE - 1);
+    assert_int_equal(strspn(told(RECORDED_OPERATOR)->request.by, "w"), WHO_SIZE - 1);
     assert_int_equal(told(RECORDED_OPERATOR)->code, OC_EUNKNOWN);
     /* The conductor refuses messages that it does not handle. */
     msg.type = MSG_PERMIT;
