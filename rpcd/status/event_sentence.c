@@ -105,12 +105,18 @@ static void describe_head(const struct event_record *r, char *ret, size_t size)
 
 static void describe_order(const struct event_record *r, char *ret, size_t size)
 {
-    if (strcmp(r->subject, "resume") == 0)
-        snprintf(ret, size, "the halt has ended");
-    else if (strcmp(r->subject, "drain") == 0 || strcmp(r->subject, "undrain") == 0)
-        snprintf(ret, size, "%s is %sdrained", r->text, r->subject[0] == 'u' ? "no longer " : "");
-    else
+    char by[WHO_SIZE];
+    event_get_by(r, by);
+    if (strcmp(r->subject, "halt") == 0)
+        snprintf(ret, size, "the chain was halted%s%s%s%s", AFTER(" by ", by), COLON(r->text));
+    else if (strcmp(r->subject, "pause") == 0)
         snprintf(ret, size, "the chain is halted%s%s", COLON(r->text));
+    else if (strcmp(r->subject, "resume") == 0)
+        snprintf(ret, size, "the halt was ended%s%s", AFTER(" by ", by));
+    else if (strcmp(r->subject, "drain") == 0 || strcmp(r->subject, "undrain") == 0)
+        snprintf(ret, size, "%s was %sed%s%s", r->text, r->subject, AFTER(" by ", by));
+    else
+        snprintf(ret, size, "an event that this version does not know (%s)", r->subject);
 }
 
 void event_sentence_make(const struct event_record *r, char *ret, size_t size)

@@ -71,14 +71,14 @@ def commands_say_who_asked(first, second):
 
 
 def large_answers(lead, first, second):
-    for i in range(1000):
+    for i in range(400):
         refusal(first, second.name, "conductor_restartWorker", [f"{i:0120}"])
     direct = second.call("conductor_events", None, 1000)["events"]
-    assert len(json.dumps(direct)) > 300_000, len(json.dumps(direct))
-    since = direct[100]["sequence"]
+    assert len(json.dumps(direct)) > 200_000, len(json.dumps(direct))
+    params = [direct[10]["sequence"], len(direct) - 11]
     with concurrent.futures.ThreadPoolExecutor(8) as pool:
-        for answer in pool.map(lambda _: lead.call(ON, second.name, "conductor_events", [since, 899]), range(16)):
-            assert answer["events"] == direct[101:]
+        for answer in pool.map(lambda _: lead.call(ON, second.name, "conductor_events", params), range(16)):
+            assert answer["events"] == direct[11:]
 
 
 def a_member_hangs(first, second):

@@ -27,9 +27,9 @@ def ask(node, shown, member, method, user=None):
         conn.sock.connect(str(shown))
     elif shown:
         headers["Authorization"] = f"Bearer {shown}"
+    body = json.dumps({"jsonrpc": "2.0", "id": 1, "method": ON, "params": [member.name, method]})
     try:
-        conn.request("POST", "/", json.dumps({"jsonrpc": "2.0", "id": 1, "method": ON, "params": [member.name, method]}),
-                     headers)
+        conn.request("POST", "/", body, headers)
         answer = json.loads(conn.getresponse().read())
     finally:
         conn.close()

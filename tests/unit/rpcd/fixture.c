@@ -106,6 +106,7 @@ static int on_cons(void *ctx, struct chan_msg *msg)
         /* fall through */
     case MSG_ADOPT_HEAD:
     case MSG_ACCEPT_LOSS:
+    case MSG_ORDER:
         if (member.rc != 0)
             snprintf(member.text, sizeof member.text, "configuration changed since 3 (latest is 7)");
         CHECK(chan_send(f->cons, MSG_MEMBER_RESULT, msg->request_id, &member, -1) == 0);
@@ -173,6 +174,9 @@ static int on_sup(void *ctx, struct chan_msg *msg)
     case MSG_END_NODE:
         f->end_request = msg->request_id;
         return 0;
+    case MSG_ASK_SETTINGS:
+        return chan_send(f->sup, MSG_ASK_SETTINGS_RESULT, msg->request_id, &(struct msg_admin_result){.rc = OC_ENOTYET},
+                         -1);
     case MSG_NOTE:
         memcpy(&f->last_note, msg->body, sizeof f->last_note);
         return 0;
