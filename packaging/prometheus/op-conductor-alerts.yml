@@ -1,10 +1,23 @@
-# Alerts on the metrics of op-conductor (docs/metrics.md). docs/operations.md says what to do about each.
+# Alerts on the metrics of op-conductor (docs/metrics.md). The manual says what to do about each.
 #
 # Scrape each cluster under its own job. "critical" means that the chain has stopped or two nodes sequence, "warning" that
 # the next failure may stop it.
 groups:
   - name: op-conductor
     rules:
+      # Has a value only during a halt. OpConductorHalted then fires, and the alerts on what a halt causes do not. A member that
+      # is cut off may not know that the halt has ended, so most must report it. The second half is for earlier releases.
+      - record: job:op_conductor_halted
+        expr: count by (job) (avg by (job) (op_conductor_halted) >= 0.5 or (min by (job) (op_conductor_paused) == 1 and sum by (job) (op_conductor_sequencing) < 1))
+
+      - alert: OpConductorHalted
+        expr: job:op_conductor_halted
+        for: 15s
+        labels: {severity: critical}
+        annotations:
+          summary: "The chain of {{ $labels.job }} is halted"
+          description: "An operator has halted it, or has paused all conductors. `conductorctl doctor` says who and why, and how to go on. Silence this only for as long as the halt is planned."
+
       - alert: OpConductorGone
         expr: up{job=~".*conductor.*"} == 0
         for: 1m
@@ -30,7 +43,7 @@ groups:
           description: "The job scrapes two clusters, or several scrapes in a row fell into a handover."
 
       - alert: OpConductorNobodySequences
-        expr: sum by (job) (op_conductor_sequencing) < 1
+        expr: sum by (job) (op_conductor_sequencing) < 1 unless on (job) job:op_conductor_halted
         for: 15s
         labels: {severity: critical}
         annotations:
@@ -46,7 +59,7 @@ groups:
           description: "One of them does not lead and did not stop when told to. The cluster refuses its blocks."
 
       - alert: OpConductorHeadStandsStill
-        expr: max by (job) (op_conductor_unsafe_head_number) - max by (job) (op_conductor_unsafe_head_number offset 1m) <= 0
+        expr: max by (job) (op_conductor_unsafe_head_number) - max by (job) (op_conductor_unsafe_head_number offset 1m) <= 0 unless on (job) job:op_conductor_halted
         for: 15s
         labels: {severity: critical}
         annotations:
@@ -123,7 +136,7 @@ groups:
           description: "The chain goes on, but the oldest of them are lost if all execution clients lose them. Check op-batcher, then --raft.keep-bytes and the free space."
 
       - alert: OpConductorNoSpare
-        expr: sum by (job) (op_conductor_ready) < 2
+        expr: sum by (job) (op_conductor_ready) < 2 unless on (job) job:op_conductor_halted
         for: 2m
         labels: {severity: warning}
         annotations:
@@ -131,7 +144,7 @@ groups:
           description: "If the leader fails, no other node can take over."
 
       - alert: OpConductorUnhealthy
-        expr: op_conductor_healthy == 0
+        expr: op_conductor_healthy == 0 unless on (job) job:op_conductor_halted
         for: 1m
         labels: {severity: warning}
         annotations:
@@ -169,7 +182,7 @@ groups:
           description: "Leadership keeps changing. Likely causes are packet loss, a slow disk, a busy processor, or timeouts that are too short for the distance."
 
       - alert: OpConductorCommitsFail
-        expr: increase(op_conductor_commits_failed_total[5m]) > 3
+        expr: increase(op_conductor_commits_failed_total[5m]) > 3 unless on (job) max_over_time(job:op_conductor_halted[5m])
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} failed to commit {{ $value | humanize }} blocks in five minutes"
@@ -224,12 +237,20 @@ groups:
           description: "It could not relay any as leader. `conductorctl flashblocks` on that node says why."
 
       - alert: OpConductorPaused
-        expr: op_conductor_paused == 1
+        expr: op_conductor_paused == 1 unless on (job) job:op_conductor_halted
         for: 30m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has been paused for half an hour"
           description: "It leaves its op-node alone and will not take over. Perhaps somebody forgot `conductorctl resume`."
+
+      - alert: OpConductorDrained
+        expr: op_conductor_drained == 1
+        for: 2h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has been drained for two hours"
+          description: "It votes, but will not take over, even after a restart. Perhaps somebody forgot `conductorctl undrain`."
 
       - alert: OpConductorStopped
         expr: op_conductor_stopped == 1

@@ -35,6 +35,8 @@ tests:
       - {series: 'op_conductor_peer_contact_age_seconds{job="conductors",instance="a",server="b"}', values: '0.1x200'}
       - {series: 'op_conductor_info{job="conductors",instance="a",version="v1"}', values: '1x200'}
       - {series: 'op_conductor_log_lines_dropped_total{job="conductors",instance="a"}', values: '0x200'}
+      - {series: 'op_conductor_halted{job="conductors",instance="a"}', values: '0x200'}
+      - {series: 'op_conductor_drained{job="conductors",instance="a"}', values: '0x200'}
       - {series: 'up{job="conductors",instance="b"}', values: '1x200'}
       - {series: 'op_conductor_leader{job="conductors",instance="b"}', values: '0x200'}
       - {series: 'op_conductor_sequencing{job="conductors",instance="b"}', values: '0x200'}
@@ -95,6 +97,8 @@ tests:
       - {eval_time: 15m, alertname: OpConductorNoFlashblocks}
       - {eval_time: 15m, alertname: OpConductorFlashblocksSourceDown}
       - {eval_time: 16m, alertname: OpConductorGone}
+      - {eval_time: 16m, alertname: OpConductorHalted}
+      - {eval_time: 16m, alertname: OpConductorDrained}
       - {eval_time: 16m, alertname: OpConductorNoLeader}
       - {eval_time: 16m, alertname: OpConductorTwoLeaders}
       - {eval_time: 16m, alertname: OpConductorNobodySequences}
@@ -507,6 +511,128 @@ tests:
             exp_annotations:
               summary: "Leadership is overridden on c"
               description: "It claims to lead, whatever the cluster says. `conductorctl override false` ends this."
+  - name: a halt is no fault, but what stays after it is
+    interval: 5s
+    input_series:
+      - {series: 'op_conductor_sequencing{job="conductors",instance="a"}', values: '0x500'}
+      - {series: 'op_conductor_unsafe_head_number{job="conductors",instance="a"}', values: '100x500'}
+      - {series: 'op_conductor_healthy{job="conductors",instance="a"}', values: '0x500'}
+      - {series: 'op_conductor_ready{job="conductors",instance="a"}', values: '0x500'}
+      - {series: 'op_conductor_paused{job="conductors",instance="a"}', values: '0x500'}
+      - {series: 'op_conductor_sequencing{job="conductors",instance="b"}', values: '0x500'}
+      - {series: 'op_conductor_unsafe_head_number{job="conductors",instance="b"}', values: '100x500'}
+      - {series: 'op_conductor_healthy{job="conductors",instance="b"}', values: '0x500'}
+      - {series: 'op_conductor_ready{job="conductors",instance="b"}', values: '0x500'}
+      - {series: 'op_conductor_paused{job="conductors",instance="b"}', values: '0x500'}
+      - {series: 'op_conductor_halted{job="conductors",instance="a"}', values: '1x120 0x380'}
+      - {series: 'op_conductor_halted{job="conductors",instance="b"}', values: '1x120 0x380'}
+      - {series: 'op_conductor_commits_failed_total{job="conductors",instance="a"}', values: '0+1x110 110x390'}
+    alert_rule_test:
+      - {eval_time: 10s, alertname: OpConductorHalted}
+      - eval_time: 20s
+        alertname: OpConductorHalted
+        exp_alerts:
+          - exp_labels: {severity: critical, job: conductors}
+            exp_annotations:
+              summary: "The chain of conductors is halted"
+              description: "An operator has halted it, or has paused all conductors. `conductorctl doctor` says who and why, and how to go on. Silence this only for as long as the halt is planned."
+      - {eval_time: 9m, alertname: OpConductorNobodySequences}
+      - {eval_time: 9m, alertname: OpConductorHeadStandsStill}
+      - {eval_time: 9m, alertname: OpConductorUnhealthy}
+      - {eval_time: 9m, alertname: OpConductorNoSpare}
+      - {eval_time: 9m, alertname: OpConductorPaused}
+      - {eval_time: 9m, alertname: OpConductorCommitsFail}
+      - {eval_time: 11m, alertname: OpConductorHalted}
+      - {eval_time: 11m, alertname: OpConductorCommitsFail}
+      - eval_time: 11m
+        alertname: OpConductorNobodySequences
+        exp_alerts:
+          - exp_labels: {severity: critical, job: conductors}
+            exp_annotations:
+              summary: "No op-node of conductors sequences"
+              description: "No blocks are built, even if a node leads."
+      - eval_time: 11m
+        alertname: OpConductorHeadStandsStill
+        exp_alerts:
+          - exp_labels: {severity: critical, job: conductors}
+            exp_annotations:
+              summary: "The unsafe head of conductors has not moved for a minute"
+              description: "No block was committed in this time."
+  - name: a halt of a release without the metric
+    interval: 5s
+    input_series:
+      - {series: 'op_conductor_sequencing{job="conductors",instance="a"}', values: '0x500'}
+      - {series: 'op_conductor_unsafe_head_number{job="conductors",instance="a"}', values: '100x500'}
+      - {series: 'op_conductor_healthy{job="conductors",instance="a"}', values: '0x500'}
+      - {series: 'op_conductor_ready{job="conductors",instance="a"}', values: '0x500'}
+      - {series: 'op_conductor_paused{job="conductors",instance="a"}', values: '1x500'}
+      - {series: 'op_conductor_sequencing{job="conductors",instance="b"}', values: '0x500'}
+      - {series: 'op_conductor_unsafe_head_number{job="conductors",instance="b"}', values: '100x500'}
+      - {series: 'op_conductor_healthy{job="conductors",instance="b"}', values: '0x500'}
+      - {series: 'op_conductor_ready{job="conductors",instance="b"}', values: '0x500'}
+      - {series: 'op_conductor_paused{job="conductors",instance="b"}', values: '1x500'}
+    alert_rule_test:
+      - eval_time: 35m
+        alertname: OpConductorHalted
+        exp_alerts:
+          - exp_labels: {severity: critical, job: conductors}
+            exp_annotations:
+              summary: "The chain of conductors is halted"
+              description: "An operator has halted it, or has paused all conductors. `conductorctl doctor` says who and why, and how to go on. Silence this only for as long as the halt is planned."
+      - {eval_time: 35m, alertname: OpConductorNobodySequences}
+      - {eval_time: 35m, alertname: OpConductorHeadStandsStill}
+      - {eval_time: 35m, alertname: OpConductorUnhealthy}
+      - {eval_time: 35m, alertname: OpConductorNoSpare}
+      - {eval_time: 35m, alertname: OpConductorPaused}
+      - {eval_time: 35m, alertname: OpConductorCommitsFail}
+  - name: one paused node, or one that has missed the end of a halt, hides nothing
+    interval: 5s
+    input_series:
+      - {series: 'op_conductor_sequencing{job="conductors",instance="a"}', values: '0x20'}
+      - {series: 'op_conductor_paused{job="conductors",instance="a"}', values: '1x20'}
+      - {series: 'op_conductor_halted{job="conductors",instance="a"}', values: '1x20'}
+      - {series: 'op_conductor_sequencing{job="conductors",instance="b"}', values: '0x20'}
+      - {series: 'op_conductor_paused{job="conductors",instance="b"}', values: '0x20'}
+      - {series: 'op_conductor_halted{job="conductors",instance="b"}', values: '0x20'}
+      - {series: 'op_conductor_sequencing{job="conductors",instance="c"}', values: '0x20'}
+      - {series: 'op_conductor_paused{job="conductors",instance="c"}', values: '0x20'}
+      - {series: 'op_conductor_halted{job="conductors",instance="c"}', values: '0x20'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: OpConductorHalted}
+      - eval_time: 1m
+        alertname: OpConductorNobodySequences
+        exp_alerts:
+          - exp_labels: {severity: critical, job: conductors}
+            exp_annotations:
+              summary: "No op-node of conductors sequences"
+              description: "No blocks are built, even if a node leads."
+  - name: the halt of another cluster hides nothing
+    interval: 5s
+    input_series:
+      - {series: 'op_conductor_sequencing{job="conductors",instance="a"}', values: '0x20'}
+      - {series: 'op_conductor_halted{job="other",instance="x"}', values: '1x20'}
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: OpConductorNobodySequences
+        exp_alerts:
+          - exp_labels: {severity: critical, job: conductors}
+            exp_annotations:
+              summary: "No op-node of conductors sequences"
+              description: "No blocks are built, even if a node leads."
+  - name: a drain that was forgotten
+    interval: 5s
+    input_series:
+      - {series: 'op_conductor_drained{job="conductors",instance="a"}', values: '1x1500'}
+      - {series: 'op_conductor_drained{job="conductors",instance="b"}', values: '0x1500'}
+    alert_rule_test:
+      - {eval_time: 119m, alertname: OpConductorDrained}
+      - eval_time: 121m
+        alertname: OpConductorDrained
+        exp_alerts:
+          - exp_labels: {severity: warning, job: conductors, instance: a}
+            exp_annotations:
+              summary: "a has been drained for two hours"
+              description: "It votes, but will not take over, even after a restart. Perhaps somebody forgot `conductorctl undrain`."
   - name: an upgrade that was not finished
     interval: 5s
     input_series:

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Checks the queries of the Grafana dashboard and of the Prometheus alerts against running conductors: queries.py BIN_DIR
 
-Every metric and label in a query must exist. Every alert must have unit tests and an entry in docs/operations.md. If
+Every metric and label in a query must exist. Every alert must have unit tests and an entry in docs/. If
 Prometheus is installed, it also evaluates every query."""
 import contextlib
 import http.client
@@ -25,8 +25,9 @@ import exposition
 ALERTS = ROOT / "packaging/prometheus/op-conductor-alerts.yml"
 DASHBOARD = ROOT / "packaging/grafana/op-conductor.json"
 # What is not a metric or a label in our queries.
-FUNCTIONS = {"sum", "max", "count", "rate", "increase", "changes", "histogram_quantile", "scalar", "time"}
-WORDS = FUNCTIONS | {"and", "or", "by", "offset"}
+FUNCTIONS = {"sum", "max", "count", "rate", "increase", "changes", "histogram_quantile", "scalar", "time", "avg", "min",
+             "max_over_time"}
+WORDS = FUNCTIONS | {"and", "or", "unless", "by", "offset"}
 TARGET_LABELS = {"job", "instance"}  # Prometheus adds them
 # Only there when something went wrong, or was done: no series in a cluster without trouble.
 MAY_BE_EMPTY = ("op_conductor_rpc_server_responses_total{", "op_conductor_healthchecks_count{")
@@ -37,6 +38,11 @@ def alert_rules():
     rules = re.findall(r"- alert: (\w+)\n\s+expr: (.+)\n", ALERTS.read_text())
     assert len(rules) == ALERTS.read_text().count("- alert:") > 10, "an alert whose expression is not on one line"
     return rules
+
+
+def recording_rules():
+    """[(name, expression)]"""
+    return re.findall(r"- record: ([\w:]+)\n\s+expr: (.+)\n", ALERTS.read_text())
 
 
 def dashboard_queries():
@@ -66,10 +72,12 @@ def plain(expression):
 def parse(expression):
     """({metric: labels in its matchers}, labels in by(…)) of a query; anything else in it must be known."""
     metrics, grouping = {}, set()
+    for name, recorded in recording_rules():
+        expression = expression.replace(name, f"({recorded})")
     rest = re.sub(r"\[\w+\]|\boffset \w+", " ", expression)
-    for labels in re.findall(r"\bby \(([^)]*)\)", rest):
+    for labels in re.findall(r"\b(?:by|on) \(([^)]*)\)", rest):
         grouping |= {label.strip() for label in labels.split(",")}
-    rest = re.sub(r"\bby \([^)]*\)", " ", rest)
+    rest = re.sub(r"\b(?:by|on) \([^)]*\)", " ", rest)
     for name, matchers in re.findall(r"\b((?:op_conductor|process)_\w+|up)\b(?:\{([^}]*)\})?", rest):
         metrics.setdefault(name, set()).update(re.findall(r"(\w+)\s*(?:=~|!~|!=|=)", matchers))
     rest = re.sub(r"\b(?:(?:op_conductor|process)_\w+|up)\b(?:\{[^}]*\})?", " ", rest)
@@ -103,11 +111,12 @@ def check_query(where, expression, known):
 
 
 def check_texts(rules):
-    tested, explained = (ROOT / "tests/monitoring/alerts_test.yml").read_text(), (ROOT / "docs/operations.md").read_text()
+    tested = (ROOT / "tests/monitoring/alerts_test.yml").read_text()
+    explained = "".join(page.read_text() for page in (ROOT / "docs").rglob("*.md"))
     for name, _ in rules:
         # Once in the cluster without trouble, once where it fires, once where it does not yet.
         assert len(re.findall(rf"alertname: {name}\b", tested)) >= 3, f"{name} is not tested in alerts_test.yml"
-        assert f"`{name}`" in explained, f"docs/operations.md does not explain {name}"
+        assert f"`{name}`" in explained, f"no page in docs/ explains {name}"
 
 
 class MeteredCluster(cl.Cluster):
