@@ -91,8 +91,10 @@ static void judge_op_node(struct doctor_report *r, const cJSON *s)
                    "the execution client is syncing");
     if (field_is(s, "sequencer_active") && strcmp(role, "leader") != 0 && !field_is(s, "overridden"))
         doctor_add(r, DOCTOR_ERROR, "two-sequencers",
-                   "unless you started it on purpose, call admin_stopSequencer on op-node, then run conductorctl "
-                   "resume if this conductor is paused",
+                   orders_halt(s)
+                       ? "unless you started it on purpose, call admin_stopSequencer on op-node"
+                       : "unless you started it on purpose, call admin_stopSequencer on op-node, then run conductorctl "
+                         "resume if this conductor is paused",
                    "op-node sequences although this node does not lead");
 }
 
@@ -123,7 +125,10 @@ static void judge_switches(struct doctor_report *r, const cJSON *s)
         doctor_add(r, DOCTOR_ERROR, "stopped", "restart op-conductor", "this conductor was stopped (conductor_stop)");
     else if (field_is(s, "paused") && !orders_pause_all(s) && field_text(s, "outside")[0] == '\0' &&
              strcmp(field_text(s, "ready_reason"), "another_sequencer") != 0)
-        doctor_add(r, DOCTOR_WARNING, "paused", "to end the pause, run conductorctl resume",
+        doctor_add(r, DOCTOR_WARNING, "paused",
+                   orders_halt(s) ? "to end only the pause, run conductorctl call conductor_resume. conductorctl "
+                                    "resume would end the halt, too"
+                                  : "to end the pause, run conductorctl resume",
                    "this conductor is paused: it neither starts nor stops the sequencer");
     if (field_is(s, "overridden"))
         doctor_add(r, DOCTOR_ERROR, "overridden", "run conductorctl override false as soon as a majority is back",
@@ -354,7 +359,9 @@ static void judge_leader(struct doctor_report *r, const cJSON *status, const cha
         strcmp(member_reason(leader), "other_branch") != 0 &&
         member_head(leader) > field_number(committed, "number") + LAG_BLOCKS)
         doctor_add(r, DOCTOR_ERROR, "uncommitted",
-                   "restart op-node there with --sequencer.stopped, then run conductorctl resume --all",
+                   orders_halt(status)
+                       ? "restart op-node there with --sequencer.stopped: it ignores the halt"
+                       : "restart op-node there with --sequencer.stopped, then run conductorctl resume --all",
                    "%s sequences without the cluster: its op-node is at block %" PRIu64 ", the cluster at %" PRIu64, id,
                    member_head(leader), field_number(committed, "number"));
 }

@@ -191,7 +191,7 @@ static void describe_check(const cJSON *payload, char *ret, size_t size)
                  "was no reorg: repair op-node's L1 endpoint",
                  origin.number, origin.number, (int)sizeof hex, hex);
     else
-        snprintf(ret, size, "check L1 yourself: conductorctl doctor names the L1 block and its hash");
+        snprintf(ret, size, "check L1 yourself: conductorctl doctor on the leader names the L1 block and its hash");
 }
 
 void doctor_judge_unproven(struct doctor_report *r, const cJSON *status, const cJSON *payload)

@@ -8,7 +8,7 @@
 #include <string.h>
 #include <time.h>
 
-static bool is_halted(const cJSON *status)
+bool orders_halt(const cJSON *status)
 {
     return cJSON_IsObject(field_get(status, "halt"));
 }
@@ -51,9 +51,10 @@ static struct sequencers count_sequencers(const cJSON *status)
 bool orders_stop_chain(const cJSON *status)
 {
     const struct sequencers count = count_sequencers(status);
-    if (orders_pause_all(status)) /* a sequencer that was started by hand still commits */
-        return find_sequencer(status) == NULL;
-    return is_halted(status) || (count.drained > 0 && count.left == 0);
+    if (orders_halt(status) && !orders_pause_all(status))
+        return true;
+    /* A sequencer that was started by hand still commits, and so does a drained one that nobody can relieve. */
+    return (orders_halt(status) || (count.drained > 0 && count.left == 0)) && find_sequencer(status) == NULL;
 }
 
 /* The builder judges its health by the age of its head, too. */
@@ -129,17 +130,21 @@ static void judge_drain(struct doctor_report *r, const cJSON *status, const cJSO
     const char *id = field_text(server, "id");
     char fix[sizeof r->findings[0].fix];
     snprintf(fix, sizeof fix, "when its maintenance is over, run conductorctl undrain %s", id);
-    doctor_add(r, count.left == 0 ? DOCTOR_ERROR : DOCTOR_WARNING, "drained", fix,
-               "%s is drained, so it does not sequence%s", id,
-               count.left == 0   ? ". No voter is left that could, and the chain stands still"
-               : count.left == 1 ? ". Only one voter is left that could, so nobody can take over"
-                                 : "");
+    if (server == find_sequencer(status))
+        doctor_add(r, DOCTOR_WARNING, "drained", fix, "%s is drained, but sequences until another voter can take over",
+                   id);
+    else if (count.left == 0 && find_sequencer(status) == NULL)
+        doctor_add(r, DOCTOR_ERROR, "drained", fix,
+                   "%s is drained. No voter is left that may sequence, so the chain stands still", id);
+    else
+        doctor_add(r, DOCTOR_WARNING, "drained", fix, "%s is drained, so it does not sequence%s", id,
+                   count.left <= 1 ? ". No spare voter is left, so nobody can take over" : "");
 }
 
 void doctor_judge_orders(struct doctor_report *r, const cJSON *status)
 {
     const cJSON *server;
-    if (is_halted(status))
+    if (orders_halt(status))
         judge_halt(r, status);
     cJSON_ArrayForEach(server, field_get(status, "servers"))
     {

@@ -15,7 +15,7 @@ struct remedy {
 };
 
 /* The steps of a start or a handover are left out, because each has a deadline. WAIT_OPERATOR has the findings "paused"
- * and "stopped", which know when a resume would do harm. */
+ * and "stopped", which know when a resume would do harm, and "drained". WAIT_HALT has the finding "halt". */
 static const struct remedy remedies[WAIT_REASON_COUNT] = {
     [WAIT_LEADER] = {DOCTOR_WARNING, "check that a majority of the voters runs, and that this node is a member"},
     [WAIT_HEALTH_CHECK] = {DOCTOR_WARNING, "wait a few seconds. If it stays so, check that healthd runs, and that "
@@ -97,7 +97,7 @@ static void judge_reason(struct doctor_report *r, const cJSON *status)
     char known[sizeof r->findings[0].text] = "";
     if (name[0] == '\0' || remedy->fix == NULL)
         return;
-    if (orders_stop_chain(status) && (strcmp(name, "halt") == 0 || reason == WAIT_BETTER_VOTER))
+    if (orders_stop_chain(status) && reason == WAIT_BETTER_VOTER)
         return; /* the findings "halt" and "drained" say why */
     if (reason == WAIT_OTHER_SEQUENCER && strcmp(field_text(status, "ready_reason"), "another_sequencer") == 0)
         return; /* the finding "readiness" has the steps for a new cluster */

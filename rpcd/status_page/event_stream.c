@@ -32,7 +32,8 @@ static void sum_up(const struct status *status, uint32_t *ret_roles, uint32_t *r
     (void)status_read_consensus(status, &c);
     (void)status_read_supervisor(status, &own);
     const uint64_t roles[] = {c.state,    c.leader_ready, c.transferring, c.term,      c.membership_version,
-                              own.paused, own.stopped,    own.overridden, own.healthy, own.wait_reason};
+                              own.paused, own.stopped,    own.overridden, own.healthy, own.wait_reason,
+                              c.halt.kind};
     *ret_roles = crc32c(crc32c(0, roles, sizeof roles), c.leader_id, strlen(c.leader_id));
     for (unsigned i = 0; i < CHILD_COUNT; i++)
         *ret_roles = crc32c(*ret_roles, &own.children[i], offsetof(struct page_child, resident_bytes));

@@ -1,9 +1,9 @@
 // Polls /status.json and shows it. Names and texts from other machines must only become text nodes, never HTML.
 'use strict';
 (function () {
-  const SVG = 'http://www.w3.org/2000/svg', PERIOD_MS = 400, TIMEOUT_MS = 3000;
+  const SVG = 'http://www.w3.org/2000/svg', PERIOD_MS = 400, TIMEOUT_MS = 3000, STEP_AFTER_MS = 700;
   const byId = id => document.getElementById(id);
-  let self = '', last = null, commits = [], heads = [], headSeen = null, blockMs = 0, eventShown = -1;
+  let self = '', last = null, commits = [], heads = [], headSeen = null, blockMs = 0, eventShown = -1, troubleMs = 0;
 
   function make(tag, attributes, ...children) {
     const e = document.createElement(tag);
@@ -197,7 +197,7 @@
     const fine = commits.filter(c => c.ok).map(c => c.us).sort((a, b) => a - b);
     const [behind, unit] = status.safe_head ? age(status.safe_lag_s).split(' ') : ['–', ''];
     const ms = us => (us / 1e3).toFixed(us < 1e5 ? 1 : 0);
-    const sinceMs = status.last_block_age_ms ?? null, isLate = sinceMs > (every ? Math.max(3 * every, 3000) : 15000);
+    const sinceMs = status.last_block_age_ms, isLate = sinceMs > (every ? Math.max(3 * every, 3000) : 15000);
     const [since, sinceUnit] = sinceMs === null ? ['–', ''] : (sinceMs < 10000 ? (sinceMs / 1000).toFixed(1) + ' s' : age(Math.floor(sinceMs / 1000))).split(' ');
     byId('tiles').replaceChildren(
       tile(head === null ? 'none' : count(head), '', 'consensus head'),
@@ -252,7 +252,9 @@
       say(byId('halt').querySelector('span'), 'since ' + clock(halt.wall_ms) + ', ' + ago + ' ago' + (halt.by ? ', by ' + halt.by : ''));
       say(byId('halt').querySelector('p'), halt.reason || (halt.kind === 'paused' ? 'The conductors were paused.' : 'No reason was given.'));
     }
-    byId('next').hidden = !next;
+    // A handover causes a finding for a moment. That must not push the page down and up again.
+    troubleMs = next ? troubleMs || last.time_ms : 0;
+    byId('next').hidden = !next || (!halt && last.time_ms - troubleMs < STEP_AFTER_MS);
     if (!next) return;
     byId('next').querySelector('.found').hidden = next.check === 'halt'; // that stands just above
     say(byId('next').querySelector('.found'), next.text);
@@ -260,7 +262,7 @@
   }
 
   function levelOf(e) {
-    if (e.kind === 'order') return 'warn';
+    if (e.kind === 'order') return e.subject === 'resume' || e.subject === 'undrain' ? 'good' : 'warn';
     if (e.kind === 'leadership') return e.code === 1 ? 'lead' : e.subject === '' ? 'warn' : '';
     if (e.kind === 'process_down') return e.code === 0 && !e.detail ? '' : 'bad';
     if (e.kind === 'health' || e.kind === 'ready') return e.code === 0 ? 'good' : 'warn';

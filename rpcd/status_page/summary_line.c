@@ -16,7 +16,8 @@ static const char *reported_state(const struct page_server *s)
 {
     if (s->contact_age_ms > VERDICT_CONTACT_MS)
         return "no contact";
-    return ready_reason_words(s->record_age_ms == UINT64_MAX ? READY_UNKNOWN : s->record.reason)->state;
+    const uint32_t reason = s->record_age_ms == UINT64_MAX ? READY_UNKNOWN : s->record.reason;
+    return ready_reason_words(reason == READY_OK && s->is_drained != 0 ? READY_DRAINED : reason)->state;
 }
 
 struct voters {
@@ -40,7 +41,7 @@ static void count_voters(const struct page_consensus *c, struct voters *ret)
         ret->heard += is_heard;
         if (strcmp(s->id, c->leader_id) == 0)
             continue;
-        if (is_known && s->record.reason == READY_OK) {
+        if (is_known && s->record.reason == READY_OK && s->is_drained == 0) {
             ret->ready++;
         } else if (!is_known || s->record.reason != READY_WITNESS) {
             int n = snprintf(ret->not_ready + len, sizeof ret->not_ready - len, "%s%s (%s)", len > 0 ? ", " : "", s->id,
@@ -102,7 +103,15 @@ static void judge_leader(const struct page_consensus *c, uint64_t wait, struct v
     count_voters(c, &v);
     const struct page_server *leader = find_leader(c);
     bool is_sequencing = leader != NULL && leader->record_age_ms != UINT64_MAX && leader->record.sequencing != 0;
-    if (!is_sequencing && wait == WAIT_NONE) {
+    if (c->halt.kind == HALT_ORDERED) {
+        ret->level = VERDICT_WARN;
+        snprintf(ret->text, sizeof ret->text, "The chain is halted. %s leads, and waits for %s.", c->leader_id,
+                 wait_reason_words(WAIT_HALT)->phrase);
+    } else if (c->halt.kind == HALT_PAUSED && !is_sequencing) {
+        ret->level = VERDICT_WARN;
+        snprintf(ret->text, sizeof ret->text, "The chain is halted. %s leads, but all conductors are paused.",
+                 c->leader_id);
+    } else if (!is_sequencing && wait == WAIT_NONE) {
         ret->level = VERDICT_WARN;
         snprintf(ret->text, sizeof ret->text, "%s leads, but its sequencer is not running (%s).", c->leader_id,
                  leader != NULL ? reported_state(leader) : "not a member");

@@ -1,14 +1,16 @@
 #!/usr/bin/env python3
-"""The status page of real nodes: status_page.py BIN_DIR surface|waiting|browser|with_tokens
+"""The status page of real nodes: status_page.py BIN_DIR surface|waiting|browser|states|with_tokens
 
 surface: checks the HTTP answers: headers, what the script asks for, and the flag that turns the page off.
 waiting: checks what the page, status and doctor say of a leader that stands at its limit on the safe lag.
 browser: checks the page in a headless Chromium, with and without JavaScript. Skipped if there is no Chromium.
+states: the same browser, on a phone, through a drain, a halt and the loss of the majority.
 with_tokens: the same browser, with a conductor that asks for tokens."""
 import http.client
 import json
 import os
 import pathlib
+import signal
 import subprocess
 import sys
 import time
@@ -231,6 +233,98 @@ def in_browser(bin_dir):
         c.wait_blocks(2, 20)
 
 
+REASON = "<img src=x onerror=alert(1)> \u202e" + "x" * 120
+# The texts of the picture that leave it or touch another node's.
+MISFITS = """(() => {
+    const frame = document.querySelector('#picture svg').getBoundingClientRect();
+    const all = [...document.querySelectorAll('#picture text')].map(e => [e, e.getBoundingClientRect()]);
+    const touch = (a, b) => a.left < b.right && b.left < a.right && a.top < b.bottom && b.top < a.bottom;
+    return all.filter(([e, a]) => a.left < frame.left || a.right > frame.right || a.top < frame.top || a.bottom > frame.bottom ||
+        all.some(([o, b]) => o.closest('.node') !== e.closest('.node') && touch(a, b))).map(([e]) => e.textContent); })()"""
+
+
+def text_of(selector):
+    return f"[...document.querySelectorAll({selector!r})].filter(e => e.checkVisibility()).map(e => e.innerText ?? e.textContent).join(' ')"
+
+
+def check_fit(page, what):
+    for width in (320, 375, 900):
+        page.look_like(width, 800, mobile=True)
+        page.run("dispatchEvent(new Event('resize'))")
+        assert page.run("document.documentElement.scrollWidth") <= width, f"{what}: the page is wider than {width}"
+        assert page.run(MISFITS) == [], f"{what}, {width} pixels: {page.run(MISFITS)}"
+
+
+def many_long_names(page, node):
+    """Each member leads in turn, in clusters of several sizes."""
+    page.run("""(() => { const real = window.fetch; window.fetch = async (...all) => {
+        const told = await (await real(...all)).json(), status = told.status, [size, leader] = window.shape;
+        status.servers = Array.from({ length: size }, (_, i) => ({ ...status.servers[0], id: 'W'.repeat(50) + size + i }));
+        told.states = status.servers.map(() => 'blocked by another sequencer');
+        status.leader.id = status.servers[leader].id;
+        return { json: () => told }; }; window.shape = [1, 0]; })()""")
+    for size, leader in ((1, 0), (2, 1), (3, 0), (3, 1), (4, 2), (5, 4), (7, 3)):
+        page.run(f"window.shape = [{size}, {leader}]")
+        page.wait(f"{LEADS}.endsWith('{size}{leader}')", 5, "the end of the leader's name")
+        check_fit(page, f"{size} members")
+    page.load(f"http://127.0.0.1:{node.rpc_port}/")
+
+
+def drain_and_halt(c, page, leader):
+    other = next(n for n in c.nodes if n is not leader)
+    leader.call("conductor_drain", other.name)
+    page.wait(f"{text_of('#next .fix')}.endsWith('conductorctl undrain {other.name}')", 10, "the step after a drain")
+    page.wait(f"{text_of('#picture .drained.warn .state')} === 'drained'", 5, "the drained member")
+    leader.call("conductor_undrain", other.name)
+    leader.call("conductor_halt", REASON)
+    page.wait(f"{text_of('#halt p')} === {json.dumps(REASON)}", 10, "the reason of the halt")
+    page.wait(f"/^[3-9]\\.\\d s\\s+since last block/.test({text_of('#tiles .s-warn')})", 10, "the age of the last block")
+    assert "halted" in page.run(VERDICT) and "conductorctl resume" in page.run(text_of("#next"))
+    assert page.run("document.querySelectorAll('img').length") == 0, "a reason became markup"
+    check_fit(page, "halted")
+    leader.call("conductor_endHalt")
+    page.wait("document.getElementById('verdict').dataset.level === 'good' && "
+              "['halt', 'next'].every(id => document.getElementById(id).hidden)", 20, "the end of the halt")
+
+
+def lose_the_majority(c, page, leader):
+    """The others fall silent, and their connections stay open."""
+    for node in c.nodes:
+        if node is not leader:
+            node.kill_tree(signal.SIGSTOP)
+    cl.wait_for(lambda: not leader.call("conductor_leader"), 5, "the lease to end")
+    deadline = time.monotonic() + 3
+    while time.monotonic() < deadline:
+        told = json.loads(get(leader, "/status.json", None)[2])
+        assert told["level"] == "bad" and "ready" not in told["states"], (told["verdict"], told["states"])
+        time.sleep(0.02)
+    page.wait(f"{text_of('#next')}.includes('Start the missing voters')", 5, "the next step")
+    assert page.run("document.querySelectorAll('#picture .node.bad').length") == 3
+    assert page.run("document.querySelectorAll('#members .s-good').length") == 0
+    check_fit(page, "without a majority")
+    check_quiet(page, "through all states")
+    for node in c.nodes:
+        node.kill_tree(signal.SIGCONT)
+    page.wait("document.getElementById('verdict').dataset.level === 'good'", 40, "the majority's return")
+    leader.kill_tree()
+    page.wait(f"{VERDICT}.startsWith('This node does not answer') && !!document.querySelector('main.stale')", 10, "silence")
+    leader.start()
+    page.wait("!document.querySelector('main.stale')", 20, "the node's return")
+
+
+def states(bin_dir):
+    program = browser.find_program()
+    if program is None:
+        sys.exit(SKIPPED)
+    with running_cluster(bin_dir, block_time_ms=500) as c, browser.chromium(program) as page:
+        leader = c.leader()
+        page.load(f"http://127.0.0.1:{leader.rpc_port}/")
+        many_long_names(page, leader)
+        drain_and_halt(c, page, leader)
+        lose_the_majority(c, page, leader)
+        c.wait_blocks(2, 30)
+
+
 def with_tokens(bin_dir):
     """A browser logs in with the token for reading, and then shows the page."""
     program = browser.find_program()
@@ -250,5 +344,5 @@ def with_tokens(bin_dir):
 
 
 if __name__ == "__main__":
-    sys.exit(run_cases({"surface": surface, "waiting": waiting, "browser": in_browser, "with_tokens": with_tokens},
-                       sys.argv))
+    sys.exit(run_cases({"surface": surface, "waiting": waiting, "browser": in_browser, "states": states,
+                        "with_tokens": with_tokens}, sys.argv))

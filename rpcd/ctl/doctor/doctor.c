@@ -119,16 +119,14 @@ static void check_settings(struct doctor_report *r, const struct ctl_request *re
         cJSON_Delete(members[i].answer);
 }
 
-/* Only the leader tells the newest block. NULL: it is not needed, or not known. */
+/* Only the leader tells the newest block, and no member passes that question on. NULL: it is not needed, or not known.
+ */
 static cJSON *find_unproven_payload(const struct ctl_request *req, const cJSON *status)
 {
-    static const char method[] = "conductor_latestUnsafePayload";
     cJSON *payload = NULL;
-    char problem[TEXT_SIZE];
-    if (!cJSON_IsObject(field_get(status, "unproven")) ||
-        ctl_call_within(NULL, req->rpc, method, "[]", CALL_TIMEOUT_MS, &payload) == CTL_OK)
-        return payload;
-    return ask_member(req, "", method, problem, sizeof problem);
+    if (cJSON_IsObject(field_get(status, "unproven")))
+        (void)ctl_call_within(NULL, req->rpc, "conductor_latestUnsafePayload", "[]", CALL_TIMEOUT_MS, &payload);
+    return payload;
 }
 
 /* Only the leader passes this question on to its op-node. */

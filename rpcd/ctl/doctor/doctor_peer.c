@@ -15,7 +15,7 @@ static void judge_membership(struct doctor_report *r, const cJSON *status, const
     const uint64_t own_version = field_number(status, "membership_version");
     const uint64_t other_version = field_number(peer, "membership_version");
     if (own[0] != '\0' && other[0] == '\0')
-        doctor_add(r, DOCTOR_ERROR, "cluster", "run conductorctl doctor on that node",
+        doctor_add(r, DOCTOR_ERROR, "cluster", "run doctor on that machine",
                    "it is not in a cluster, or its consensus is down");
     else if (own[0] != '\0' && strncmp(own, other, CLUSTER_NAME_DIGITS) != 0)
         doctor_add(r, DOCTOR_ERROR, "cluster",
@@ -46,5 +46,8 @@ void doctor_judge_peer(struct doctor_report *r, const cJSON *status, const char 
         char text[sizeof f->text];
         snprintf(text, sizeof text, "%.60s: %.449s", field_text(peer, "node"), f->text);
         memcpy(f->text, text, sizeof text);
+        const size_t len = strlen(f->fix);
+        if (strstr(f->fix, "conductorctl") != NULL)
+            snprintf(f->fix + len, sizeof f->fix - len, " (on that member: --node %.128s)", field_text(peer, "node"));
     }
 }

@@ -9,6 +9,10 @@
 #include <stdio.h>
 #include <string.h>
 
+#define SHARE_SECRET                                                                                                   \
+    "unless you mean it, put the same secret into the file of --rpc.jwt-secret on all members, and run conductorctl "  \
+    "reload on each"
+
 /* Cut when it is full. */
 struct sentence {
     char text[sizeof((struct doctor_finding *)NULL)->text];
@@ -107,12 +111,9 @@ static void judge_strangers(struct doctor_report *r, const struct doctor_setting
                 append_name(&strangers, b->name);
         if (strangers.text[0] == '\0')
             continue;
-        append(&s, "%s shares no token secret with %s. A client's token works only on some members", a->name,
+        append(&s, "%s shares no token secret with %s. Commands by name do not pass between them", a->name,
                strangers.text);
-        doctor_advise(r, "secret",
-                      "unless you mean it, put the same secret into the file of --rpc.jwt-secret on all members, and "
-                      "run conductorctl reload",
-                      s.text);
+        doctor_advise(r, "secret", SHARE_SECRET, s.text);
         return;
     }
 }
@@ -132,9 +133,10 @@ static void judge_secrets(struct doctor_report *r, const struct doctor_settings 
     judge_strangers(r, members, count);
     if (has_tokens && open.text[0] != '\0') {
         append(&s, "some members ask for a token, but these do not: %s", open.text);
-        doctor_advise(r, "secret",
-                      "set --rpc.jwt-secret there, too: whoever may operate one member can operate the whole cluster",
-                      s.text);
+        doctor_advise(
+            r, "secret",
+            "set --rpc.jwt-secret there, too. Until then, commands by name do not pass from them to the others",
+            s.text);
     }
     if (two.text[0] != '\0') {
         s.text[0] = '\0';
@@ -152,6 +154,14 @@ static void judge_unasked(struct doctor_report *r, const struct doctor_settings 
     struct sentence names = {""}, s = {""};
     if (members[at].answer != NULL)
         return;
+    if (strstr(members[at].problem, "--rpc.jwt-secret") != NULL) { /* it has refused the call for that reason */
+        append(&s,
+               "%s shares no token secret with this caller, so commands by name do not reach it, and its settings were "
+               "not compared",
+               members[at].name);
+        doctor_advise(r, "secret", SHARE_SECRET, s.text);
+        return;
+    }
     for (unsigned i = 0; i < count; i++) {
         if (members[i].answer != NULL || strcmp(members[i].problem, members[at].problem) != 0)
             continue;

@@ -240,7 +240,7 @@ static void an_unproven_reorg_gets_its_check_and_its_command(void **state)
     (void)state;
     page.unproven = (struct block_id){80, {0x77}};
     expect_one("unproven", DOCTOR_ERROR, "went back to block 80");
-    expect_part(report.findings[0].fix, "conductorctl doctor names the L1 block");
+    expect_part(report.findings[0].fix, "conductorctl doctor on the leader");
     expect_part(metrics, "\nop_conductor_unproven_reorg 1\n");
     look_with(payload);
     expect_part(report.findings[0].fix, "block 498 (0x1f2). If its hash is 0xee" ZEROS ",");

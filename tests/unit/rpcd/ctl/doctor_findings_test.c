@@ -82,6 +82,10 @@ static void a_halt_hides_no_other_fault(void **state)
     expect("{" OLD HALT SERVERS(READY("a"), FAILING("b", "'peers'"), PAUSED("c")) "}", "halt successor ready ready",
            "an?exploit");
     expect("{" OLD HALT SERVERS(READY("a"), READY("b"), SILENT("c")) "}", "halt quorum contact", "silent for 9 s");
+    expect("{" OLD HALT "'paused':true," SERVERS(PAUSED("a"), READY("b"), READY("c")) "}", "halt paused", "an?exploit");
+    for (const struct doctor_finding *f = report.findings; f < report.findings + report.count; f++)
+        if (strcmp(f->check, "paused") == 0)
+            expect_part(f->fix, "only the pause, run conductorctl call conductor_resume");
     /* A sequencer that was started by hand makes blocks due. */
     expect("{" WELL PAUSE SERVERS(PAUSED("a"), SEQUENCING("b", "paused"), PAUSED("c")) "}", "halt",
            "b sequences without them");
@@ -99,6 +103,10 @@ static void drained_members_are_named(void **state)
     expect("{" OLD SERVERS(DRAINED("a"), DRAINED("b"), VOTER("c", "", "'ready_reason':'witness'")) "}",
            "drained drained", "the chain stands still");
     assert_int_equal(doctor_worst(&report), DOCTOR_ERROR);
+    expect("{" WELL SERVERS(DRAINED("a"), VOTER("b", ",'drained':true", "'ready_reason':'drained','sequencing':true"),
+                            DRAINED("c")) "}",
+           "drained drained drained", "a is drained, so");
+    expect_part(report.findings[1].text, "b is drained, but sequences");
 }
 
 static void the_cause_comes_first(void **state)

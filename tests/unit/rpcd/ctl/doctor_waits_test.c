@@ -79,6 +79,7 @@ static void look(void)
     cJSON *status = cJSON_Parse(json);
     assert_non_null(status);
     report.count = 0;
+    doctor_judge_orders(&report, status);
     doctor_judge_node(&report, status);
     doctor_judge_cluster(&report, status);
     doctor_judge_l1(&report, status);
@@ -139,10 +140,11 @@ static void test_every_reason_is_shown(void **state)
                             reason == WAIT_HANDOVER || reason == WAIT_BLOCK;
         char part[256];
         own.paused = reason == WAIT_OPERATOR;
-        const struct doctor_finding *f = find(own.paused ? "paused" : "waits");
+        page.halt.kind = reason == WAIT_HALT ? HALT_ORDERED : HALT_NONE;
+        const struct doctor_finding *f = find(own.paused ? "paused" : reason == WAIT_HALT ? "halt" : "waits");
         if ((f == NULL) != passes || (f != NULL && f->fix[0] == '\0'))
             fail_msg("%s: a reason has a finding with a fix unless it passes by itself", words->name);
-        if (f != NULL && !own.paused)
+        if (f != NULL && strcmp(f->check, "waits") == 0)
             expect_part(f->text, words->phrase);
         assert_int_equal(verdict.level, f != NULL && f->severity == DOCTOR_ERROR ? VERDICT_BAD : VERDICT_WARN);
         expect_part(verdict.text, words->phrase);

@@ -45,6 +45,8 @@ static void test_verdict(void **state)
             uint32_t reason_a, reason_b, reason_c;
             uint64_t contact_b, contact_c;
             uint32_t stopped, overridden;
+            uint64_t halt;
+            bool drained_c;
             unsigned servers;
             uint64_t leader_head; /* 0: 99, one below the cluster's */
         } in;
@@ -65,6 +67,13 @@ static void test_verdict(void **state)
         {"2 others could take over.", VERDICT_GOOD, {.leader_head = 105}},
         {"a sequences without the cluster", VERDICT_BAD, {.leader_head = 106}},
         {"on another branch", VERDICT_BAD, {.leader_head = 106, .reason_a = READY_OTHER_BRANCH}},
+        {"The chain is halted. a leads, and waits", VERDICT_WARN, {.halt = HALT_ORDERED, .idle_leader = true}},
+        {"halted. a leads, but all conductors are paused", VERDICT_WARN, {.halt = HALT_PAUSED, .idle_leader = true}},
+        {"a leads and sequences, but no other",
+         VERDICT_WARN,
+         {.halt = HALT_PAUSED, .reason_b = READY_PAUSED, .reason_c = READY_PAUSED}},
+        {"hears only 1 of 3", VERDICT_BAD, {.halt = HALT_ORDERED, .contact_b = LOST, .contact_c = LOST}},
+        {"1 other could take over, but not c (drained).", VERDICT_WARN, {.drained_c = true}},
         {"This node knows no leader", VERDICT_BAD, {.leader = ""}},
         {"being handed over", VERDICT_WARN, {.transferring = true}},
         {"consensus process does not answer", VERDICT_BAD, {.no_consensus = true}},
@@ -80,6 +89,8 @@ static void test_verdict(void **state)
         make_cluster(&c);
         if (rows[i].in.leader != NULL)
             snprintf(c.leader_id, sizeof c.leader_id, "%s", rows[i].in.leader);
+        c.halt.kind = rows[i].in.halt;
+        c.servers[2].is_drained = rows[i].in.drained_c;
         c.transferring = rows[i].in.transferring;
         if (rows[i].in.leader_head != 0)
             c.servers[0].record.unsafe_head.number = rows[i].in.leader_head;
