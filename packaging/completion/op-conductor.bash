@@ -6,10 +6,11 @@ _op_conductor() {
 complete -o default -F _op_conductor op-conductor
 
 _conductorctl() {
-    local cur=${COMP_WORDS[COMP_CWORD]} prev=${COMP_WORDS[COMP_CWORD - 1]} word words='status leader active members events timeline payload flashblocks doctor bench-disk wait-ready pause resume stop transfer bootstrap add-voter add-nonvoter demote remove node restart override adopt-head accept-loss backup restore force-new-cluster token pki invite call'
+    local cur=${COMP_WORDS[COMP_CWORD]} prev=${COMP_WORDS[COMP_CWORD - 1]} word words='status leader active members events timeline report settings reload payload flashblocks doctor bench-disk wait-ready halt pause resume drain undrain stop transfer bootstrap add-voter add-nonvoter demote remove node restart override adopt-head accept-loss backup restore force-new-cluster token pki invite call'
     case $prev in
         --rpc) COMPREPLY=($(compgen -f -- "$cur")); return ;;
         bench-disk|backup|restore|force-new-cluster|--dir) COMPREPLY=($(compgen -d -- "$cur")); return ;;
+        add-nonvoter) COMPREPLY=($(compgen -W 'a add member standby: vote without' -- "$cur")); return ;;
         node) COMPREPLY=($(compgen -W 'logs restart start stop' -- "$cur")); return ;;
         override) COMPREPLY=($(compgen -W 'false true' -- "$cur")); return ;;
         adopt-head) COMPREPLY=($(compgen -W 'majority' -- "$cur")); return ;;
@@ -20,19 +21,34 @@ _conductorctl() {
     for word in "${COMP_WORDS[@]:1:COMP_CWORD-1}"; do
         case $word in
             -*) ;;
+            accept-loss) words='--node' ;;
+            active) words='--node' ;;
             adopt-head) words='--force' ;;
             bench-disk) words='--block-time --heartbeat-timeout' ;;
             bootstrap) words='--timeout' ;;
+            call) words='--node' ;;
             demote) words='--force' ;;
             doctor) words='--block-time --heartbeat-timeout --dir' ;;
-            events) words='--since --limit --follow' ;;
+            drain) words='--timeout --force' ;;
+            events) words='--node --since --limit --follow' ;;
             flashblocks) words='--follow' ;;
-            node) words='-n --follow' ;;
+            halt) words='--reason --timeout' ;;
+            leader) words='--node' ;;
+            members) words='--node' ;;
+            node) words='--node --node --node --rolling --grace -n --follow --timeout --force' ;;
+            override) words='--node' ;;
+            pause) words='--node --all' ;;
+            reload) words='--node --all' ;;
             remove) words='--force' ;;
-            status) words='--watch' ;;
+            restart) words='--node' ;;
+            resume) words='--node --all' ;;
+            settings) words='--node' ;;
+            status) words='--node --watch' ;;
+            stop) words='--node' ;;
             timeline) words='--since --limit --follow' ;;
-            wait-ready) words='--ready --leading --timeout' ;;
-            accept-loss|active|add-nonvoter|add-voter|backup|call|force-new-cluster|invite|leader|members|override|pause|payload|pki|restart|restore|resume|stop|token|transfer) words='' ;;
+            transfer) words='--force' ;;
+            wait-ready) words='--node --ready --leading --timeout' ;;
+            add-nonvoter|add-voter|backup|force-new-cluster|invite|payload|pki|report|restore|token|undrain) words='' ;;
         esac
     done
     COMPREPLY=($(compgen -W "--rpc --json --yes --help --version $words" -- "$cur"))

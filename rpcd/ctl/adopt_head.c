@@ -22,18 +22,20 @@ const char *ctl_judge_head(const struct ctl_request *req, const cJSON *status, c
     if (!is_reported || !cJSON_IsObject(head) || strtoull(req->words[0], NULL, 10) <= field_number(head, "number") ||
         strcmp(field_text(status, "node"), field_text(field_get(status, "leader"), "id")) != 0)
         return NULL;
+    if (req->node != NULL) /* no member passes calls on to an execution client */
+        return "only conductorctl on the leader can confirm that the block builds on it";
     if (strcasecmp(at_wanted, wanted) != 0)
         return "this node's execution client cannot confirm that the block builds on it";
     return strcasecmp(at_head, field_text(head, "hash")) != 0 ? "the block does not build on it" : NULL;
 }
 
 /* Asks the execution client for the hash of the block at this height; "" if it does not know. */
-static void ask_hash(const char *rpc, uint64_t number, char *ret, size_t size)
+static void ask_hash(const struct ctl_request *req, uint64_t number, char *ret, size_t size)
 {
     char params[64];
     cJSON *block = NULL;
     snprintf(params, sizeof params, "[\"0x%" PRIx64 "\",false]", number);
-    (void)ctl_call(NULL, rpc, "eth_getBlockByNumber", params, &block);
+    (void)ctl_ask(NULL, req, "eth_getBlockByNumber", params, &block);
     snprintf(ret, size, "%s", field_text(block, "hash"));
     cJSON_Delete(block);
 }
@@ -44,12 +46,12 @@ int ctl_check_head(const struct ctl_request *req)
     cJSON *status = NULL;
     if (strcmp(req->command, "adopt-head") != 0 || req->is_forced)
         return CTL_OK;
-    int code = ctl_call(stderr, req->rpc, "conductor_status", "[]", &status);
+    int code = ctl_ask(stderr, req, "conductor_status", "[]", &status);
     if (code != CTL_OK)
         return code;
     uint64_t head = field_number(field_get(status, "unsafe_head"), "number");
-    ask_hash(req->rpc, strtoull(req->words[0], NULL, 10), at_wanted, sizeof at_wanted);
-    ask_hash(req->rpc, head, at_head, sizeof at_head);
+    ask_hash(req, strtoull(req->words[0], NULL, 10), at_wanted, sizeof at_wanted);
+    ask_hash(req, head, at_head, sizeof at_head);
     const char *why = ctl_judge_head(req, status, at_wanted, at_head);
     if (why != NULL) {
         fprintf(stderr,
@@ -67,7 +69,7 @@ int ctl_adopt_majority(const struct ctl_request *req)
     struct ctl_request call = *req;
     char params[128];
     cJSON *status = NULL, *result = NULL;
-    int code = ctl_call(stderr, req->rpc, "conductor_status", "[]", &status);
+    int code = ctl_ask(stderr, req, "conductor_status", "[]", &status);
     if (code != CTL_OK)
         return code;
     const cJSON *head = field_get(status, "majority_head");
@@ -78,7 +80,7 @@ int ctl_adopt_majority(const struct ctl_request *req)
     } else {
         snprintf(params, sizeof params, "[%" PRIu64 ",\"%s\"]", field_number(head, "number"), field_text(head, "hash"));
         call.method = "conductor_adoptHead";
-        code = ctl_call(stderr, req->rpc, call.method, params, &result);
+        code = ctl_ask(stderr, req, call.method, params, &result);
         if (code == CTL_REFUSED)
             ctl_hint_leader(&call);
         else if (code == CTL_OK)

@@ -7,14 +7,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Flags of `confirmation`. */
-enum { ASKS = 1, ASKS_TWICE = 2 };
+enum { ASKS = 1, ASKS_TWICE = 2, FOR_LEADER = 4 };
 
 struct command {
     const char *name; /* one word or two */
     const char *args;
     unsigned args_min, args_max;
-    unsigned confirmation;
+    unsigned flags;
     enum method_id method; /* METHOD_COUNT: not a single fixed method */
     ctl_run_fn run;        /* NULL: the command is one call */
     const char *help;
@@ -27,7 +26,11 @@ static const struct command commands[] = {
     {"active", "", 0, 0, 0, METHOD_ACTIVE, NULL, "print false if this conductor is paused or stopped, else true"},
     {"members", "", 0, 0, 0, METHOD_CLUSTER_MEMBERSHIP, NULL, "list the members of the cluster"},
     {"events", "", 0, 0, 0, METHOD_EVENTS, ctl_events, "show what happened on this node, when and why"},
-    {"timeline", "", 0, 0, 0, METHOD_EVENTS, ctl_events, "the same as events"},
+    {"timeline", "", 0, 0, 0, METHOD_EVENTS, ctl_timeline, "show what happened on all members, and who asked for it"},
+    {"report", "[FILE]", 0, 1, 0, METHOD_COUNT, ctl_report,
+     "write one file about all members for a bug report, without secrets"},
+    {"settings", "", 0, 0, 0, METHOD_SETTINGS, NULL, "show the settings that are in effect"},
+    {"reload", "", 0, 0, 0, METHOD_RELOAD, ctl_reload, "read the configuration again, and say what needs a restart"},
     {"payload", "", 0, 0, 0, METHOD_LATEST_PAYLOAD, NULL, "print the newest committed payload, as JSON"},
     {"flashblocks", "[WS-URL...]", 0, CTL_WORDS_MAX, 0, METHOD_COUNT, ctl_flashblocks,
      "show the relay; with --follow, what it sends, or what these URLs send"},
@@ -36,19 +39,28 @@ static const struct command commands[] = {
     {"bench-disk", "DIR", 1, 1, 0, METHOD_COUNT, ctl_bench_disk,
      "measure whether a disk is fast enough for the Raft log"},
     {"wait-ready", "", 0, 0, 0, METHOD_COUNT, ctl_wait_ready, "wait until this node is ready to take over"},
-    {"pause", "", 0, 0, 0, METHOD_PAUSE, NULL, "leave op-node's sequencer alone until resume"},
-    {"resume", "", 0, 0, 0, METHOD_RESUME, NULL, "end a pause"},
+    {"halt", "", 0, 0, ASKS | FOR_LEADER, METHOD_COUNT, ctl_halt, "stop the chain until resume, whatever restarts"},
+    {"pause", "", 0, 0, 0, METHOD_PAUSE, ctl_pause, "leave op-node's sequencer alone until resume"},
+    {"resume", "", 0, 0, 0, METHOD_RESUME, ctl_resume, "end a halt of the chain, and this node's pause"},
+    {"drain", "NAME", 1, 1, FOR_LEADER, METHOD_COUNT, ctl_drain, "keep a member from leading until undrain"},
+    {"undrain", "NAME", 1, 1, FOR_LEADER, METHOD_COUNT, ctl_undrain, "let it lead again"},
     {"stop", "", 0, 0, ASKS, METHOD_STOP, NULL, "do not sequence again until op-conductor is restarted"},
-    {"transfer", "", 0, 0, 0, METHOD_TRANSFER_LEADER, NULL, "hand leadership to the best voter that is ready"},
-    {"transfer", "NAME HOST:PORT", 2, 2, 0, METHOD_TRANSFER_LEADER_TO, NULL, "hand leadership to this voter"},
+    {"transfer", "", 0, 0, FOR_LEADER, METHOD_TRANSFER_LEADER, ctl_transfer,
+     "hand leadership to the best voter that is ready"},
+    {"transfer", "NAME", 1, 1, FOR_LEADER, METHOD_TRANSFER_LEADER_TO, ctl_transfer,
+     "hand leadership to this voter, if it is ready"},
+    {"transfer", "NAME HOST:PORT", 2, 2, FOR_LEADER, METHOD_TRANSFER_LEADER_TO, ctl_transfer,
+     "the same, even if it is paused or not ready"},
     {"bootstrap", "NAME=HOST:PORT[@RPC]...", 1, CTL_WORDS_MAX, 0, METHOD_COUNT, ctl_bootstrap,
      "form a cluster of these nodes, or complete it"},
-    {"add-voter", "NAME HOST:PORT [VERSION]", 2, 3, 0, METHOD_ADD_VOTER, NULL,
+    {"add-voter", "NAME [HOST:PORT [VERSION]]", 1, 3, FOR_LEADER, METHOD_ADD_VOTER, ctl_change_member,
      "add a voter, or turn a standby into a voter"},
-    {"add-nonvoter", "NAME HOST:PORT [VERSION]", 2, 3, 0, METHOD_ADD_NONVOTER, NULL,
+    {"add-nonvoter", "NAME [HOST:PORT [VERSION]]", 1, 3, FOR_LEADER, METHOD_ADD_NONVOTER, ctl_change_member,
      "add a standby: a member without a vote"},
-    {"demote", "NAME [VERSION]", 1, 2, ASKS, METHOD_DEMOTE_VOTER, NULL, "turn a voter into a standby"},
-    {"remove", "NAME [VERSION]", 1, 2, ASKS, METHOD_REMOVE_SERVER, NULL, "remove a member from the cluster"},
+    {"demote", "NAME [VERSION]", 1, 2, ASKS | FOR_LEADER, METHOD_DEMOTE_VOTER, ctl_change_member,
+     "turn a voter into a standby"},
+    {"remove", "NAME [VERSION]", 1, 2, ASKS | FOR_LEADER, METHOD_REMOVE_SERVER, ctl_change_member,
+     "remove a member from the cluster"},
     {"node start", "", 0, 0, 0, METHOD_START_NODE, NULL, "start the managed op-node"},
     {"node stop", "", 0, 0, ASKS, METHOD_STOP_NODE, NULL, "stop the managed op-node until node start"},
     {"node restart", "", 0, 0, ASKS, METHOD_RESTART_NODE, NULL, "restart the managed op-node"},
@@ -56,8 +68,9 @@ static const struct command commands[] = {
     {"restart", "WORKER", 1, 1, ASKS, METHOD_RESTART_WORKER, NULL, "restart consensus, healthd, rpcd or relay"},
     {"override", "true|false", 1, 1, ASKS, METHOD_OVERRIDE_LEADER, NULL,
      "make this node claim to lead, whatever Raft says"},
-    {"adopt-head", "NUMBER HASH", 2, 2, ASKS | ASKS_TWICE, METHOD_ADOPT_HEAD, NULL, "make this block the unsafe head"},
-    {"adopt-head majority", "", 0, 0, ASKS | ASKS_TWICE, METHOD_COUNT, ctl_adopt_majority,
+    {"adopt-head", "NUMBER HASH", 2, 2, ASKS | ASKS_TWICE | FOR_LEADER, METHOD_ADOPT_HEAD, NULL,
+     "make this block the unsafe head"},
+    {"adopt-head majority", "", 0, 0, ASKS | ASKS_TWICE | FOR_LEADER, METHOD_COUNT, ctl_adopt_majority,
      "give up the blocks that most op-nodes refuse"},
     {"accept-loss", "", 0, 0, ASKS | ASKS_TWICE, METHOD_ACCEPT_LOSS, NULL,
      "give up the entries that this node's Raft log has lost"},
@@ -87,14 +100,26 @@ static const struct option {
     const char *help;
 } options[] = {
     {"--rpc", NULL, "URL", true, FIELD(rpc), NULL,
-     "address of the conductor: http://HOST:PORT, or the path of its admin socket"},
+     "address of the conductor: http(s)://HOST:PORT, or the path of its admin socket"},
+    {"--ca", NULL, "FILE", true, FIELD(ca), NULL,
+     "also trust this CA for https (default: $CONDUCTORCTL_CA, else those of this machine's conductor)"},
     {"--json", NULL, NULL, false, FIELD(is_json), NULL,
      "print the answer as JSON (events, node logs, --follow: one object per line)"},
     {"--yes", NULL, NULL, false, FIELD(is_yes), NULL, "do not ask for confirmation"},
     {"--help", "-h", NULL, false, FIELD(is_help), NULL, "print this text"},
     {"--version", "-v", NULL, false, FIELD(is_version), NULL, "print the version of conductorctl"},
+    {"--node", NULL, "NAME", true, FIELD(node),
+     "status, leader, active, members, events, settings, reload, wait-ready, pause, resume, stop, node start, "
+     "node stop, node restart, restart, override, accept-loss, call",
+     "do it on that member"},
+    {"--all", NULL, NULL, false, FIELD(is_all), "pause, resume, reload", "do it on all members"},
+    {"--reason", NULL, "TEXT", true, FIELD(reason), "halt", "why; status and the events show it"},
+    {"--rolling", NULL, NULL, false, FIELD(is_rolling), "node restart",
+     "do it on all members, one at a time, and on the leader last"},
+    {"--grace", NULL, "SECONDS", false, FIELD(grace), "node restart",
+     "how long the new leader of --rolling must commit blocks (default: 30)"},
     {"--watch", NULL, NULL, false, FIELD(is_watch), "status", "show it live on the whole screen, until q"},
-    {"--since", NULL, "N", false, FIELD(since), "events, timeline", "show all events after number N"},
+    {"--since", NULL, "N", false, FIELD(since), "events, timeline", "show all events of this node after its number N"},
     {"--limit", NULL, "N", false, FIELD(limit), "events, timeline",
      "show only N events, at most 1000 (default: the newest 100)"},
     {"-n", NULL, "LINES", false, FIELD(lines), "node logs", "show the newest LINES lines (default: 100)"},
@@ -103,15 +128,15 @@ static const struct option {
     {"--ready", NULL, NULL, false, FIELD(is_ready), "wait-ready", "wait until this node can take over (the default)"},
     {"--leading", NULL, NULL, false, FIELD(is_leading), "wait-ready",
      "wait until this node leads and its op-node sequences"},
-    {"--timeout", NULL, "SECONDS", false, FIELD(timeout), "wait-ready, bootstrap",
-     "give up after this time (default: 60)"},
+    {"--timeout", NULL, "SECONDS", false, FIELD(timeout), "wait-ready, bootstrap, halt, drain, node restart",
+     "give up after this time (default: 60; halt 10, drain 30, each step of --rolling 120)"},
     {"--block-time", NULL, "MS", false, FIELD(block_time), "doctor, bench-disk",
      "the block time that the disk must keep up with (default: 2000; doctor asks op-node)"},
     {"--heartbeat-timeout", NULL, "MS", false, FIELD(heartbeat_timeout), "doctor, bench-disk",
      "the election timeout that a vote must fit into (default: 300; doctor asks the node)"},
     {"--dir", NULL, "DIR", true, FIELD(dir), "doctor", "also measure the disk of this directory"},
-    {"--force", NULL, NULL, false, FIELD(is_forced), "remove, demote, adopt-head",
-     "proceed even if the chain stops or acknowledged blocks are lost"},
+    {"--force", NULL, NULL, false, FIELD(is_forced), "remove, demote, adopt-head, transfer, drain, node restart",
+     "proceed even if members are not ready, the chain stops or acknowledged blocks are lost"},
 };
 #define OPTION_COUNT (sizeof options / sizeof options[0])
 
@@ -136,7 +161,7 @@ void ctl_print_help(void)
         char left[64];
         snprintf(left, sizeof left, "%s%s%s", commands[i].name, commands[i].args[0] != '\0' ? " " : "",
                  commands[i].args);
-        printf("  %-38s %s\n", left, commands[i].help);
+        printf("  %-39s %s\n", left, commands[i].help);
     }
     printf("\nOptions:\n");
     print_options(true);
@@ -145,9 +170,9 @@ void ctl_print_help(void)
     printf("\nWithout --rpc, conductorctl uses $CONDUCTORCTL_RPC, else the admin socket\n" CTL_ADMIN_SOCKET
            ", else http://127.0.0.1:8545.\n"
            "HOST:PORT is a member's consensus address. VERSION comes from 'members': if the membership has\n"
-           "changed since then, the command is refused.\n\n"
-           "Exit codes: 0 done, 1 refused or failed, 2 wrong usage or not confirmed, 3 conductor not reachable,\n"
-           "4 wait-ready gave up, or a check found an error, 5 a check found a warning.\n");
+           "changed since then, the command is refused. Any member takes commands for the leader, or for all.\n\n"
+           "Exit codes: 0 done, 1 refused, failed or not done on all members, 2 wrong usage or not confirmed,\n"
+           "3 conductor not reachable, 4 wait-ready gave up, or a check found an error, 5 a check found a warning.\n");
 }
 
 __attribute__((format(printf, 2, 3))) static int fail(struct ctl_request *req, const char *fmt, ...)
@@ -187,11 +212,12 @@ static int build_params(const struct command *c, struct ctl_request *ret)
     int rc = CTL_OK;
     const char *types = m->params + (m->params[0] == '?' && ret->word_count > 0); /* optional, but given */
     for (unsigned i = 0; types[i] != '\0' && types[i] != '?' && rc == CTL_OK; i++) {
-        const char *word = i < ret->word_count ? ret->words[i] : "0"; /* only VERSION is optional */
+        /* Only VERSION has a default. The command looks up a missing address. */
+        const char *word = i < ret->word_count ? ret->words[i] : types[i] == 's' ? "" : "0";
         if (!add_param(params, types[i], word))
             rc = fail(ret, "%s: '%s' is not %s", c->name, word, types[i] == 'u' ? "a number" : "true or false");
     }
-    if (ret->is_forced)
+    if (ret->is_forced && strstr(m->params, "?b") != NULL)
         (void)cJSON_AddItemToArray(params, cJSON_CreateTrue());
     ret->method = m->name;
     ret->params = cJSON_PrintUnformatted(params);
@@ -250,8 +276,9 @@ static int parse_command(char **words, unsigned count, struct ctl_request *ret)
         ret->word_count = count - skip;
         memcpy(ret->words, words + skip, (count - skip) * sizeof *words);
         ret->run = c->run;
-        ret->is_dangerous = (c->confirmation & ASKS) != 0;
-        ret->is_twice = (c->confirmation & ASKS_TWICE) != 0;
+        ret->is_dangerous = (c->flags & ASKS) != 0;
+        ret->is_for_leader = (c->flags & FOR_LEADER) != 0;
+        ret->is_twice = (c->flags & ASKS_TWICE) != 0;
         if (c->method != METHOD_COUNT)
             return build_params(c, ret);
         return c->run == NULL ? build_call(ret) : CTL_OK;
@@ -268,7 +295,7 @@ static bool has_command(const char *list, const char *name)
 {
     size_t len = strlen(name);
     for (const char *at = list; (at = strstr(at, name)) != NULL; at += len)
-        if ((at == list || at[-1] == ' ') && (at[len] == '\0' || at[len] == ','))
+        if ((at == list || (at > list + 1 && at[-2] == ',')) && (at[len] == '\0' || at[len] == ','))
             return true;
     return false;
 }
@@ -304,6 +331,26 @@ static const struct option *take_option(char **argv, int argc, int *i, struct ct
     return o;
 }
 
+static int check_combination(struct ctl_request *ret)
+{
+    if (ret->is_watch && ret->is_json)
+        return fail(ret, "--watch is for people: leave out --json");
+    if (ret->is_ready && ret->is_leading)
+        return fail(ret, "give either --ready or --leading");
+    if (ret->node != NULL && (ret->is_all || ret->is_rolling))
+        return fail(ret, "give either --node or %s", ret->is_all ? "--all" : "--rolling");
+    if (strcmp(ret->command, "node restart") == 0 && !ret->is_rolling &&
+        (ret->grace != NULL || ret->timeout != NULL || ret->is_forced))
+        return fail(ret, "node restart: --grace, --timeout and --force need --rolling");
+    if (ret->is_watch)
+        ret->run = ctl_watch_status;
+    if (ret->is_rolling) {
+        ret->run = ctl_rolling_restart;
+        ret->is_dangerous = false; /* it asks after its own checks */
+    }
+    return CTL_OK;
+}
+
 int ctl_parse(int argc, char **argv, const char *rpc_default, struct ctl_request *ret)
 {
     const struct option *given[OPTION_COUNT + 1];
@@ -337,11 +384,5 @@ int ctl_parse(int argc, char **argv, const char *rpc_default, struct ctl_request
     for (unsigned i = 0; i < given_count; i++)
         if (!has_command(given[i]->commands, ret->command))
             return fail(ret, "%s works only with: %s", given[i]->name, given[i]->commands);
-    if (ret->is_watch && ret->is_json)
-        return fail(ret, "--watch is for people: leave out --json");
-    if (ret->is_ready && ret->is_leading)
-        return fail(ret, "give either --ready or --leading");
-    if (ret->is_watch)
-        ret->run = ctl_watch_status;
-    return CTL_OK;
+    return check_combination(ret);
 }

@@ -21,6 +21,7 @@ enum ctl_exit {
 /* A member that has not been heard for this long counts as silent. Conductors report several times a second. */
 #define CTL_SILENCE_MS 3000
 #define CTL_RPC_SIZE 2048
+#define CTL_NAME_SIZE 128
 /* Where op-conductor.service creates its admin socket. */
 #define CTL_ADMIN_SOCKET "/run/op-conductor/admin.sock"
 #define CTL_CONFIGURATION "/etc/op-conductor/op-conductor.env"
@@ -30,20 +31,28 @@ typedef int (*ctl_run_fn)(const struct ctl_request *req);
 
 /* The parsed command line. */
 struct ctl_request {
-    bool is_help, is_version, is_json, is_follow, is_watch, is_ready, is_leading;
-    bool is_yes;         /* --yes */
-    bool is_forced;      /* --force */
-    const char *rpc;     /* a URL, or the path of a Unix socket */
-    bool is_rpc_given;   /* by --rpc */
-    const char *command; /* "status", "node stop", … */
-    const char *method;  /* the RPC method to call */
-    ctl_run_fn run;      /* runs the command; NULL: the command is one call of `method` */
-    char *params;        /* a JSON array, malloc'd */
-    const char *dir;     /* NULL: not given */
-    const char *limit;   /* this and the next four: digits, or NULL */
+    bool is_help, is_version, is_json, is_follow, is_watch, is_ready, is_leading, is_all, is_rolling;
+    bool is_yes;                /* --yes */
+    bool is_forced;             /* --force */
+    const char *rpc;            /* a URL, or the path of a Unix socket */
+    bool is_rpc_given;          /* by --rpc */
+    bool is_reached;            /* that conductor has answered */
+    const char *ca;             /* --ca */
+    const char *node;           /* the member that gets the calls; NULL: the conductor at `rpc` */
+    bool is_for_leader;         /* ctl_aim sets `node` */
+    char leader[CTL_NAME_SIZE]; /* room for that name */
+    const char *version;        /* of conductorctl */
+    const char *reason;         /* of a halt */
+    const char *command;        /* "status", "node stop", … */
+    const char *method;         /* the RPC method to call */
+    ctl_run_fn run;             /* runs the command; NULL: the command is one call of `method` */
+    char *params;               /* a JSON array, malloc'd */
+    const char *dir;            /* NULL: not given */
+    const char *limit;          /* this and the next six: digits, or NULL */
     const char *since;
     const char *lines;
     const char *timeout;           /* seconds */
+    const char *grace;             /* seconds */
     const char *block_time;        /* milliseconds */
     const char *heartbeat_timeout; /* milliseconds */
     char *words[CTL_WORDS_MAX];    /* the arguments after the command */
@@ -76,15 +85,29 @@ int ctl_call(FILE *err, const char *rpc, const char *method, const char *params,
 int ctl_call_within(FILE *err, const char *rpc, const char *method, const char *params, long timeout_ms,
                     cJSON **ret_result);
 
+/* The same, to the member that the request is for. */
+int ctl_ask(FILE *err, const struct ctl_request *req, const char *method, const char *params, cJSON **ret_result);
+int ctl_ask_within(FILE *err, const struct ctl_request *req, const char *method, const char *params, long timeout_ms,
+                   cJSON **ret_result);
+/* Checks the member of --node, or finds the leader for a command that only it accepts. Returns an exit code. */
+int ctl_aim(struct ctl_request *req);
+
 /* One call of the request's method, by a command that goes on asking. If the conductor cannot be reached and
  * `can_wait`, sets *is_lost and returns CTL_OK without a result. Reports only the first of several failures. */
 int ctl_call_again(const struct ctl_request *req, const char *params, bool can_wait, bool *is_lost, cJSON **ret_result);
 
 /* Writes the header that lets a call pass --rpc.jwt-secret. Returns false if there is none for this method, or if this
- * user cannot read the secret. */
-bool ctl_authorize(const char *method, char *ret, size_t size);
+ * user cannot read the secret. `secret` counts the secrets in the file from 0. */
+bool ctl_authorize(const char *method, unsigned secret, char *ret, size_t size);
 /* After a conductor has asked for a token: says why there is none. */
 void ctl_hint_secret(FILE *err);
+
+/* Writes the header that tells the event record who asks. */
+void ctl_name_user(char *ret, size_t size);
+/* Names the file of --ca. NULL: the default. */
+void ctl_trust(const char *ca);
+/* Before a call with TLS. Returns a problem as a sentence, or NULL. */
+const char *ctl_load_authorities(void);
 
 /* A URL without its user and password, for messages. */
 const char *ctl_hide_password(const char *rpc);
@@ -111,6 +134,17 @@ const char *ctl_judge_head(const struct ctl_request *req, const cJSON *status, c
 
 /* Commands that need more than one call. Each returns an exit code. */
 int ctl_events(const struct ctl_request *req);
+int ctl_timeline(const struct ctl_request *req);
+int ctl_report(const struct ctl_request *req);
+int ctl_halt(const struct ctl_request *req);
+int ctl_pause(const struct ctl_request *req);
+int ctl_resume(const struct ctl_request *req);
+int ctl_drain(const struct ctl_request *req);
+int ctl_undrain(const struct ctl_request *req);
+int ctl_transfer(const struct ctl_request *req);
+int ctl_change_member(const struct ctl_request *req);
+int ctl_reload(const struct ctl_request *req);
+int ctl_rolling_restart(const struct ctl_request *req);
 int ctl_node_logs(const struct ctl_request *req);
 int ctl_watch_status(const struct ctl_request *req);
 int ctl_flashblocks(const struct ctl_request *req);
@@ -135,6 +169,11 @@ int ctl_flush(void);
 void ctl_print_json_line(const cJSON *value);
 void ctl_print_json_text(const char *json);
 void ctl_print_event(FILE *out, const cJSON *event);
+/* With its field "node", in a column of this width. */
+void ctl_print_member_event(FILE *out, const cJSON *event, int width);
+#define CTL_HALT_SIZE 768
+/* The field "halt" of a status: why, who and when. */
+void ctl_describe_halt(const cJSON *halt, char *ret, size_t size);
 /* Local time, with milliseconds. */
 #define CTL_TIME_SIZE 96
 void ctl_format_time(uint64_t wall_ms, char *ret, size_t size);

@@ -125,18 +125,6 @@ static bool describe_head(struct impact *o, const struct ctl_request *req, const
     return req->is_forced || is_majority;
 }
 
-/* op-node is on the list only if this conductor manages it. */
-static bool has_op_node(const cJSON *status)
-{
-    const cJSON *child;
-    cJSON_ArrayForEach(child, field_get(status, "children"))
-    {
-        if (strcmp(field_text(child, "name"), "op-node") == 0)
-            return true;
-    }
-    return false;
-}
-
 bool ctl_describe_impact(const struct ctl_request *req, const cJSON *status, char *ret, size_t size)
 {
     struct impact o = {.out = ret, .size = size};
@@ -152,6 +140,9 @@ bool ctl_describe_impact(const struct ctl_request *req, const cJSON *status, cha
     if (strcmp(command, "restart") == 0) {
         if (strcmp(word, "consensus") == 0 && o.leads)
             say(&o, "%s leads. No block is committed until it or another node is elected.", o.self);
+    } else if (strcmp(command, "halt") == 0) {
+        say(&o, "THIS STOPS THE CHAIN. No block is committed until somebody runs conductorctl resume, even if nodes "
+                "restart.");
     } else if (strcmp(command, "accept-loss") == 0) {
         say(&o, "Acknowledged blocks that only the missing voters have may be replaced. Continue only if these voters "
                 "and their disks are lost for good (conductorctl doctor names them).");
@@ -162,7 +153,7 @@ bool ctl_describe_impact(const struct ctl_request *req, const cJSON *status, cha
     } else if (strcmp(command, "stop") == 0) {
         say(&o, "%s will not sequence until op-conductor is restarted. It keeps its vote.", o.self);
         say_this_node_stops(&o, status);
-    } else if (has_op_node(status)) { /* else it will be refused */
+    } else if (member_find_op_node(status) != NULL) { /* else it will be refused */
         say(&o,
             is_restart ? "This restarts op-node of %s."
                        : "This stops op-node of %s until you run conductorctl node start.",

@@ -51,7 +51,7 @@ void ctl_hint_leader(const struct ctl_request *req)
 {
     const struct method *m = method_find(req->method);
     cJSON *status = NULL;
-    if (m == NULL || m->kind != KIND_LEADER || ctl_call(NULL, req->rpc, "conductor_status", "[]", &status) != CTL_OK)
+    if (m == NULL || m->kind != KIND_LEADER || ctl_ask(NULL, req, "conductor_status", "[]", &status) != CTL_OK)
         return;
     const cJSON *leader = field_get(status, "leader");
     const char *id = field_text(leader, "id");

@@ -55,6 +55,17 @@ uint64_t member_head(const cJSON *member)
     return field_number(field_get(field_get(member, "record"), "unsafe_head"), "number");
 }
 
+const cJSON *member_find_op_node(const cJSON *status)
+{
+    const cJSON *child;
+    cJSON_ArrayForEach(child, field_get(status, "children"))
+    {
+        if (strcmp(field_text(child, "name"), "op-node") == 0)
+            return child;
+    }
+    return NULL;
+}
+
 int member_column_width(const cJSON *status, const char *key, int least)
 {
     const cJSON *member;

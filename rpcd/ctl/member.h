@@ -19,6 +19,8 @@ const char *member_suffrage(const cJSON *member);
 const char *member_reason(const cJSON *member);
 /* The number of its unsafe head, or 0 if unknown. */
 uint64_t member_head(const cJSON *member);
+/* The entry of "children" in a status. NULL unless that conductor manages its op-node. */
+const cJSON *member_find_op_node(const cJSON *status);
 /* The width of a column that shows this field of all members. */
 int member_column_width(const cJSON *status, const char *key, int least);
 

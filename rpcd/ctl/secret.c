@@ -9,11 +9,12 @@
 /* Where the installer puts the secret. */
 #define SECRET_PATH "/etc/op-conductor/jwt.hex"
 
-static int read_secret(uint8_t ret[JWT_SECRET_BYTES], char *error, size_t error_size)
+/* Returns their number, or a negative code. */
+static int read_secrets(uint8_t ret[JWT_SECRETS_MAX][JWT_SECRET_BYTES], char *error, size_t error_size)
 {
     char path[CTL_RPC_SIZE];
     ctl_service_setting("RPC_JWT_SECRET", path, sizeof path);
-    return jwt_secret_read(path[0] != '\0' ? path : SECRET_PATH, ret, error, error_size);
+    return jwt_secrets_read(path[0] != '\0' ? path : SECRET_PATH, ret, error, error_size);
 }
 
 const char *ctl_hide_password(const char *rpc)
@@ -23,32 +24,32 @@ const char *ctl_hide_password(const char *rpc)
 }
 
 /* It allows no more than the call needs, because another program may listen there. */
-bool ctl_authorize(const char *method, char *ret, size_t size)
+bool ctl_authorize(const char *method, unsigned secret, char *ret, size_t size)
 {
     const struct method *m = method_find(method);
-    uint8_t secret[JWT_SECRET_BYTES];
+    uint8_t secrets[JWT_SECRETS_MAX][JWT_SECRET_BYTES];
     char error[512], token[JWT_SIZE];
-    if (m == NULL || read_secret(secret, error, sizeof error) < 0)
+    if (m == NULL || read_secrets(secrets, error, sizeof error) <= (int)secret)
         return false;
     if (m->access == ACCESS_READ)
-        token_make(secret, &token_kinds[0], token);
+        token_make(secrets[secret], &token_kinds[0], token);
     else
-        jwt_make(secret, clock_wall_ms() / 1000, token);
+        jwt_make(secrets[secret], clock_wall_ms() / 1000, token);
     snprintf(ret, size, "Authorization: Bearer %s", token);
     return true;
 }
 
 void ctl_hint_secret(FILE *err)
 {
-    uint8_t secret[JWT_SECRET_BYTES];
+    uint8_t secrets[JWT_SECRETS_MAX][JWT_SECRET_BYTES];
     char error[512];
-    if (read_secret(secret, error, sizeof error) < 0)
+    if (read_secrets(secrets, error, sizeof error) < 0)
         fprintf(err, "conductorctl: %s. Use sudo, or set $OP_CONDUCTOR_RPC_JWT_SECRET to a copy of the file\n", error);
 }
 
 int ctl_token(const struct ctl_request *req)
 {
-    uint8_t secret[JWT_SECRET_BYTES];
+    uint8_t secrets[JWT_SECRETS_MAX][JWT_SECRET_BYTES];
     char error[512], token[RPC_TOKEN_SIZE];
     const struct token_kind *kind = token_kinds;
     while (kind < token_kinds + TOKEN_KIND_COUNT && strcmp(kind->name, req->words[0]) != 0)
@@ -57,11 +58,11 @@ int ctl_token(const struct ctl_request *req)
         fprintf(stderr, "conductorctl: token: '%s' is not read, node, batcher or operate\n", req->words[0]);
         return CTL_USAGE;
     }
-    if (read_secret(secret, error, sizeof error) < 0) {
+    if (read_secrets(secrets, error, sizeof error) < 0) {
         ctl_hint_secret(stderr);
         return CTL_REFUSED;
     }
-    token_make(secret, kind, token);
+    token_make(secrets[0], kind, token);
     printf("%s\n", token);
     return CTL_OK;
 }

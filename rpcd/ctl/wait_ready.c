@@ -48,11 +48,12 @@ int ctl_wait_ready(const struct ctl_request *req)
     char why[256] = "", told[256] = "";
     for (;;) {
         cJSON *status = NULL;
-        int code = ctl_call_within(NULL, req->rpc, "conductor_status", "[]", CALL_TIMEOUT_MS, &status);
+        int code = ctl_ask_within(NULL, req, "conductor_status", "[]", CALL_TIMEOUT_MS, &status);
         if (code == CTL_REFUSED) /* for want of a token: waiting does not help, so say why */
-            return ctl_call_within(stderr, req->rpc, "conductor_status", "[]", CALL_TIMEOUT_MS, &status);
+            return ctl_ask_within(stderr, req, "conductor_status", "[]", CALL_TIMEOUT_MS, &status);
         if (code != CTL_OK)
-            snprintf(why, sizeof why, "%.200s does not answer", ctl_hide_password(req->rpc));
+            snprintf(why, sizeof why, "%.200s does not answer",
+                     req->node != NULL ? req->node : ctl_hide_password(req->rpc));
         bool is_done = code == CTL_OK && is_reached(req, status, why, sizeof why);
         if (is_done && req->is_json)
             ctl_print(req, status);

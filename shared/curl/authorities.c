@@ -149,6 +149,11 @@ static void check_count(const char *variable, const char *path, int count)
         note_problem(variable, path, count < 0 ? strerror(-count) : "it has no certificate");
 }
 
+void authorities_add_file(const char *origin, const char *path)
+{
+    check_count(origin, path, add_file(path));
+}
+
 const char *authorities_load(void)
 {
     const char *file = getenv("SSL_CERT_FILE"), *list = getenv("SSL_CERT_DIR");

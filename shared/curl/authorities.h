@@ -11,7 +11,10 @@
  * problem as a sentence, or NULL. What could be read is used in any case. */
 const char *authorities_load(void);
 
-/* The same for a worker, if one of its URLs uses TLS. Logs the problem. A URL may be NULL. */
+/* Before that: also trusts the certificates in this file. `origin` says in a problem who named it. */
+void authorities_add_file(const char *origin, const char *path);
+
+/* authorities_load for a worker, if one of its URLs uses TLS. Logs the problem. A URL may be NULL. */
 void authorities_load_for(const char *const *urls, size_t count);
 
 /* Makes a transfer trust what was loaded, and what is left of the system's. */

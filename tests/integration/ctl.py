@@ -187,10 +187,12 @@ def changing(c):
     run(follower, "wait-ready", "--leading", "--timeout", "20")
     run(lead, "wait-ready", "--timeout", "20")
     assert "loses its vote" in run(follower, "remove", follower.name, code=2)
-    # Who is asked by mistake says whom to ask.
-    for command in (("add-voter", third.name, third.consensus_addr), ("transfer",), ("demote", third.name, "--yes")):
-        text = run(lead, *command, code=1)
-        assert f"{follower.name} leads (consensus address {follower.consensus_addr}): run this there" in text, text
+    # A follower passes a change on to the leader.
+    assert "is a voter already" in run(lead, "add-voter", third.name, third.consensus_addr)
+    assert f"{follower.name} leads already" in run(lead, "transfer", follower.name)
+    # A raw call is not passed on. Who is asked by mistake says whom to ask.
+    text = run(lead, "call", "conductor_demoteVoter", f'["{third.name}", 0]', code=1)
+    assert f"{follower.name} leads (consensus address {follower.consensus_addr}): run this there" in text, text
     assert "nobody is not a member" in run(follower, "transfer", "nobody", "127.0.0.1:1", code=1)
     # Nor is anybody told that something was done when it was not.
     assert "is a voter already" in run(follower, "add-voter", third.name, third.consensus_addr)

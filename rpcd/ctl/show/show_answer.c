@@ -134,6 +134,28 @@ static void print_members(const cJSON *m)
     printf("version %" PRIu64 "\n", field_number(m, "version"));
 }
 
+static void print_settings(const cJSON *result)
+{
+    const cJSON *item;
+    int width = 0;
+    cJSON_ArrayForEach(item, field_get(result, "settings"))
+    {
+        if ((int)strlen(text(item, "name")) > width)
+            width = (int)strlen(text(item, "name"));
+    }
+    printf("%-*s %-8s %s\n", width, "SETTING", "NEEDS", "VALUE");
+    cJSON_ArrayForEach(item, field_get(result, "settings"))
+        printf("%-*s %-8s %s\n", width, text(item, "name"), field_is(item, "reloads") ? "reload" : "restart",
+               text(item, "value"));
+    cJSON_ArrayForEach(item, field_get(result, "secret_fingerprints"))
+    {
+        if (!cJSON_IsString(item))
+            continue;
+        field_make_plain(item->valuestring, false);
+        printf("%-*s %-8s %s\n", width, "(fingerprint of a secret)", "reload", item->valuestring);
+    }
+}
+
 int ctl_flush(void)
 {
     static bool is_told;
@@ -181,6 +203,8 @@ void ctl_print(const struct ctl_request *req, const cJSON *result)
         ctl_print_status(stdout, result);
     else if (!req->is_json && strcmp(req->command, "members") == 0)
         print_members(result);
+    else if (!req->is_json && strcmp(req->command, "settings") == 0)
+        print_settings(result);
     else if (!req->is_json && strcmp(req->command, "leader") == 0)
         printf("%s %s\n", text(result, "id"), text(result, "addr"));
     else if (!req->is_json && strcmp(req->command, "call") != 0 && cJSON_IsNull(result))

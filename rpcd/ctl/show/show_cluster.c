@@ -31,6 +31,40 @@ void ctl_describe_member(const cJSON *status, const cJSON *server, char *ret, si
         describe_leader(status, server, ret, size);
     else
         snprintf(ret, size, "%s%s", member_reason(server), field_is(record, "sequencing") ? ", sequencing" : "");
+    const size_t len = strlen(ret);
+    if (field_is(server, "drained") && strstr(ret, "drained") == NULL) /* another reason may hide it */
+        snprintf(ret + len, size - len, ", drained");
+}
+
+void ctl_describe_halt(const cJSON *halt, char *ret, size_t size)
+{
+    char when[CTL_TIME_SIZE];
+    const char *reason = field_text(halt, "reason"), *by = field_text(halt, "by");
+    ctl_format_time(field_number(halt, "wall_ms"), when, sizeof when);
+    when[strcspn(when, ".")] = '\0';
+    if (strcmp(field_text(halt, "kind"), "paused") == 0)
+        snprintf(ret, size, "the conductors were paused and the sequencer was stopped (at %s)", when);
+    else
+        snprintf(ret, size, "%s (ordered%s%s at %s)", reason[0] != '\0' ? reason : "no reason was given",
+                 by[0] != '\0' ? " by " : "", by, when);
+}
+
+static void print_orders(FILE *out, const cJSON *status)
+{
+    const cJSON *name;
+    char text[CTL_HALT_SIZE];
+    if (cJSON_IsObject(field_get(status, "halt"))) {
+        ctl_describe_halt(field_get(status, "halt"), text, sizeof text);
+        fprintf(out, "THE CHAIN IS HALTED: %s. To go on: conductorctl resume\n", text);
+    }
+    cJSON_ArrayForEach(name, field_get(status, "drained"))
+    {
+        if (!cJSON_IsString(name))
+            continue;
+        field_make_plain(name->valuestring, false);
+        fprintf(out, "%s is drained. To let it lead again: conductorctl undrain %s\n", name->valuestring,
+                name->valuestring);
+    }
 }
 
 static int measure_states(const cJSON *status)
@@ -86,6 +120,7 @@ void ctl_print_cluster(FILE *out, const cJSON *status)
         fprintf(out, "this node %s\n", member_explain_no_leader(status));
         return;
     }
+    print_orders(out, status);
     fprintf(out, "%u voter%s, %u needed; leader %s, term %" PRIu64 "\n", voters, voters == 1 ? "" : "s", voters / 2 + 1,
             leader[0] != '\0' ? leader : "unknown", field_number(status, "term"));
     print_names(out, status, ' ', "NODE", "ADDRESS");

@@ -1,6 +1,6 @@
 /* conductorctl events: prints the event record. */
 #include "rpcd/ctl/conductorctl.h"
-#include "rpcd/ctl/json_field.h"
+#include "rpcd/ctl/event_position.h"
 
 #include <inttypes.h>
 #include <signal.h>
@@ -9,8 +9,6 @@
 #include <time.h>
 #include <unistd.h>
 
-/* rpcd's limit for one answer. */
-#define PAGE_LIMIT "1000"
 #define FOLLOW_PERIOD_MS 300
 #define RECONNECT_PERIOD_MS 1000
 /* Beyond this number, the recorder drops some of the repeated events. */
@@ -59,13 +57,16 @@ static void print_evidence(FILE *out, const cJSON *evidence, const char *key)
                 field_text(block, "hash"));
 }
 
-void ctl_print_event(FILE *out, const cJSON *event)
+void ctl_print_member_event(FILE *out, const cJSON *event, int width)
 {
     char when[CTL_TIME_SIZE], took[32];
     const char *kind = field_text(event, "kind");
     ctl_format_time(field_number(event, "time_ms"), when, sizeof when);
     format_duration(field_number(event, "duration_us"), took, sizeof took);
-    fprintf(out, "%s  %-16s %s%s%s%s", when, kind, field_text(event, "what"), took[0] != '\0' ? "  [" : "", took,
+    fprintf(out, "%s  ", when);
+    if (width > 0)
+        fprintf(out, "%-*s  ", width, field_text(event, "node"));
+    fprintf(out, "%-16s %s%s%s%s", kind, field_text(event, "what"), took[0] != '\0' ? "  [" : "", took,
             took[0] != '\0' ? "]" : "");
     if (field_number(event, "repeats") > REPEATS_KEPT)
         fprintf(out, "  (time %" PRIu64 " in a row)", field_number(event, "repeats"));
@@ -78,41 +79,26 @@ void ctl_print_event(FILE *out, const cJSON *event)
         print_detail(out, "given: ", field_lines(event, "detail"));
 }
 
-/* How far the record has been read. */
-struct position {
-    bool is_known;
-    uint64_t last; /* sequence number of the last event printed */
-    uint64_t run;  /* which start of op-conductor it belongs to */
-};
+void ctl_print_event(FILE *out, const cJSON *event)
+{
+    ctl_print_member_event(out, event, 0);
+}
 
 /* Prints the events of one answer. Returns whether there are newer ones. */
-static bool show(const struct ctl_request *req, const cJSON *result, struct position *p)
+static bool show(const struct ctl_request *req, const cJSON *result, struct event_position *p)
 {
     const cJSON *event;
-    uint64_t next = field_number(result, "next_sequence"), run = field_number(result, "run");
-    bool is_restarted = p->is_known && run != p->run;
-    p->run = run;
-    /* After a crash, events that did not reach the file lose their numbers, and new events reuse them. So ask again
-     * from the start of the new run. */
-    if (is_restarted && field_number(result, "run_first_sequence") <= p->last) {
-        p->last = field_number(result, "run_first_sequence") - 1;
+    const enum events_verdict verdict = event_position_advance(p, result);
+    if (verdict == EVENTS_ASK_AGAIN)
         return true;
-    }
     cJSON_ArrayForEach(event, field_get(result, "events"))
     {
-        p->last = field_number(event, "sequence");
         if (req->is_json)
             ctl_print_json_line(event);
         else
             ctl_print_event(stdout, event);
     }
-    bool is_empty = cJSON_GetArraySize(field_get(result, "events")) == 0;
-    if (is_empty && !p->is_known && next > 0)
-        p->last = next - 1;
-    if (next <= p->last) /* numbers start again if the file is gone */
-        p->last = 0;
-    p->is_known = true;
-    return !is_empty && p->last + 1 < next;
+    return verdict == EVENTS_MORE;
 }
 
 static void on_interrupt(int number)
@@ -129,7 +115,7 @@ void ctl_exit_on_interrupt(void)
 
 int ctl_events(const struct ctl_request *req)
 {
-    struct position p = {0};
+    struct event_position p = {0};
     bool is_lost = false;
     if (req->is_follow)
         ctl_exit_on_interrupt();
@@ -137,9 +123,10 @@ int ctl_events(const struct ctl_request *req)
         char params[96];
         cJSON *result = NULL;
         if (p.is_known)
-            snprintf(params, sizeof params, "[%" PRIu64 "," PAGE_LIMIT "]", p.last);
+            snprintf(params, sizeof params, "[%" PRIu64 "," EVENT_PAGE_LIMIT "]", p.last);
         else if (req->since != NULL)
-            snprintf(params, sizeof params, "[%.20s,%.20s]", req->since, req->limit != NULL ? req->limit : PAGE_LIMIT);
+            snprintf(params, sizeof params, "[%.20s,%.20s]", req->since,
+                     req->limit != NULL ? req->limit : EVENT_PAGE_LIMIT);
         else
             snprintf(params, sizeof params, "[null,%.20s]", req->limit != NULL ? req->limit : "null");
         int code = ctl_call_again(req, params, req->is_follow && p.is_known, &is_lost, &result);

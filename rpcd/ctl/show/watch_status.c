@@ -59,10 +59,10 @@ static bool wait_for_quit(bool has_keys)
 }
 
 /* Keeps the previous answer if there is no new one. */
-static bool refresh(const char *rpc, const char *method, const char *params, cJSON **answer)
+static bool refresh(const struct ctl_request *req, const char *method, const char *params, cJSON **answer)
 {
     cJSON *next = NULL;
-    if (ctl_call_within(NULL, rpc, method, params, CALL_TIMEOUT_MS, &next) != CTL_OK)
+    if (ctl_ask_within(NULL, req, method, params, CALL_TIMEOUT_MS, &next) != CTL_OK)
         return false;
     cJSON_Delete(*answer);
     *answer = next;
@@ -109,15 +109,15 @@ int ctl_watch_status(const struct ctl_request *req)
         fprintf(stderr, "conductorctl: --watch needs a terminal: use status --json, or events --follow\n");
         return CTL_USAGE;
     }
-    int code = ctl_call_within(stderr, req->rpc, "conductor_status", "[]", CALL_TIMEOUT_MS, &v.status);
+    int code = ctl_ask_within(stderr, req, "conductor_status", "[]", CALL_TIMEOUT_MS, &v.status);
     if (code != CTL_OK)
         return code;
     catch_signals();
     const bool has_keys = take_keys(&before);
     printf(SCREEN_BEGIN);
     do {
-        v.is_lost = !refresh(req->rpc, "conductor_status", "[]", &v.status) ||
-                    !refresh(req->rpc, "conductor_events", "[null,40]", &v.events);
+        v.is_lost = !refresh(req, "conductor_status", "[]", &v.status) ||
+                    !refresh(req, "conductor_events", "[null,40]", &v.events);
         draw(req->rpc, &v);
     } while (fflush(stdout) == 0 && is_over == 0 && !wait_for_quit(has_keys) && is_over == 0);
     printf(SCREEN_END);

@@ -1,0 +1,60 @@
+/* Makes one call, and prints why it failed. */
+#include "rpcd/ctl/call.h"
+#include "rpcd/ctl/conductorctl.h"
+
+#include <unistd.h>
+
+static int make(FILE *err, struct call *call, cJSON **ret_result)
+{
+    call_all(call, 1);
+    if (call->failure == CALL_FINE)
+        *ret_result = call->result;
+    else if (err != NULL)
+        fprintf(err, "conductorctl: %s\n", call->problem);
+    if (call->needs_token && err != NULL)
+        ctl_hint_secret(err);
+    return call_exit_code(call);
+}
+
+int ctl_call(FILE *err, const char *rpc, const char *method, const char *params, cJSON **ret_result)
+{
+    return ctl_call_within(err, rpc, method, params, CALL_TIMEOUT_LONG_MS, ret_result);
+}
+
+int ctl_call_within(FILE *err, const char *rpc, const char *method, const char *params, long timeout_ms,
+                    cJSON **ret_result)
+{
+    struct call call = {.rpc = rpc, .method = method, .params = params, .timeout_ms = timeout_ms};
+    return make(err, &call, ret_result);
+}
+
+int ctl_ask(FILE *err, const struct ctl_request *req, const char *method, const char *params, cJSON **ret_result)
+{
+    return ctl_ask_within(err, req, method, params, CALL_TIMEOUT_LONG_MS, ret_result);
+}
+
+int ctl_ask_within(FILE *err, const struct ctl_request *req, const char *method, const char *params, long timeout_ms,
+                   cJSON **ret_result)
+{
+    struct call call = {
+        .rpc = req->rpc, .member = req->node, .method = method, .params = params, .timeout_ms = timeout_ms};
+    const int code = make(err, &call, ret_result);
+    /* The operator has named no member, and the conductor that was named has answered. */
+    return call.failure == CALL_NOT_REACHED && req->is_for_leader ? CTL_REFUSED : code;
+}
+
+int ctl_call_again(const struct ctl_request *req, const char *params, bool can_wait, bool *is_lost, cJSON **ret_result)
+{
+    bool was_lost = *is_lost;
+    int code = ctl_ask(was_lost ? NULL : stderr, req, req->method, params, ret_result);
+    *is_lost = code == CTL_UNREACHABLE && can_wait;
+    if (*is_lost && !was_lost)
+        fprintf(stderr, "conductorctl: waiting for the conductor to come back\n");
+    return *is_lost ? CTL_OK : code;
+}
+
+void ctl_pause_ms(unsigned ms)
+{
+    (void)fflush(stdout);
+    (void)usleep(ms * 1000);
+}

@@ -1,0 +1,72 @@
+/* conductorctl drain and undrain: keep a member from leading. */
+#include "rpcd/ctl/cluster/cluster.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define HANDOVER_TIMEOUT_S 30
+
+static bool is_led_by_other(const cJSON *status, const char *name)
+{
+    return cluster_is_leaders(status) && strcmp(judge_leader(status), name) != 0;
+}
+
+/* The leader refuses by itself what is wrong in other ways. */
+static bool can_do_without(const cJSON *status, const char *name)
+{
+    const cJSON *member = member_find(status, name);
+    return !cluster_is_leaders(status) || !member_is_voter(member) || field_is(member, "drained") ||
+           judge_has_other_ready(status, name);
+}
+
+static int order(const struct ctl_request *req, const char *method)
+{
+    cJSON *result = NULL;
+    char *params = cluster_make_params(req->words[0], NULL, req->is_forced);
+    const int code = ctl_ask(stderr, req, method, params, &result);
+    free(params);
+    cJSON_Delete(result);
+    return code;
+}
+
+int ctl_drain(const struct ctl_request *req)
+{
+    const char *name = req->words[0];
+    cJSON *status = cluster_wait(req, can_do_without, name, req->is_forced ? 0 : CLUSTER_SETTLE_MS);
+    const bool is_allowed = req->is_forced || can_do_without(status, name);
+    const bool has_heir = judge_has_other_ready(status, name);
+    cJSON_Delete(status);
+    if (!is_allowed) {
+        fprintf(stderr,
+                "conductorctl: refused: no voter but %s is ready, so the chain would stop (see conductorctl status). "
+                "To drain it anyway, add --force\n",
+                name);
+        return CTL_REFUSED;
+    }
+    int code = order(req, "conductor_drain");
+    if (code != CTL_OK)
+        return code;
+    status = cluster_wait(req, is_led_by_other, name,
+                          has_heir ? cluster_read_seconds_ms(req->timeout, HANDOVER_TIMEOUT_S) : 0);
+    if (is_led_by_other(status, name)) {
+        cluster_say(req, "%s is drained, and %s leads. To end that: conductorctl undrain %s", name,
+                    judge_leader(status), name);
+    } else if (!has_heir) {
+        cluster_say(req, "%s is drained. It may go on leading until another voter is ready", name);
+    } else {
+        fprintf(stderr, "conductorctl: %s is drained, but no other member leads yet (see conductorctl doctor)\n", name);
+        code = CTL_REFUSED;
+    }
+    if (code == CTL_OK)
+        cluster_print_done(req);
+    cJSON_Delete(status);
+    return code;
+}
+
+int ctl_undrain(const struct ctl_request *req)
+{
+    const int code = order(req, "conductor_undrain");
+    if (code == CTL_OK)
+        cluster_print_done(req);
+    return code;
+}

@@ -1,0 +1,31 @@
+/* Implements merge_events.h. */
+#include "rpcd/ctl/cluster/merge_events.h"
+
+#include "rpcd/ctl/json_field.h"
+
+/* Returns `count` if all are empty. */
+static unsigned find_earliest(cJSON *const *lists, unsigned count)
+{
+    unsigned best = count;
+    for (unsigned i = 0; i < count; i++)
+        if (cJSON_IsArray(lists[i]) && lists[i]->child != NULL &&
+            (best == count || field_number(lists[i]->child, "time_ms") < field_number(lists[best]->child, "time_ms")))
+            best = i;
+    return best;
+}
+
+cJSON *merge_events(cJSON *const *lists, const char *const *names, unsigned count)
+{
+    cJSON *merged = cJSON_CreateArray();
+    for (unsigned i; merged != NULL && (i = find_earliest(lists, count)) < count;) {
+        cJSON *event = cJSON_DetachItemFromArray(lists[i], 0);
+        if (!cJSON_IsObject(event)) {
+            cJSON_Delete(event);
+            continue;
+        }
+        cJSON_DeleteItemFromObjectCaseSensitive(event, "node"); /* no member speaks for another */
+        (void)cJSON_AddStringToObject(event, "node", names[i]);
+        (void)cJSON_AddItemToArray(merged, event);
+    }
+    return merged;
+}

@@ -1,0 +1,76 @@
+/* conductorctl reload, for one node or for all. */
+#include "rpcd/ctl/cluster/cluster.h"
+
+static void print_prefix(const char *node)
+{
+    if (node != NULL)
+        printf("%s: ", node);
+}
+
+/* Returns whether the list has anything. */
+static bool print_list(const char *node, const char *label, const char *separator, const cJSON *list)
+{
+    const cJSON *item;
+    bool has_any = false;
+    cJSON_ArrayForEach(item, list)
+    {
+        if (!cJSON_IsString(item))
+            continue;
+        field_make_plain(item->valuestring, false);
+        if (!has_any)
+            print_prefix(node);
+        printf("%s%s", has_any ? separator : label, item->valuestring);
+        has_any = true;
+    }
+    if (has_any)
+        printf("\n");
+    return has_any;
+}
+
+static void print_outcome(const char *node, const cJSON *result)
+{
+    if (!print_list(node, "changed: ", ", ", field_get(result, "changed"))) {
+        print_prefix(node);
+        printf("nothing has changed\n");
+    }
+    (void)print_list(node, "needs a restart: ", ", ", field_get(result, "needs_restart"));
+    (void)print_list(node, "note: ", "; ", field_get(result, "notes"));
+}
+
+static int reload_all(const struct ctl_request *req)
+{
+    struct survey s;
+    int code = survey_begin(stderr, req, &s);
+    if (code != CTL_OK)
+        return code;
+    survey_ask_all(&s, "conductor_paused", "[]", CALL_TIMEOUT_SHORT_MS); /* finds those that hang */
+    /* The node that was asked goes last: afterwards it may take another secret, or show another certificate. */
+    for (unsigned i = 0; i < s.count; i++)
+        if (i != s.self)
+            survey_prepare(&s, i, req->method, "[]", CALL_TIMEOUT_LONG_MS);
+    survey_send(&s);
+    survey_prepare(&s, s.self, req->method, "[]", CALL_TIMEOUT_LONG_MS);
+    survey_send(&s);
+    if (req->is_json)
+        survey_print_json(&s);
+    for (unsigned i = 0; i < s.count && !req->is_json; i++)
+        if (s.calls[i].failure == CALL_FINE)
+            print_outcome(s.names[i], s.calls[i].result);
+    code = survey_explain(&s, "reload");
+    survey_end(&s);
+    return code;
+}
+
+int ctl_reload(const struct ctl_request *req)
+{
+    cJSON *result = NULL;
+    if (req->is_all)
+        return reload_all(req);
+    const int code = ctl_ask(stderr, req, req->method, "[]", &result);
+    if (code == CTL_OK && req->is_json)
+        ctl_print(req, result);
+    else if (code == CTL_OK)
+        print_outcome(NULL, result);
+    cJSON_Delete(result);
+    return code;
+}

@@ -1,0 +1,343 @@
+/* conductorctl node restart --rolling: restarts every managed op-node, one at a time. It stores nothing in the cluster,
+ * so it can be interrupted at any point. */
+#include "rpcd/ctl/cluster/cluster.h"
+#include "rpcd/ctl/cluster/rolling_plan.h"
+#include "shared/base/clock.h"
+
+#include <inttypes.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define GRACE_DEFAULT_S 30
+#define TIMEOUT_DEFAULT_S 120
+/* Longer than any block time. A leader that is late gives way much sooner by itself. */
+#define STALL_MS 30000
+#define GIVE_BACK_MS 10000
+/* Leadership that keeps coming back to the old leader must not keep us for ever. */
+#define TRANSFERS_MAX 3
+
+struct rolling {
+    const struct ctl_request *req;
+    struct survey survey;
+    struct rolling_plan plan;
+    uint64_t grace_ms, timeout_ms;
+    unsigned transfers;
+};
+
+static volatile sig_atomic_t is_interrupted;
+
+static void on_signal(int number)
+{
+    (void)number;
+    is_interrupted = 1;
+}
+
+/* A second signal ends the program at once. */
+static void catch_signals(void)
+{
+    static const int numbers[] = {SIGINT, SIGTERM, SIGHUP};
+    const struct sigaction action = {.sa_handler = on_signal, .sa_flags = (int)SA_RESETHAND};
+    for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++) {
+        struct sigaction before;
+        if (sigaction(numbers[i], &action, &before) == 0 && before.sa_handler == SIG_IGN && numbers[i] == SIGHUP)
+            (void)sigaction(SIGHUP, &before, NULL); /* nohup */
+    }
+}
+
+/* The request, aimed at a member. */
+static struct ctl_request aim(const struct rolling *r, const char *name)
+{
+    struct ctl_request aimed = *r->req;
+    aimed.node = strcmp(name, r->survey.names[r->survey.self]) != 0 ? name : NULL;
+    return aimed;
+}
+
+static cJSON *ask_status(const struct rolling *r, const char *name)
+{
+    const struct ctl_request aimed = aim(r, name);
+    cJSON *own = NULL;
+    (void)ctl_ask_within(NULL, &aimed, "conductor_status", "[]", CALL_TIMEOUT_SHORT_MS, &own);
+    return own;
+}
+
+static bool order(const struct rolling *r, const char *name, const char *method, const char *params)
+{
+    const struct ctl_request aimed = aim(r, name);
+    cJSON *result = NULL;
+    const int code = ctl_ask(stderr, &aimed, method, params, &result);
+    cJSON_Delete(result);
+    return code == CTL_OK;
+}
+
+/* Says what it waits for, but not twice in a row, nor for a wait that is over at once. */
+static void tell_wait(const struct rolling *r, const char *name, const char *why, uint64_t waited_ms,
+                      char told[JUDGE_WHY_SIZE])
+{
+    if (waited_ms < CLUSTER_SETTLE_MS || strcmp(why, told) == 0)
+        return;
+    cluster_say(r->req, "%s: waiting: %s", name, why);
+    snprintf(told, JUDGE_WHY_SIZE, "%s", why);
+}
+
+/* ---- the steps: each returns whether to go on ---- */
+
+static bool wait_for_return(const struct rolling *r, const char *name, uint64_t incarnation)
+{
+    const uint64_t begin_ms = clock_mono_ms();
+    char why[JUDGE_WHY_SIZE] = "", told[JUDGE_WHY_SIZE] = "";
+    while (is_interrupted == 0) {
+        cJSON *own = ask_status(r, name);
+        const enum rolling_verdict verdict = rolling_judge_return(own, incarnation, why);
+        const uint64_t waited_ms = clock_mono_ms() - begin_ms;
+        cJSON_Delete(own);
+        if (verdict == ROLLING_GOOD) {
+            cluster_say(r->req, "%s: ready again after %.1f s", name, (double)waited_ms / 1e3);
+            return true;
+        }
+        if (verdict == ROLLING_BAD || waited_ms >= r->timeout_ms) {
+            fprintf(stderr,
+                    "conductorctl: %s is not ready again after %" PRIu64 " s: %s. On that machine, see conductorctl "
+                    "node logs\n",
+                    name, waited_ms / 1000, why);
+            return false;
+        }
+        tell_wait(r, name, why, waited_ms, told);
+        ctl_pause_ms(CLUSTER_POLL_MS);
+    }
+    return false;
+}
+
+static bool restart(struct rolling *r, struct rolling_member *m)
+{
+    cJSON *own = ask_status(r, m->name);
+    const uint64_t incarnation = rolling_incarnation(own);
+    const bool runs = strcmp(field_text(member_find_op_node(own), "state"), "running") == 0;
+    const char *why = own == NULL ? "it does not answer" : "its op-node does not run";
+    cJSON_Delete(own);
+    if (!runs) { /* perhaps somebody has stopped it on purpose */
+        fprintf(stderr, "conductorctl: %s: %s any more\n", m->name, why);
+        m->state = ROLLING_SKIPPED;
+        return r->req->is_forced;
+    }
+    if (is_interrupted != 0)
+        return false;
+    cluster_say(r->req, "%s: restarting op-node", m->name);
+    if (!order(r, m->name, "conductor_restartNode", "[]"))
+        return false;
+    m->state = ROLLING_BEGUN;
+    if (!wait_for_return(r, m->name, incarnation))
+        return false;
+    m->state = ROLLING_DONE;
+    return true;
+}
+
+static bool leads(const cJSON *status, const char *name)
+{
+    return cluster_is_leaders(status) && strcmp(judge_leader(status), name) == 0;
+}
+
+static bool can_lead(const cJSON *status, const char *name)
+{
+    return is_interrupted != 0 || leads(status, name) ||
+           (cluster_is_leaders(status) && judge_is_ready(status, member_find(status, name), NULL));
+}
+
+static bool transfer(const struct rolling *r, const cJSON *status, const char *name)
+{
+    char *params = cluster_make_params(name, field_text(member_find(status, name), "addr"), false);
+    const bool is_done = order(r, judge_leader(status), "conductor_transferLeaderToServer", params);
+    free(params);
+    if (is_done)
+        cJSON_Delete(cluster_wait(r->req, leads, name, CLUSTER_SETTLE_MS));
+    return is_done;
+}
+
+static void give_back(const struct rolling *r, const char *name)
+{
+    bool is_back = false;
+    /* A leader that fails may be handing over by itself. */
+    for (unsigned tries = 0; tries < TRANSFERS_MAX && !is_back && is_interrupted == 0; tries++) {
+        ctl_pause_ms(tries * CLUSTER_SETTLE_MS / 4);
+        cJSON *status = cluster_wait(r->req, can_lead, name, GIVE_BACK_MS);
+        const bool is_able = can_lead(status, name) && is_interrupted == 0;
+        is_back = leads(status, name) || (is_able && transfer(r, status, name));
+        cJSON_Delete(status);
+        if (!is_able)
+            break;
+    }
+    if (is_back)
+        cluster_say(r->req, "%s leads again; its op-node was not restarted", name);
+    else
+        fprintf(stderr, "conductorctl: leadership did not go back. When it is ready: conductorctl transfer %s\n", name);
+}
+
+static bool prove(struct rolling *r, const struct rolling_step *step, const cJSON *before)
+{
+    const char *name = r->plan.members[step->member].name;
+    struct rolling_proof proof = {.leader = name, .grace_ms = r->grace_ms, .stall_ms = STALL_MS};
+    enum rolling_verdict verdict = ROLLING_NOT_YET;
+    char why[JUDGE_WHY_SIZE] = "";
+    const uint64_t begin_ms = clock_mono_ms();
+    cluster_say(r->req, "%s: leads, and must %s for %" PRIu64 " s", name,
+                cJSON_IsObject(field_get(before, "halt")) ? "stay ready (the chain is halted)" : "commit blocks",
+                r->grace_ms / 1000);
+    while (verdict == ROLLING_NOT_YET && is_interrupted == 0) {
+        ctl_pause_ms(CLUSTER_POLL_MS);
+        cJSON *status = cluster_look(r->req);
+        verdict = rolling_judge_proof(&proof, status, clock_mono_ms() - begin_ms, why);
+        cJSON_Delete(status);
+    }
+    if (verdict == ROLLING_GOOD)
+        r->plan.proven = name;
+    if (verdict == ROLLING_BAD) {
+        fprintf(stderr, "conductorctl: %s failed in the grace period: %s\n", name, why);
+        give_back(r, r->plan.members[step->untouched].name);
+    }
+    return verdict == ROLLING_GOOD;
+}
+
+static bool take_step(struct rolling *r, const struct rolling_step *step, const cJSON *status)
+{
+    struct rolling_member *m = &r->plan.members[step->member];
+    if (step->action == ROLLING_RESTART)
+        return restart(r, m);
+    if (step->action == ROLLING_PROVE)
+        return prove(r, step, status);
+    if (r->transfers++ == TRANSFERS_MAX) {
+        fprintf(stderr, "conductorctl: leadership does not stay away from %s\n", judge_leader(status));
+        return false;
+    }
+    cluster_say(r->req, "%s: handing leadership to %s", judge_leader(status), m->name);
+    /* If it failed, leadership may have moved meanwhile: choose anew. */
+    return !transfer(r, status, m->name) || prove(r, step, status);
+}
+
+static void roll(struct rolling *r)
+{
+    uint64_t since_ms = clock_mono_ms();
+    char told[JUDGE_WHY_SIZE] = "";
+    for (bool goes_on = true; goes_on && is_interrupted == 0;) {
+        cJSON *status = cluster_look(r->req);
+        const struct rolling_step step = rolling_choose(&r->plan, status);
+        const uint64_t waited_ms = clock_mono_ms() - since_ms;
+        if (step.action == ROLLING_FINISH || is_interrupted != 0) {
+            goes_on = false;
+        } else if (step.action != ROLLING_WAIT) {
+            goes_on = take_step(r, &step, status);
+            since_ms = clock_mono_ms();
+        } else if (waited_ms >= r->timeout_ms) {
+            fprintf(stderr, "conductorctl: gave up after %" PRIu64 " s: %s\n", waited_ms / 1000, step.why);
+            goes_on = false;
+        } else {
+            tell_wait(r, r->plan.members[step.member].name, step.why, waited_ms, told);
+            ctl_pause_ms(CLUSTER_POLL_MS);
+        }
+        cJSON_Delete(status);
+    }
+}
+
+/* ---- before and after ---- */
+
+static unsigned count_state(const struct rolling *r, enum rolling_state state)
+{
+    unsigned count = 0;
+    for (unsigned i = 0; i < r->plan.count; i++)
+        count += r->plan.members[i].state == state;
+    return count;
+}
+
+static void sort_members(struct rolling *r)
+{
+    struct survey *s = &r->survey;
+    survey_ask_all(s, "conductor_status", "[]", CALL_TIMEOUT_SHORT_MS);
+    r->plan.count = s->count;
+    r->plan.first_leader = judge_leader(s->status);
+    for (unsigned i = 0; i < s->count; i++) {
+        struct rolling_member *m = &r->plan.members[i];
+        *m = (struct rolling_member){.name = s->names[i], .state = ROLLING_SKIPPED};
+        if (s->calls[i].failure == CALL_FINE)
+            rolling_sort(m, s->calls[i].result);
+        if (s->calls[i].failure != CALL_FINE)
+            cluster_say(r->req, "%s: not reached: %s", m->name, s->calls[i].problem);
+        else if (m->state != ROLLING_PENDING)
+            cluster_say(r->req, "%s: %s", m->name, m->why);
+    }
+}
+
+static int check_start(const struct rolling *r)
+{
+    char warning[256];
+    cJSON *status = cluster_look(r->req);
+    const struct rolling_step step = rolling_choose(&r->plan, status);
+    cJSON_Delete(status);
+    if (count_state(r, ROLLING_SKIPPED) > 0 && !r->req->is_forced) {
+        fprintf(stderr, "conductorctl: refused: not all members are ready. To restart the others only, add --force\n");
+        return CTL_REFUSED;
+    }
+    if (step.action == ROLLING_FINISH || step.action == ROLLING_WAIT) {
+        fprintf(stderr, "conductorctl: refused: %s\n",
+                step.action == ROLLING_WAIT ? step.why : "no member has a managed op-node that can be restarted");
+        return CTL_REFUSED;
+    }
+    snprintf(warning, sizeof warning,
+             "This restarts op-node on %u members, one at a time, and the leader's last. Leadership moves before that.",
+             count_state(r, ROLLING_PENDING));
+    return r->req->is_yes || ctl_confirm(r->req->command, warning, false) ? CTL_OK : CTL_USAGE;
+}
+
+static void print_summary(const struct rolling *r)
+{
+    static const struct {
+        enum rolling_state state;
+        const char *key, *label;
+    } rows[] = {
+        {ROLLING_DONE, "restarted", "restarted"},
+        {ROLLING_BEGUN, "not_ready", "restarted, but not seen ready"},
+        {ROLLING_PENDING, "left", "left to restart"},
+        {ROLLING_SKIPPED, "skipped", "skipped"},
+        {ROLLING_UNMANAGED, "unmanaged", "without a managed op-node"},
+    };
+    cJSON *root = cJSON_CreateObject();
+    for (size_t k = 0; k < sizeof rows / sizeof rows[0]; k++) {
+        cJSON *list = cJSON_AddArrayToObject(root, rows[k].key);
+        unsigned count = 0;
+        for (unsigned i = 0; i < r->plan.count && list != NULL; i++) {
+            const struct rolling_member *m = &r->plan.members[i];
+            if (m->state == rows[k].state && r->req->is_json)
+                (void)cJSON_AddItemToArray(list, cJSON_CreateString(m->name));
+            else if (m->state == rows[k].state && count++ == 0)
+                printf("%s: %s", rows[k].label, m->name);
+            else if (m->state == rows[k].state)
+                printf(", %s", m->name);
+        }
+        if (count > 0)
+            printf("\n");
+    }
+    if (r->req->is_json)
+        ctl_print_json_line(root);
+    cJSON_Delete(root);
+}
+
+int ctl_rolling_restart(const struct ctl_request *req)
+{
+    struct rolling r = {.req = req,
+                        .grace_ms = cluster_read_seconds_ms(req->grace, GRACE_DEFAULT_S),
+                        .timeout_ms = cluster_read_seconds_ms(req->timeout, TIMEOUT_DEFAULT_S)};
+    int code = survey_begin(stderr, req, &r.survey);
+    if (code != CTL_OK)
+        return code;
+    sort_members(&r);
+    code = check_start(&r);
+    if (code == CTL_OK) {
+        catch_signals();
+        roll(&r);
+        if (is_interrupted != 0)
+            fprintf(stderr, "conductorctl: interrupted. Nothing has to be undone, and leadership stays where it is\n");
+        print_summary(&r);
+        if (count_state(&r, ROLLING_DONE) + count_state(&r, ROLLING_UNMANAGED) < r.plan.count)
+            code = CTL_REFUSED;
+    }
+    survey_end(&r.survey);
+    return code;
+}

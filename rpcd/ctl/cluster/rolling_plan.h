@@ -1,0 +1,75 @@
+/* Pure: the decisions of a rolling restart. rolling.c makes the calls. */
+#ifndef OC_RPCD_CTL_CLUSTER_ROLLING_PLAN_H
+#define OC_RPCD_CTL_CLUSTER_ROLLING_PLAN_H
+
+#include "rpcd/ctl/cluster/judge.h"
+#include "shared/proto/chain_facts.h"
+
+/* An op-node that has exited this often by itself will not come back. */
+#define ROLLING_EXITS_MAX 3
+/* Its conductor samples op-node's head, and a follower may lack the newest block. */
+#define ROLLING_LAG_MAX_BLOCKS 2
+
+enum rolling_state {
+    ROLLING_PENDING,
+    ROLLING_BEGUN, /* restarted, but not seen ready yet */
+    ROLLING_DONE,
+    ROLLING_SKIPPED,   /* down or not ready */
+    ROLLING_UNMANAGED, /* a witness, or another program runs its op-node */
+};
+
+struct rolling_member {
+    const char *name;
+    enum rolling_state state;
+    char why[JUDGE_WHY_SIZE]; /* of the last two states */
+};
+
+struct rolling_plan {
+    unsigned count;
+    struct rolling_member members[CLUSTER_SERVERS_MAX + 1];
+    const char *first_leader;
+    const char *proven; /* the member that has led through the grace period; NULL: none */
+};
+
+enum rolling_action {
+    ROLLING_FINISH,
+    ROLLING_WAIT,     /* for `why` to end */
+    ROLLING_RESTART,  /* `member` */
+    ROLLING_TRANSFER, /* to `member`, which must then prove itself */
+    ROLLING_PROVE,    /* `member` leads already */
+};
+
+struct rolling_step {
+    enum rolling_action action;
+    unsigned member;
+    unsigned untouched; /* of a transfer or a proof: who leads again if it fails */
+    char why[JUDGE_WHY_SIZE];
+};
+
+enum rolling_verdict { ROLLING_GOOD, ROLLING_NOT_YET, ROLLING_BAD };
+
+/* Sets the state of a member from its own status. */
+void rolling_sort(struct rolling_member *m, const cJSON *own);
+/* `status` is that of the leader, if there is one. */
+struct rolling_step rolling_choose(const struct rolling_plan *plan, const cJSON *status);
+
+/* Counts the processes of the managed op-node. 0: there is none. */
+uint64_t rolling_incarnation(const cJSON *own);
+/* Whether a member has a newer op-node than `incarnation`, which is checked and at the head. own: NULL if it does not
+ * answer. */
+enum rolling_verdict rolling_judge_return(const cJSON *own, uint64_t incarnation, char ret_why[JUDGE_WHY_SIZE]);
+
+/* The grace period of a new leader. */
+struct rolling_proof {
+    const char *leader;
+    uint64_t grace_ms, stall_ms;
+    /* Start these at zero. */
+    uint64_t term, incarnation, head;
+    uint64_t progress_ms; /* when the head last rose */
+};
+
+/* now_ms counts from the start of the grace period. */
+enum rolling_verdict rolling_judge_proof(struct rolling_proof *p, const cJSON *status, uint64_t now_ms,
+                                         char ret_why[JUDGE_WHY_SIZE]);
+
+#endif

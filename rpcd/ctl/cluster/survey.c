@@ -1,0 +1,105 @@
+/* Calls all members at once, and says which of them failed. */
+#include "rpcd/ctl/cluster/cluster.h"
+
+#include <string.h>
+
+static void add_node(struct survey *s, const char *rpc, const char *name, bool is_self)
+{
+    if (is_self)
+        s->self = s->count;
+    s->names[s->count] = name;
+    s->calls[s->count++] = (struct call){.rpc = rpc, .member = is_self ? NULL : name};
+}
+
+int survey_begin(FILE *err, const struct ctl_request *req, struct survey *ret)
+{
+    const cJSON *member;
+    memset(ret, 0, sizeof *ret);
+    const int code = ctl_call(err, req->rpc, "conductor_status", "[]", &ret->status);
+    if (code != CTL_OK)
+        return code;
+    const char *self = field_text(ret->status, "node");
+    if (member_find(ret->status, self) == NULL)
+        add_node(ret, req->rpc, self, true);
+    cJSON_ArrayForEach(member, field_get(ret->status, "servers"))
+    {
+        if (ret->count == CLUSTER_NODES_MAX)
+            break;
+        add_node(ret, req->rpc, field_text(member, "id"), member_is_self(ret->status, member));
+        struct call *call = &ret->calls[ret->count - 1];
+        if (judge_is_silent(ret->status, member) && !judge_target(ret->status, call->member, false, call->problem))
+            call->failure = CALL_NOT_REACHED;
+    }
+    return CTL_OK;
+}
+
+void survey_prepare(struct survey *s, unsigned node, const char *method, const char *params, long timeout_ms)
+{
+    struct call *call = &s->calls[node];
+    if (call->failure != CALL_FINE)
+        return;
+    cJSON_Delete(call->result);
+    call->result = NULL;
+    call->method = method;
+    call->params = params;
+    call->timeout_ms = timeout_ms;
+}
+
+void survey_send(struct survey *s)
+{
+    call_all(s->calls, s->count);
+    for (unsigned i = 0; i < s->count; i++)
+        s->calls[i].method = NULL;
+}
+
+void survey_ask_all(struct survey *s, const char *method, const char *params, long timeout_ms)
+{
+    for (unsigned i = 0; i < s->count; i++)
+        survey_prepare(s, i, method, params, timeout_ms);
+    survey_send(s);
+}
+
+int survey_explain(const struct survey *s, const char *command)
+{
+    unsigned failed = 0;
+    (void)fflush(stdout);
+    for (unsigned i = 0; i < s->count; i++) {
+        const struct call *call = &s->calls[i];
+        if (call->failure == CALL_FINE)
+            continue;
+        fprintf(stderr, "conductorctl: %s: %s%s\n", s->names[i],
+                call->failure == CALL_REFUSED ? "" : "not reached: ", call->problem);
+        failed++;
+    }
+    if (member_is_consensus_down(s->status)) {
+        fprintf(stderr, "conductorctl: %s reached no other member: %s %s\n", command, s->names[s->self],
+                member_explain_no_leader(s->status));
+        return CTL_REFUSED;
+    }
+    if (failed > 0)
+        fprintf(stderr, "conductorctl: %s worked on %u of %u members\n", command, s->count - failed, s->count);
+    return failed > 0 ? CTL_REFUSED : CTL_OK;
+}
+
+void survey_print_json(const struct survey *s)
+{
+    cJSON *root = cJSON_CreateObject(), *list = cJSON_AddArrayToObject(root, "members");
+    for (unsigned i = 0; i < s->count && list != NULL; i++) {
+        const struct call *call = &s->calls[i];
+        const bool is_fine = call->failure == CALL_FINE;
+        cJSON *item = cJSON_CreateObject();
+        (void)cJSON_AddStringToObject(item, "node", s->names[i]);
+        (void)cJSON_AddItemToObject(item, "result", is_fine ? cJSON_Duplicate(call->result, true) : cJSON_CreateNull());
+        (void)cJSON_AddItemToObject(item, "error", is_fine ? cJSON_CreateNull() : cJSON_CreateString(call->problem));
+        (void)cJSON_AddItemToArray(list, item);
+    }
+    ctl_print_json_line(root);
+    cJSON_Delete(root);
+}
+
+void survey_end(struct survey *s)
+{
+    for (unsigned i = 0; i < s->count; i++)
+        cJSON_Delete(s->calls[i].result);
+    cJSON_Delete(s->status);
+}

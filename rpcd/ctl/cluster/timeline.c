@@ -1,0 +1,148 @@
+/* conductorctl timeline: the events of all members, in the order of time. */
+#include "rpcd/ctl/cluster/cluster.h"
+#include "rpcd/ctl/cluster/merge_events.h"
+#include "rpcd/ctl/event_position.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define LIMIT_DEFAULT "100"
+#define FOLLOW_PERIOD_MS 300
+
+/* What has been shown of one member. */
+struct reader {
+    char name[CTL_NAME_SIZE];
+    struct event_position position;
+    bool is_lost;
+    char params[64];
+};
+
+struct timeline {
+    const struct ctl_request *req;
+    const char *limit;
+    struct reader readers[CLUSTER_NODES_MAX];
+};
+
+/* A new member takes the place of one that has left. */
+static struct reader *find_reader(struct timeline *t, const struct survey *s, const char *name)
+{
+    struct reader *spare = t->readers;
+    for (struct reader *r = t->readers + CLUSTER_NODES_MAX; r-- > t->readers;) {
+        if (strcmp(r->name, name) == 0)
+            return r;
+        if (member_find(s->status, r->name) == NULL && strcmp(r->name, s->names[s->self]) != 0 &&
+            (r->name[0] == '\0' || spare->name[0] != '\0'))
+            spare = r;
+    }
+    *spare = (struct reader){0};
+    snprintf(spare->name, sizeof spare->name, "%s", name);
+    return spare;
+}
+
+static void warn_of_clocks(const cJSON *status)
+{
+    const cJSON *member;
+    cJSON_ArrayForEach(member, field_get(status, "servers"))
+    {
+        const int64_t ahead_ms = judge_clock_ahead_ms(status, member);
+        if (imaxabs(ahead_ms) > JUDGE_CLOCK_MAX_MS)
+            fprintf(stderr,
+                    "conductorctl: the clock of %s is %.1f s %s that of %s, so its events may stand in the wrong "
+                    "place\n",
+                    field_text(member, "id"), (double)imaxabs(ahead_ms) / 1e3, ahead_ms > 0 ? "ahead of" : "behind",
+                    field_text(status, "node"));
+    }
+}
+
+static void print_events(const struct timeline *t, const struct survey *s, const cJSON *events, uint64_t limit)
+{
+    const cJSON *event;
+    uint64_t left = (uint64_t)cJSON_GetArraySize(events);
+    const int width = member_column_width(s->status, "id", 1);
+    cJSON_ArrayForEach(event, events)
+    {
+        if (left-- > limit)
+            continue;
+        if (t->req->is_json)
+            ctl_print_json_line(event);
+        else
+            ctl_print_member_event(stdout, event, width);
+    }
+}
+
+/* Shows what is new. */
+static void read_all(struct timeline *t, struct survey *s, bool is_first)
+{
+    struct reader *readers[CLUSTER_NODES_MAX];
+    cJSON *lists[CLUSTER_NODES_MAX] = {0};
+    const unsigned count = s->count;
+    for (unsigned i = 0; i < count; i++) {
+        struct reader *r = readers[i] = find_reader(t, s, s->names[i]);
+        if (r->position.is_known)
+            snprintf(r->params, sizeof r->params, "[%" PRIu64 "," EVENT_PAGE_LIMIT "]", r->position.last);
+        else
+            snprintf(r->params, sizeof r->params, "[null,%.20s]", t->limit);
+        survey_prepare(s, i, "conductor_events", r->params, CALL_TIMEOUT_SHORT_MS);
+    }
+    survey_send(s);
+    for (unsigned i = 0; i < count; i++) {
+        const struct call *call = &s->calls[i];
+        const bool is_lost = call->failure != CALL_FINE;
+        if (!is_first && is_lost != readers[i]->is_lost)
+            fprintf(stderr, "conductorctl: %s: %s\n", s->names[i], is_lost ? call->problem : "reached again");
+        readers[i]->is_lost = is_lost;
+        if (!is_lost && event_position_advance(&readers[i]->position, call->result) != EVENTS_ASK_AGAIN)
+            lists[i] = cJSON_GetObjectItemCaseSensitive(call->result, "events");
+    }
+    cJSON *events = merge_events(lists, s->names, count);
+    print_events(t, s, events, is_first ? strtoull(t->limit, NULL, 10) : UINT64_MAX);
+    cJSON_Delete(events);
+}
+
+static int follow(struct timeline *t)
+{
+    bool was_lost = false;
+    while (ctl_flush() == CTL_OK) {
+        struct survey s;
+        ctl_pause_ms(FOLLOW_PERIOD_MS);
+        const int code = survey_begin(was_lost ? NULL : stderr, t->req, &s);
+        if (code == CTL_REFUSED)
+            return code;
+        if (code != CTL_OK && !was_lost)
+            fprintf(stderr, "conductorctl: waiting for the conductor to come back\n");
+        was_lost = code != CTL_OK;
+        if (was_lost)
+            continue;
+        read_all(t, &s, false);
+        survey_end(&s);
+    }
+    return CTL_REFUSED;
+}
+
+int ctl_timeline(const struct ctl_request *req)
+{
+    struct timeline t = {.req = req, .limit = req->limit != NULL ? req->limit : LIMIT_DEFAULT};
+    struct survey s;
+    if (req->since != NULL) /* each node counts its own events */
+        return ctl_events(req);
+    int code = survey_begin(stderr, req, &s);
+    if (code != CTL_OK)
+        return code;
+    if (!judge_passes_calls_on(s.status)) {
+        fprintf(stderr, "conductorctl: %s runs an earlier release, so these are only its own events\n",
+                s.names[s.self]);
+        survey_end(&s);
+        return ctl_events(req);
+    }
+    if (req->is_follow)
+        ctl_exit_on_interrupt();
+    read_all(&t, &s, true);
+    const bool is_refused = s.calls[s.self].failure == CALL_REFUSED;
+    if (is_refused)
+        fprintf(stderr, "conductorctl: %s\n", s.calls[s.self].problem);
+    code = is_refused ? CTL_REFUSED : survey_explain(&s, "timeline");
+    warn_of_clocks(s.status);
+    survey_end(&s);
+    return req->is_follow && !is_refused ? follow(&t) : code;
+}

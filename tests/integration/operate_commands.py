@@ -1,0 +1,189 @@
+#!/usr/bin/env python3
+"""conductorctl's commands for the whole cluster, given to a follower, with tokens; then with members that hang or are
+down."""
+import json
+import os
+import select
+import signal
+import stat
+import subprocess
+import sys
+import time
+
+from support import cl, freeze, run_cases, running_cluster
+
+L1_KEY = "k3y-0f-the-pr0vider"
+
+
+def roles(c):
+    """The leader and two followers, once all are ready."""
+    lead = c.wait_sequencer()
+    cl.wait_for(lambda: all(s["record"] and s["record"]["ready_reason"] == "ready" for s in lead.status()["servers"]),
+                30, "all to be ready")
+    return lead, *(n for n in c.nodes if n is not lead)
+
+
+def timeline(node, *args, code=0):
+    return [json.loads(line) for line in node.ctl("timeline", "--json", *args, code=code).splitlines()]
+
+
+def other_nodes(c):
+    lead, asked, third = roles(c)
+    assert json.loads(asked.ctl("status", "--json", "--node", third.name))["node"] == third.name
+    assert asked.ctl("call", "conductor_leader", "--node", lead.name) == "true\n"
+    assert "nobody is not a member" in asked.ctl("pause", "--node", "nobody", code=1)
+    assert asked.ctl("pause", "--node", third.name) == "done\n"
+    assert [n.call("conductor_paused") for n in (lead, asked, third)] == [False, False, True]
+    assert "not ready: paused" in asked.ctl("wait-ready", "--node", third.name, "--timeout", "0", code=4)
+    cl.wait_for(lambda: "paused" in lead.ctl("status"), 10, "the pause to be known")
+    assert f"{third.name} is not ready: paused. To try anyway" in asked.ctl("transfer", third.name, code=1)
+    asked.ctl("resume", "--node", third.name)
+    asked.ctl("transfer", third.name)
+    assert asked.ctl("leader").startswith(third.name)
+    assert "healthcheck.interval" in asked.ctl("settings", "--node", lead.name)
+    assert asked.ctl("reload", "--all").count(": nothing has changed") == 3
+
+
+def members(c):
+    lead, asked, third = roles(c)
+    asked.ctl("demote", third.name, "--yes")
+    assert "has no vote" in asked.ctl("transfer", third.name, code=1)
+    assert asked.ctl("add-voter", third.name) == "done\n"
+    assert "give its address" in asked.ctl("add-voter", "nobody", code=2)
+    assert "no member reports" in asked.ctl("adopt-head", "1000000", "0x" + "ab" * 32, "--yes", code=1)
+    assert asked.ctl("remove", asked.name, "--yes") == "done\n"  # its own removal cuts the call off
+    assert third.ctl("add-voter", asked.name, asked.consensus_addr) == "done\n"
+    assert lead.ctl("members").count(" voter") == 3
+
+
+def pausing_all(c):
+    lead, asked, _ = roles(c)
+    term = lead.status()["term"]
+    assert asked.ctl("pause", "--all").count(": paused") == 3
+    assert all(n.call("conductor_paused") for n in c.nodes)
+    assert [m["error"] for m in json.loads(asked.ctl("resume", "--all", "--json"))["members"]] == [None] * 3
+    assert not any(n.call("conductor_paused") for n in c.nodes)
+    order = [(e["subject"], e["node"]) for e in timeline(asked) if e["subject"] in ("pause", "resume")][-6:]
+    assert order[2:4] == [("pause", lead.name), ("resume", lead.name)], order
+    c.wait_blocks(2, 20)
+    assert lead.status()["term"] == term
+
+
+def halting(c):
+    lead, asked, third = roles(c)
+    assert "STOPS THE CHAIN" in asked.ctl("halt", code=2) and lead.status()["halt"] is None
+    text = asked.ctl("halt", "--reason", "an exploit", "--yes")
+    head = lead.status()["unsafe_head"]
+    assert f"the last block is {head['number']} {head['hash']}" in text and not lead.sequencing(), text
+    assert "HALTED: an exploit (ordered by alice" in third.ctl("status", "--node", lead.name)
+    assert "halted before" in third.ctl("halt", "--yes")
+    assert "the halt has ended: an exploit" in third.ctl("resume")
+    c.wait_blocks(2, 20)
+
+
+def draining(c):
+    lead, asked, third = roles(c)
+    assert f"{lead.name} is drained, and" in asked.ctl("drain", lead.name)
+    assert not lead.call("conductor_leader")
+    assert f"conductorctl undrain {lead.name}" in asked.ctl("transfer", lead.name, code=1)
+    asked.ctl("drain", asked.name)
+    assert f"no voter but {third.name} is ready" in asked.ctl("drain", third.name, code=1)
+    assert asked.ctl("status").count(" is drained") == 2
+    for n in (lead, asked):
+        asked.ctl("undrain", n.name)
+    assert third.status()["drained"] == []
+
+
+def looking_back(c):
+    lead, asked, third = roles(c)
+    events = timeline(asked, "--limit", "1000")
+    assert {e["node"] for e in events} == {n.name for n in c.nodes}
+    assert [e["time_ms"] for e in events] == sorted(e["time_ms"] for e in events)
+    assert any(e["subject"] == "pause" and e["node"] != asked.name and "alice" in e["by"] for e in events)
+    assert len(timeline(asked, "--limit", "4")) == 4
+    assert asked.ctl("timeline", "--since", "2", "--limit", "3") == asked.ctl("events", "--since", "2", "--limit", "3")
+    assert asked.ctl("timeline", "--limit", "1001", code=1).count("\n") == 1
+    command = [c.bin_dir / "conductorctl", "--rpc", f"127.0.0.1:{asked.rpc_port}", "timeline", "-f", "--limit=1"]
+    with subprocess.Popen(command, env={**os.environ, "OP_CONDUCTOR_RPC_JWT_SECRET": str(c.dir / "jwt.hex")}, bufsize=0,
+                          stdout=subprocess.PIPE) as follower:
+        def has_printed(*words):
+            line = follower.stdout.readline().decode() if select.select([follower.stdout], [], [], 0)[0] else ""
+            return all(word in line for word in words)
+
+        try:
+            cl.wait_for(lambda: has_printed("\n"), 10, "the newest event")
+            third.kill_child("op-node")
+            cl.wait_for(lambda: has_printed(third.name, "process_down"), 10, "the end of op-node in the timeline")
+        finally:
+            follower.send_signal(signal.SIGINT)
+        assert follower.wait(10) == 0
+
+
+def reporting(c):
+    _, asked, _ = roles(c)
+    path = c.dir / "report.json"
+    path.write_text("x" * 5_000_000)
+    asked.ctl("report", str(path))
+    text = path.read_text()
+    found = json.loads(text)["members"]
+    assert stat.S_IMODE(path.stat().st_mode) == 0o600
+    assert [m["status"]["node"] for m in found] == [m["node"] for m in found] and len(found) == 3
+    assert all(m["version"] and m["settings"] and m["events"] and m["doctor"] for m in found)
+    output = [e["detail"] for e in timeline(asked) if e["kind"] == "process_down" and e["detail"]]
+    assert output and json.dumps(output[-1])[1:40] not in text, output
+    for secret in (c.secret.hex(), asked.ctl("token", "node").strip(), L1_KEY, "--genesis-time"):
+        assert secret not in text, secret
+    (c.dir / "link").symlink_to(path)
+    assert "symbolic link" in asked.ctl("report", str(c.dir / "link"), code=1)
+
+
+def with_the_other_secret(c):
+    """While the secret changes, this machine's file may begin with one that the conductor does not know yet."""
+    def status(*secrets):
+        (c.dir / "copy.hex").write_text("".join(f"{s.hex()}\n" for s in secrets))
+        return subprocess.run([c.bin_dir / "conductorctl", "--rpc", f"127.0.0.1:{c.nodes[0].rpc_port}", "timeline"],
+                              env={**os.environ, "OP_CONDUCTOR_RPC_JWT_SECRET": str(c.dir / "copy.hex")},
+                              capture_output=True, timeout=60, check=False).returncode
+
+    assert status(os.urandom(32), c.secret) == 0 and status(os.urandom(32), os.urandom(32)) == 1
+
+
+def one_hangs_then_two_are_down(c):
+    lead, asked, third = roles(c)
+    for pid in (third.process.pid, *cl.descendants(third.process.pid)):
+        freeze(pid)
+    begin = time.monotonic()
+    text = asked.ctl("pause", "--all", code=1)
+    assert text.count(": paused") == 2 and f"{third.name}: not reached" in text and "2 of 3" in text, text
+    assert time.monotonic() - begin < 8
+    third.kill_tree()
+    assert asked.ctl("resume", "--all", code=1).count(": resumed") == 2
+    assert {e["node"] for e in timeline(asked, code=1)} == {lead.name, asked.name}
+    found = json.loads(asked.ctl("report", "-", "--json", code=1))["members"]
+    assert [m["node"] for m in found if "error" in m] == [third.name] and sum("events" in m for m in found) == 2
+    asked.ctl("status", "--node", third.name, code=3)
+    cl.wait_for(lambda: "silent" in lead.ctl("status"), 10, "its silence")
+    assert "silent for" in asked.ctl("transfer", third.name, third.consensus_addr, code=1)
+    lead.kill_tree()
+    cl.wait_for(lambda: not asked.status()["leader"]["id"], 10, "the leader to be missed")
+    text = asked.ctl("halt", "--yes", code=1)
+    assert "NOT HALTED" in text and "Nothing was recorded" in text and "run halt again" in text, text
+    for n in (lead, third):
+        n.start()
+    c.wait_sequencer(30)
+    c.wait_blocks(2, 30)
+
+
+def commands(bin_dir):
+    os.environ["SUDO_USER"] = "alice"
+    l1 = f"--l1.rpc=http://user:{L1_KEY}@127.0.0.1:{cl.free_ports(1)[0]}/{L1_KEY}"
+    with running_cluster(bin_dir, block_time_ms=300, payload_bytes=2000, tokens=True, flags=[l1]) as c:
+        for step in (other_nodes, members, pausing_all, halting, draining, looking_back, reporting,
+                     with_the_other_secret, one_hangs_then_two_are_down):
+            begin = time.monotonic()
+            step(c)
+            print(f"{step.__name__}: {time.monotonic() - begin:.1f} s", flush=True)
+
+
+if __name__ == "__main__":
+    sys.exit(run_cases({"commands": commands}, sys.argv))

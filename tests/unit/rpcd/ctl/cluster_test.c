@@ -1,0 +1,372 @@
+/* The decisions of the commands for the whole cluster. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "rpcd/ctl/cluster/hide_secrets.h"
+#include "rpcd/ctl/cluster/merge_events.h"
+#include "rpcd/ctl/cluster/rolling_plan.h"
+#include "rpcd/ctl/conductorctl.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define COUNT(rows) (sizeof(rows) / sizeof((rows)[0]))
+
+/* In the texts below, ' stands for ". Of two fields with one name, the first counts. */
+#define SERVER(id, more, age, record)                                                                                  \
+    "{" more "'id':'" id "','suffrage':0,'contact_age_ms':" age ",'record':{" record ",'age_ms':" age "}}"
+#define IS(id, reason) SERVER(id, "", "10", "'ready_reason':'" reason "'")
+#define READY(id) IS(id, "ready")
+#define SILENT(id) SERVER(id, "", "9000", "'ready_reason':'ready','sequencing':true")
+#define LED_BY(id) "'node':'" id "','leader':{'id':'" id "'}"
+#define CLUSTER(head, a, b, c) "{" head ",'servers':[" a "," b "," c "]}"
+#define ALL_READY(head) CLUSTER(head, READY("a"), READY("b"), READY("c"))
+#define OP_NODE(state, incarnation) "'children':[{'name':'op-node','state':'" state "','incarnation':" incarnation "}]"
+#define OWN(more, reason)                                                                                              \
+    "{" more "'ready_reason':'" reason "','health_reason':'ok','node_head':{'number':70},"                             \
+    "'unsafe_head':{'number':70}," OP_NODE("running", "2") "}"
+
+static cJSON *parse(const char *text)
+{
+    if (text == NULL)
+        return NULL;
+    char *copy = strdup(text);
+    assert_non_null(copy);
+    for (char *at = copy; (at = strchr(at, '\'')) != NULL;)
+        *at = '"';
+    cJSON *json = cJSON_Parse(copy);
+    free(copy);
+    if (json == NULL)
+        fail_msg("no JSON: %s", text);
+    return json;
+}
+
+static void assert_has(size_t row, const char *text, const char *part)
+{
+    if (part != NULL && strstr(text, part) == NULL)
+        fail_msg("row %zu: \"%s\" is not in: %s", row, part, text);
+}
+
+static void targets_of_a_transfer(void **state)
+{
+    static const struct {
+        const char *b;
+        const char *by_name, *with_address; /* the objection; NULL: none */
+    } rows[] = {
+        {READY("b"), NULL, NULL},
+        {IS("b", "paused"), "b is not ready: paused", NULL},
+        {IS("b", "unhealthy"), "unhealthy", NULL},
+        {SERVER("b", "'drained':true,", "10", "'ready_reason':'ready'"), "b is drained", NULL},
+        {SERVER("b", "", "10", "'ready_reason':'ready','age_ms':5000"), "does not report", NULL},
+        {"{'id':'b','suffrage':0,'contact_age_ms':5,'record':null}", "does not report", NULL},
+        {SILENT("b"), "silent for 9 s", "silent for 9 s"},
+        {"{'id':'b','suffrage':0,'contact_age_ms':null}", "never heard", "never heard"},
+        {READY("x"), "not a member", "not a member"},
+    };
+    (void)state;
+    for (size_t i = 0; i < COUNT(rows); i++) {
+        char text[512], why[JUDGE_WHY_SIZE] = "";
+        snprintf(text, sizeof text, "{" LED_BY("a") ",'servers':[" READY("a") ",%s]}", rows[i].b);
+        cJSON *status = parse(text);
+        assert_int_equal(judge_target(status, "b", true, why), rows[i].by_name == NULL);
+        assert_has(i, why, rows[i].by_name);
+        assert_int_equal(judge_target(status, "b", false, why), rows[i].with_address == NULL);
+        assert_has(i, why, rows[i].with_address);
+        cJSON_Delete(status);
+    }
+}
+
+static void who_else_is_ready_and_who_sequences(void **state)
+{
+    cJSON *status = parse(
+        CLUSTER(LED_BY("a"), READY("a"), SILENT("b"), SERVER("c", "'suffrage':1,", "10", "'ready_reason':'ready'")));
+    (void)state;
+    assert_false(judge_has_other_ready(status, "a"));
+    assert_true(judge_has_other_ready(status, "b"));
+    assert_null(judge_find_sequencer(status)); /* what b said is old */
+    cJSON_Delete(status);
+    status = parse(CLUSTER(LED_BY("a"), READY("a"), READY("b"), SERVER("c", "", "10", "'sequencing':true")));
+    assert_string_equal(judge_find_sequencer(status), "c");
+    cJSON_Delete(status);
+}
+
+static void a_removal_is_seen(void **state)
+{
+    static const struct {
+        const char *status, *name;
+        bool is_removed;
+    } rows[] = {
+        {ALL_READY(LED_BY("a")), "x", true},
+        {ALL_READY(LED_BY("a")), "b", false},
+        {ALL_READY("'node':'b','leader':{'id':'a'}"), "x", false}, /* only the leader's word counts */
+        {ALL_READY("'node':'b','outside':''"), "b", false},
+        {ALL_READY("'node':'b','outside':'server b was removed from the cluster: add it again'"), "b", true},
+        {NULL, "b", false},
+    };
+    (void)state;
+    for (size_t i = 0; i < COUNT(rows); i++) {
+        cJSON *status = parse(rows[i].status);
+        assert_int_equal(judge_is_removed(status, rows[i].name), rows[i].is_removed);
+        cJSON_Delete(status);
+    }
+}
+
+static void clocks_are_compared_at_one_moment(void **state)
+{
+    cJSON *status = parse(CLUSTER(LED_BY("a"), SERVER("a", "", "100", "'wall_ms':50000"),
+                                  SERVER("b", "", "300", "'wall_ms':47800"), SERVER("c", "", "9000", "'wall_ms':1")));
+    (void)state;
+    assert_true(judge_clock_ahead_ms(status, member_find(status, "b")) == -2000);
+    assert_true(judge_clock_ahead_ms(status, member_find(status, "c")) == 0);
+    cJSON_Delete(status);
+}
+
+static void status_shows_orders(void **state)
+{
+    cJSON *status = parse(CLUSTER(
+        LED_BY("a") ",'halt':{'kind':'ordered','reason':'exploit\\u001b','by':'alice','wall_ms':1},'drained':['b']",
+        READY("a"), SERVER("b", "'drained':true,", "10", "'ready_reason':'paused'"), READY("c")));
+    char *text = NULL;
+    size_t len;
+    FILE *out = open_memstream(&text, &len);
+    (void)state;
+    ctl_print_cluster(out, status);
+    assert_int_equal(fclose(out), 0);
+    assert_has(0, text, "HALTED: exploit? (ordered by alice at 19");
+    assert_has(0, text, "b is drained");
+    assert_has(0, text, "paused, drained");
+    free(text);
+    cJSON_Delete(status);
+}
+
+static void events_are_merged_by_time(void **state)
+{
+    static const char *const names[] = {"a", "down", "b"};
+    /* The clock of a was set back, and b claims to be a. */
+    cJSON *lists[] = {parse("[{'time_ms':1},{'time_ms':5},{'time_ms':2}]"), NULL,
+                      parse("[{'time_ms':3,'node':'a'},7,{'time_ms':9}]")};
+    cJSON *merged = merge_events(lists, names, 3);
+    cJSON *want = parse("[{'time_ms':1,'node':'a'},{'time_ms':3,'node':'b'},{'time_ms':5,'node':'a'},"
+                        "{'time_ms':2,'node':'a'},{'time_ms':9,'node':'b'}]");
+    (void)state;
+    assert_true(cJSON_Compare(merged, want, true));
+    cJSON_Delete(want);
+    cJSON_Delete(merged);
+    cJSON_Delete(lists[0]);
+    cJSON_Delete(lists[2]);
+}
+
+static void urls_lose_all_but_their_server(void **state)
+{
+    static const char *const rows[][2] = {
+        {"no URL: a@b/c", "no URL: a@b/c"},
+        {"http://h:1/ and ws://h", "http://h:1 and ws://h"},
+        {"Post \"https://u:SECRET@h:1/v3/SECRET\": EOF", "Post \"https://h:1/(hidden)\": EOF"},
+        {"https://h?key=SECRET x/y", "https://h/(hidden) x/y"},
+        {"http://u:SE@CRET@h a://h#SECRET", "http://h a://h/(hidden)"},
+        {"http://u:SE/CRET@h", "http://(hidden)"},
+        {"http://h/a@SECRET", "http://(hidden)"},
+        {"://", "://"},
+    };
+    (void)state;
+    for (size_t i = 0; i < COUNT(rows); i++) {
+        char *text = hide_secrets_in_text(rows[i][0]);
+        assert_string_equal(text, rows[i][1]);
+        free(text);
+    }
+}
+
+static void a_report_has_no_output_of_a_process(void **state)
+{
+    cJSON *tree = parse("{'m':[{'e':[{'kind':'process_down','detail':'SECRET'},{'kind':'decision','detail':'kept'}],"
+                        "'none':[]},['http://h/SECRET']],'last':'http://u:SECRET@h'}");
+    (void)state;
+    assert_true(hide_secrets(tree));
+    char *text = cJSON_PrintUnformatted(tree);
+    assert_null(strstr(text, "SECRET"));
+    assert_non_null(strstr(text, "kept"));
+    free(text);
+    cJSON_Delete(tree);
+    tree = parse("[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[['http://h/SECRET']]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]");
+    assert_false(hide_secrets(tree));
+    cJSON_Delete(tree);
+}
+
+/* ---- a rolling restart ---- */
+
+static void members_are_sorted_before_the_start(void **state)
+{
+    static const struct {
+        const char *own;
+        enum rolling_state state;
+        const char *why;
+    } rows[] = {
+        {OWN("", "ready"), ROLLING_PENDING, NULL},
+        {OWN("", "drained"), ROLLING_PENDING, NULL},
+        {OWN("'health_reason':'unsafe_lag',", "paused"), ROLLING_PENDING, NULL},
+        {OWN("'health_reason':'peers',", "paused"), ROLLING_SKIPPED, "not healthy: peers"},
+        {OWN("", "lagging"), ROLLING_SKIPPED, "not ready: lagging"},
+        {OWN(OP_NODE("down", "1") ",", "paused"), ROLLING_SKIPPED, "does not run"},
+        {OWN("'children':[],", "ready"), ROLLING_UNMANAGED, "not managed"},
+        {OWN("'children':[],", "unhealthy"), ROLLING_SKIPPED, "unhealthy"},
+        {"{'ready_reason':'witness'}", ROLLING_UNMANAGED, "witness"},
+        {"{'ready_reason':'paused','client':null}", ROLLING_UNMANAGED, "witness"},
+    };
+    (void)state;
+    for (size_t i = 0; i < COUNT(rows); i++) {
+        struct rolling_member m = {0};
+        cJSON *own = parse(rows[i].own);
+        rolling_sort(&m, own);
+        if (m.state != rows[i].state)
+            fail_msg("row %zu: state %d: %s", i, (int)m.state, m.why);
+        assert_has(i, m.why, rows[i].why);
+        cJSON_Delete(own);
+    }
+}
+
+static void an_op_node_is_back(void **state)
+{
+    static const struct {
+        const char *own;
+        enum rolling_verdict verdict;
+        const char *why;
+    } rows[] = {
+        {OWN("", "ready"), ROLLING_GOOD, NULL},
+        {OWN("", "paused"), ROLLING_GOOD, NULL},
+        {OWN("'health_reason':'unsafe_lag',", "drained"), ROLLING_GOOD, NULL},
+        {NULL, ROLLING_NOT_YET, "does not answer"},
+        {OWN(OP_NODE("running", "1") ",", "ready"), ROLLING_NOT_YET, "does not run yet"}, /* the old process */
+        {OWN(OP_NODE("backoff", "2") ",", "ready"), ROLLING_NOT_YET, "does not run yet"},
+        {OWN("", "unknown"), ROLLING_NOT_YET, "unknown"},
+        {OWN("'node_head':null,'unsafe_head':null,", "paused"), ROLLING_NOT_YET, "not at the head"},
+        {OWN("'node_head':{'number':67},", "ready"), ROLLING_NOT_YET, "not at the head"},
+        {OWN("'health_reason':'node_unreachable',", "paused"), ROLLING_NOT_YET, "node_unreachable"},
+        {OWN("'el_syncing':true,", "drained"), ROLLING_NOT_YET, "syncing"},
+        {OWN(OP_NODE("failed", "1") ",", "node_down"), ROLLING_BAD, "cannot be started"},
+        {OWN(OP_NODE("running", "5") ",", "ready"), ROLLING_BAD, "keeps exiting"},
+    };
+    (void)state;
+    for (size_t i = 0; i < COUNT(rows); i++) {
+        char why[JUDGE_WHY_SIZE] = "";
+        cJSON *own = parse(rows[i].own);
+        if (rolling_judge_return(own, 1, why) != rows[i].verdict)
+            fail_msg("row %zu: %s", i, why);
+        assert_has(i, why, rows[i].why);
+        cJSON_Delete(own);
+    }
+}
+
+static void the_next_step(void **state)
+{
+    static const struct {
+        const char *states; /* of a, b and c: pending, begun, done, skipped, unmanaged. a led at first */
+        const char *proven, *status;
+        enum rolling_action action;
+        unsigned member;
+    } rows[] = {
+        {"ppp", NULL, ALL_READY(LED_BY("a")), ROLLING_RESTART, 1},
+        {"pdp", NULL, ALL_READY(LED_BY("a")), ROLLING_RESTART, 2},
+        {"pdd", NULL, ALL_READY(LED_BY("a")), ROLLING_TRANSFER, 1},
+        {"pud", NULL, ALL_READY(LED_BY("a")), ROLLING_TRANSFER, 2},
+        {"pus", NULL, ALL_READY(LED_BY("a")), ROLLING_TRANSFER, 1},
+        {"pdd", NULL, CLUSTER(LED_BY("a"), READY("a"), IS("b", "drained"), READY("c")), ROLLING_TRANSFER, 2},
+        {"pdd", NULL,
+         CLUSTER(LED_BY("a"), READY("a"), READY("b"), SERVER("c", "", "1", "'ready_reason':'ready','priority':5")),
+         ROLLING_TRANSFER, 2},
+        {"pdd", "b", ALL_READY(LED_BY("b")), ROLLING_RESTART, 0},
+        {"ddd", "b", ALL_READY(LED_BY("b")), ROLLING_FINISH, 3},
+        /* Leadership has moved by itself. */
+        {"pdd", NULL, ALL_READY(LED_BY("c")), ROLLING_PROVE, 2},
+        {"pdp", NULL, ALL_READY(LED_BY("b")), ROLLING_RESTART, 2},
+        {"pdp", NULL, ALL_READY(LED_BY("c")), ROLLING_RESTART, 0},
+        {"ppp", NULL, ALL_READY("'node':'a','leader':{'id':''}"), ROLLING_WAIT, 1},
+        {"ppp", NULL, ALL_READY("'node':'b','leader':{'id':'a'}"), ROLLING_WAIT, 1},
+        /* Nobody else could sequence. */
+        {"pds", NULL, CLUSTER(LED_BY("a"), READY("a"), IS("b", "paused"), SILENT("c")), ROLLING_WAIT, 0},
+        {"sps", NULL, CLUSTER(LED_BY("a"), IS("a", "unhealthy"), READY("b"), SILENT("c")), ROLLING_WAIT, 1},
+        /* Nobody has to. */
+        {"pdd", NULL,
+         CLUSTER(LED_BY("a") ",'halt':{'kind':'paused'}", IS("a", "paused"), IS("b", "paused"), IS("c", "paused")),
+         ROLLING_RESTART, 0},
+        {"pdd", NULL,
+         CLUSTER(LED_BY("a") ",'halt':{'kind':'paused'},'sequencer_active':true", IS("a", "paused"), IS("b", "paused"),
+                 IS("c", "paused")),
+         ROLLING_WAIT, 0},
+    };
+    static const char *const names[] = {"a", "b", "c"};
+    static const char letters[] = "pbdsu";
+    (void)state;
+    for (size_t i = 0; i < COUNT(rows); i++) {
+        struct rolling_plan plan = {.count = 3, .first_leader = "a", .proven = rows[i].proven};
+        for (unsigned k = 0; k < 3; k++)
+            plan.members[k] = (struct rolling_member){
+                .name = names[k], .state = (enum rolling_state)(strchr(letters, rows[i].states[k]) - letters)};
+        cJSON *status = parse(rows[i].status);
+        const struct rolling_step step = rolling_choose(&plan, status);
+        if (step.action != rows[i].action || step.member != rows[i].member)
+            fail_msg("row %zu: action %d, member %u: %s", i, (int)step.action, step.member, step.why);
+        if (step.action == ROLLING_TRANSFER || step.action == ROLLING_PROVE)
+            assert_int_equal(step.untouched, 0);
+        cJSON_Delete(status);
+    }
+}
+
+#define AT(head, more) OWN(more LED_BY("b") ",'term':4,'unsafe_head':{'number':" head "},", "ready")
+
+static void the_grace_period(void **state)
+{
+    static const struct {
+        const char *status; /* after AT("70", "") at time 0 */
+        uint64_t now_ms;
+        enum rolling_verdict verdict;
+        const char *why;
+    } rows[] = {
+        {AT("71", ""), 4999, ROLLING_NOT_YET, NULL},
+        {AT("71", ""), 5000, ROLLING_GOOD, NULL},
+        {AT("70", ""), 5000, ROLLING_NOT_YET, NULL}, /* it takes a block to end it */
+        {AT("70", ""), 8000, ROLLING_BAD, "no block for 8 s"},
+        {AT("70", "'halt':{},"), 4999, ROLLING_NOT_YET, NULL},
+        {AT("70", "'halt':{},"), 5000, ROLLING_GOOD, NULL},
+        {AT("70", "'halt':{},'ready_reason':'node_down',"), 8000, ROLLING_BAD, "not been ready"},
+        {AT("71", LED_BY("c") ","), 10, ROLLING_BAD, "lost leadership to c"},
+        {AT("71", "'term':6,"), 10, ROLLING_BAD, "lost leadership"},
+        {AT("71", OP_NODE("running", "3") ","), 10, ROLLING_BAD, "has exited"},
+        {NULL, 5000, ROLLING_NOT_YET, NULL},
+        {NULL, 8000, ROLLING_BAD, "no block"},
+    };
+    (void)state;
+    for (size_t i = 0; i < COUNT(rows); i++) {
+        struct rolling_proof proof = {.leader = "b", .grace_ms = 5000, .stall_ms = 8000};
+        char why[JUDGE_WHY_SIZE] = "";
+        cJSON *first = parse(AT("70", "")), *status = parse(rows[i].status);
+        assert_int_equal(rolling_judge_proof(&proof, first, 0, why), ROLLING_NOT_YET);
+        if (rolling_judge_proof(&proof, status, rows[i].now_ms, why) != rows[i].verdict)
+            fail_msg("row %zu: %s", i, why);
+        assert_has(i, why, rows[i].why);
+        cJSON_Delete(first);
+        cJSON_Delete(status);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(targets_of_a_transfer),
+        cmocka_unit_test(who_else_is_ready_and_who_sequences),
+        cmocka_unit_test(a_removal_is_seen),
+        cmocka_unit_test(clocks_are_compared_at_one_moment),
+        cmocka_unit_test(status_shows_orders),
+        cmocka_unit_test(events_are_merged_by_time),
+        cmocka_unit_test(urls_lose_all_but_their_server),
+        cmocka_unit_test(a_report_has_no_output_of_a_process),
+        cmocka_unit_test(members_are_sorted_before_the_start),
+        cmocka_unit_test(an_op_node_is_back),
+        cmocka_unit_test(the_next_step),
+        cmocka_unit_test(the_grace_period),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
