@@ -4,13 +4,16 @@ tokens is replaced while the RPC is never open."""
 import contextlib
 import os
 import pathlib
+import shutil
 import signal
+import ssl
 import sys
 import tempfile
 import threading
 from unittest import mock
 
-from support import cl, run_cases, running_cluster, wait_logged
+from support import check_logs, cl, run_cases, running_cluster, wait_logged
+import certificates
 
 LINES = {"HEALTHCHECK_INTERVAL": "5", "HEALTHCHECK_UNSAFE_INTERVAL": "10", "HEALTHCHECK_MIN_PEER_COUNT": "1",
          "RAFT_PRIORITY": "7", "HOOK_LEADER_CHANGE": "'true sesame'",
@@ -207,5 +210,32 @@ def reloads(bin_dir):
         assert not lets_in(follower, secret)
 
 
+def certificates_follow_their_files(bin_dir):
+    with tempfile.TemporaryDirectory() as directory:
+        authority = certificates.Authority(pathlib.Path(directory) / "authority")
+        paths = [pathlib.Path(directory) / name for name in ("rpc.crt", "rpc.key")]
+        for made, path in zip(authority.issue("first"), paths):
+            shutil.copy(made, path)
+        flags = [f"--rpc.tls.cert={paths[0]}", f"--rpc.tls.key={paths[1]}"]
+        with cl.Cluster(directory, nodes=1, bin_dir=bin_dir, flags=flags) as c:
+            node = c.nodes[0]
+            node.start()
+            node.wait_rpc()
+
+            def shown():
+                return ssl.get_server_certificate((node.host, node.rpc_port), timeout=5)
+
+            first, (certificate, key) = shown(), authority.issue("second")
+            shutil.copy(certificate, paths[0])
+            cl.wait_for(lambda: node.status()["certificates_refused"], 15, "the refusal of a lone certificate")
+            assert shown() == first
+            shutil.copy(key, paths[1])
+            cl.wait_for(lambda: shown() != first and not node.status()["certificates_refused"], 15, "the new one")
+            assert [e["code"] == 0 for e in reload_events(node)] == [False, True], reload_events(node)
+            assert "no --config" in reload(node)["notes"][0]
+            assert node.stop() == 0
+            check_logs(c)
+
+
 if __name__ == "__main__":
-    sys.exit(run_cases({"reloads": reloads}, sys.argv))
+    sys.exit(run_cases({"reloads": reloads, "certificates": certificates_follow_their_files}, sys.argv))

@@ -47,6 +47,8 @@ def check(c, vm, what, user):
     ), "the former program still runs"
     seen = vm.shell("ps -o user:32= -C op-node-sim; ls -d /var/lib/op-conductor*/op-node").split()
     assert seen == [user, f"/var/lib/{user}/op-node"], f"{vm.name} {what}: op-node's user and files are {seen}"
+    if vm.shell("systemctl show -P CanReload op-conductor").strip() == "yes":
+        vm.shell("systemctl reload op-conductor")
     strangers = vm.shell("find /var/lib/op-conductor ! -user op-conductor")
     assert strangers == "", f"the first release could not use {strangers}"
     say(f"{vm.name} {what}: {vm.status()['version']}, op-node runs as {user}")
