@@ -323,7 +323,8 @@ static const struct option *take_option(char **argv, int argc, int *i, struct ct
         value = word + len + (word[len] == '=');
     else if (*i + 1 < argc && strncmp(argv[*i + 1], "--", 2) != 0)
         value = argv[++*i];
-    if (value == NULL || *value == '\0' || (!o->is_text && !is_number(value))) {
+    /* A script that has no reason at hand must still halt the chain. */
+    if (value == NULL || (*value == '\0' && o->field != FIELD(reason)) || (!o->is_text && !is_number(value))) {
         (void)fail(req, "%s needs a %s: %s %s", o->name, o->is_text ? "value" : "number", o->name, o->value);
         return NULL;
     }

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """conductorctl's commands for the whole cluster, given to a follower, with tokens; then with members that hang or are
 down."""
+import http.server
 import json
 import os
 import select
@@ -8,6 +9,8 @@ import signal
 import stat
 import subprocess
 import sys
+import tempfile
+import threading
 import time
 
 from support import cl, freeze, run_cases, running_cluster
@@ -41,7 +44,6 @@ def other_nodes(c):
     asked.ctl("transfer", third.name)
     assert asked.ctl("leader").startswith(third.name)
     assert "healthcheck.interval" in asked.ctl("settings", "--node", lead.name)
-    assert asked.ctl("reload", "--all").count(": nothing has changed") == 3
 
 
 def members(c):
@@ -148,6 +150,26 @@ def with_the_other_secret(c):
     assert status(os.urandom(32), c.secret) == 0 and status(os.urandom(32), os.urandom(32)) == 1
 
 
+class WantsTls(http.server.BaseHTTPRequestHandler):
+    """Answers like a conductor on another machine."""
+
+    def do_POST(self):
+        self.rfile.read(int(self.headers["Content-Length"]))
+        self.send_response(403)
+        self.end_headers()
+        self.wfile.write(b"this port needs TLS for clients on other machines: use https://\n")
+
+
+def with_tls(c):
+    node = c.nodes[0]
+    url, ca = f"https://127.0.0.1:{node.rpc_port}", f"{c.tls}/rpc/ca.crt"
+    assert "with --ca FILE" in node.ctl("leader", rpc=url, code=3)
+    assert node.ctl("reload", "--all", "--ca", ca, rpc=url).count(": nothing has changed") == 3
+    with http.server.HTTPServer(("127.0.0.1", 0), WantsTls) as server:
+        threading.Thread(target=server.handle_request, daemon=True).start()
+        assert "use --rpc https://" in node.ctl("leader", rpc=f"127.0.0.1:{server.server_port}", code=1)
+
+
 def one_hangs_then_two_are_down(c):
     lead, asked, third = roles(c)
     for pid in (third.process.pid, *cl.descendants(third.process.pid)):
@@ -176,13 +198,18 @@ def one_hangs_then_two_are_down(c):
 
 def commands(bin_dir):
     os.environ["SUDO_USER"] = "alice"
-    l1 = f"--l1.rpc=http://user:{L1_KEY}@127.0.0.1:{cl.free_ports(1)[0]}/{L1_KEY}"
-    with running_cluster(bin_dir, block_time_ms=300, payload_bytes=2000, tokens=True, flags=[l1]) as c:
-        for step in (other_nodes, members, pausing_all, halting, draining, looking_back, reporting,
-                     with_the_other_secret, one_hangs_then_two_are_down):
-            begin = time.monotonic()
-            step(c)
-            print(f"{step.__name__}: {time.monotonic() - begin:.1f} s", flush=True)
+    with tempfile.TemporaryDirectory(prefix="op-conductor-test-") as tls:
+        for words in (["init"], ["issue", "a,127.0.0.1"]):
+            subprocess.run([bin_dir / "conductorctl", "pki", *words, tls], capture_output=True, timeout=30, check=True)
+        flags = [f"--l1.rpc=http://user:{L1_KEY}@127.0.0.1:{cl.free_ports(1)[0]}/{L1_KEY}",
+                 f"--rpc.tls.cert={tls}/rpc/a.crt", f"--rpc.tls.key={tls}/rpc/a.key"]
+        with running_cluster(bin_dir, block_time_ms=300, payload_bytes=2000, tokens=True, flags=flags) as c:
+            c.tls = tls
+            for step in (other_nodes, members, pausing_all, halting, draining, looking_back, reporting,
+                         with_the_other_secret, with_tls, one_hangs_then_two_are_down):
+                begin = time.monotonic()
+                step(c)
+                print(f"{step.__name__}: {time.monotonic() - begin:.1f} s", flush=True)
 
 
 if __name__ == "__main__":

@@ -124,6 +124,8 @@ static void options_belong_to_commands(void **state)
         {{"node", "restart", "--rolling", "--node=b"}, CTL_USAGE, NULL},
         {{"restart", "rpcd", "--rolling"}, CTL_USAGE, NULL}, /* only the end of "node restart" */
         {{"halt", "--reason", "an exploit", "--ca=/x"}, CTL_OK, "http://default"},
+        {{"halt", "--reason", ""}, CTL_OK, "http://default"},
+        {{"status", "--node", ""}, CTL_USAGE, NULL},
         {{"halt", "--reason"}, CTL_USAGE, NULL},
         {{"drain"}, CTL_USAGE, NULL},
         {{"status", "--rpc"}, CTL_USAGE, NULL},
