@@ -155,16 +155,16 @@ struct rolling_step rolling_choose(const struct rolling_plan *plan, const cJSON 
     const char *name = plan->members[next].name;
     const unsigned heir = find_heir(plan, status), unproven = find_unproven(plan, leader);
     const bool is_leader = strcmp(name, leader) == 0;
+    /* Then nobody is ready, and nobody has to be. */
+    const bool is_asleep = is(field_get(status, "halt"), "kind", "paused") && judge_find_sequencer(status) == NULL;
     if (leader[0] == '\0' || !is(status, "node", leader)) {
         snprintf(step.why, sizeof step.why, "no leader is reached");
-    } else if (is(field_get(status, "halt"), "kind", "paused") && judge_find_sequencer(status) == NULL) {
-        step.action = ROLLING_RESTART; /* nobody is ready, and nobody has to be */
-    } else if (!judge_has_other_ready(status, name) || (is_leader && heir == plan->count)) {
+    } else if (!is_asleep && (!judge_has_other_ready(status, name) || (is_leader && heir == plan->count))) {
         snprintf(step.why, sizeof step.why, "no voter but %.128s is ready to sequence", name);
-    } else if (is_leader) {
+    } else if (!is_asleep && is_leader) {
         step.action = ROLLING_TRANSFER;
         step.member = heir;
-    } else if (pending == 1 && unproven < plan->count) {
+    } else if (!is_asleep && pending == 1 && unproven < plan->count) {
         step.action = ROLLING_PROVE;
         step.member = unproven;
     } else {
