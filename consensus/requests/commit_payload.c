@@ -124,7 +124,6 @@ static void judge(struct node *n, const struct block_id *block, const struct pay
         .term = view.term,
         .leader_ready = view.leader_ready,
         .transferring = view.transferring,
-        .is_halted = order_refuses_commits(n),
         .is_held = is_held(n),
         .chain = &leader.chain,
         .acknowledgements = &n->commits.acknowledgements,
@@ -136,6 +135,7 @@ static void judge(struct node *n, const struct block_id *block, const struct pay
     };
     memcpy(in.parent_hash, payload->header.parent_hash, HASH_SIZE);
     leader_view_take(n, &leader);
+    in.is_halted = leader.is_halted;
     judge_payload(&in, verdict);
     if (verdict->answer == JUDGE_CONFLICT || verdict->answer == JUDGE_GAP)
         note_misfit(n, &in, &leader, verdict->answer == JUDGE_GAP, payload);

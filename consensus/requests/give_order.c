@@ -24,12 +24,6 @@ static const struct standing_orders *find_newest(const struct node *n, struct st
     return window_orders(n->window);
 }
 
-bool order_refuses_commits(const struct node *n)
-{
-    struct standing_orders scratch;
-    return find_newest(n, &scratch)->halt.kind == HALT_ORDERED;
-}
-
 static int propose(struct node *n, const struct standing_orders *orders, uint64_t *ret_index, uint64_t *ret_term)
 {
     struct proposal p = {.kind = PROPOSAL_ORDERS};

@@ -17,8 +17,6 @@ void order_request(struct node *n, const struct chan_msg *msg);
 void order_drop_callers(struct node *n);
 /* Call it with each report of the supervisor. */
 void order_look(struct node *n, const struct msg_self_record *own);
-/* Whether the log has a halt that refuses commits. It need not be committed yet. */
-bool order_refuses_commits(const struct node *n);
 /* Tells the log and the supervisor of the order that was just applied. */
 void order_report(struct node *n);
 

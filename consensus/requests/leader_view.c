@@ -22,10 +22,13 @@ void leader_view_take(const struct node *n, struct leader_view *ret)
     struct driver_view view = node_view(n);
     uint64_t now = clock_mono_ms();
     chain_init(&ret->chain, window_record(n->window));
+    ret->is_halted = window_orders(n->window)->halt.kind == HALT_ORDERED;
     for (uint64_t i = view.applied_index + 1; i <= view.last_index; i++) {
         struct entry *e = driver_entry_at(n->driver, i);
-        if (e != NULL && entry_type(e) == ENTRY_COMMAND)
-            (void)chain_apply(&ret->chain, e);
+        struct standing_orders orders;
+        if (e != NULL && entry_type(e) == ENTRY_COMMAND && chain_apply(&ret->chain, e) == PROPOSAL_BESIDE &&
+            proposal_read_orders(e, &orders))
+            ret->is_halted = orders.halt.kind == HALT_ORDERED;
     }
     ret->members.count = view.membership->count;
     for (unsigned i = 0; i < ret->members.count; i++) {

@@ -11,6 +11,7 @@ struct node;
 struct leader_view {
     struct chain chain;
     struct member_heads members;
+    bool is_halted; /* the log has a HALT_ORDERED. It need not be committed yet */
 };
 
 void leader_view_take(const struct node *n, struct leader_view *ret);

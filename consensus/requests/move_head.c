@@ -138,7 +138,7 @@ static bool is_due(const struct node *n, const struct leader_view *v, bool is_se
     case EVIDENCE_REFUSED:
         return n->config.drop_refused != 0 && refused_block_has_lasted(n, &verdict->head, now_ms);
     case EVIDENCE_DESCENDS:
-        if (order_refuses_commits(n)) /* else a halted chain would grow by gossip */
+        if (v->is_halted) /* else a halted chain would grow by gossip */
             return false;
         /* This node's own sequencer has built it, and gossiped it without our word. So there is no other to wait for.
          */

@@ -108,10 +108,16 @@ static void make_frames(void)
 static void make_proposals(void)
 {
     const struct block_id a = make_block(10, 1), b = make_block(11, 1), c = make_block(11, 2), d = make_block(20, 1);
+    struct standing_orders halt = {0};
+    (void)orders_take(&halt, &(struct order){.verb = VERB_HALT, .by = "alice", .text = "why"}, 1);
+    struct entry *orders = proposal_entry_new_orders(&halt);
+    proposal_entry_seal(orders, &(struct proposal){.kind = PROPOSAL_ORDERS});
     struct entry *entries[] = {make_proposal(PROPOSAL_EXTEND, NULL, a, make_block(9, 1).hash, 8),
                                make_proposal(PROPOSAL_EXTEND, &a, b, a.hash, 8),
-                               make_proposal(PROPOSAL_REPLACE, &b, c, a.hash, 8), make_rewind(&c, a, REWIND_L1_REORG),
-                               make_adopt(&a, d)};
+                               make_proposal(PROPOSAL_REPLACE, &b, c, a.hash, 8),
+                               make_rewind(&c, a, REWIND_L1_REORG),
+                               make_adopt(&a, d),
+                               orders};
     const size_t count = sizeof entries / sizeof entries[0];
     char name[16];
     add("E", 1);

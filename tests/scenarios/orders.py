@@ -1,4 +1,6 @@
 """Halts and drains: what operators order for the whole cluster."""
+import contextlib
+import random
 import time
 
 from forming import empty_disk, own_dir
@@ -30,8 +32,8 @@ def order_halt(s):
     s.c.wait_sequencer().call("conductor_halt", "an exploit")
 
 
-def halt_like_go(s):
-    lead = s.c.wait_sequencer()
+def halt_like_go(s, timeout=20):
+    lead = s.c.wait_sequencer(timeout)
     for n in s.c.nodes:
         if n.running():
             n.call("conductor_pause")
@@ -265,3 +267,54 @@ def the_last_sequencer_is_drained_only_by_force(s):
         s.wait_moving(5)
     lead.call("conductor_undrain", other.name)
     assert s.c.wait_sequencer(not_this=lead) is other
+
+
+@scenario(flags=SMALL_LOG)
+def orders_and_faults_in_any_order(s):
+    """No block is acknowledged in a halt, no drained node is started, and afterwards the chain goes on."""
+    seed = random.randrange(1 << 32)
+    print(f"  seed {seed}", flush=True)
+    dice, standing, spans = random.Random(seed), {}, []  # standing: {None or a drained node's name: since when}
+
+    def order(method, *params):
+        def accepted():
+            with contextlib.suppress(OSError, cl.RpcError, AttributeError):
+                return s.c.leader().call(method, *params) is None
+
+        cl.wait_for(accepted, 20, method)
+
+    def begin(name):
+        order(*(["conductor_drain", name, True] if name else ["conductor_halt"]))
+        standing.setdefault(name, wall_ms())
+
+    def end(name):
+        if name in standing:
+            spans.append((name, standing.pop(name), wall_ms()))
+        order(*(["conductor_undrain", name] if name else ["conductor_endHalt"]))
+
+    def restart(node):
+        dice.choice([node.kill_tree, node.stop])()
+        s.start(node)
+        node.wait_rpc()
+
+    steps = [lambda n: begin(None), lambda n: end(None), lambda n: end(None), lambda n: begin(n.name),
+             lambda n: end(n.name), lambda n: end(n.name), restart, lambda n: n.call("conductor_pause"),
+             lambda n: n.call("conductor_resume"), lambda n: n.call("conductor_resume"), lambda n: halt_like_go(s, 1),
+             lambda n: n.kill_child(dice.choice(["consensus", "healthd", "rpcd", "op-node"])),
+             lambda n: s.transfer(s.c.wait_leader(), n)]
+    wait_level(s)
+    for _ in range(50):
+        with contextlib.suppress(OSError, cl.RpcError, RuntimeError):
+            dice.choice(steps)(dice.choice(s.c.nodes))
+        time.sleep(dice.choice([0, 0.05, 0.3, 1.2]))
+    for name in [None, *[n.name for n in s.c.nodes]]:
+        end(name)
+    for n in s.c.nodes:
+        cl.wait_for(lambda n=n: cl.try_resume(n), 30, f"{n.name} to resume")
+    s.wait_moving(5)
+    wait_halt(None, *s.c.nodes)
+    for name, from_ms, to_ms in spans:
+        # What was under way when the order was answered may still end.
+        events = s.c.journal_events("sequencer_started" if name else "acknowledged", from_ms + 300)
+        assert not [e for e in events if e["t"] < to_ms and name in (None, e["node"])], (name, from_ms, to_ms)
+    assert s.c.journal_events("acknowledged")

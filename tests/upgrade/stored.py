@@ -168,7 +168,7 @@ def format_3_comes_with_level_3(bin_dir):
         assert all(knows[key] == c.told["knowledge"][key] for key in ("head", "window", "payload")), knows
         cl.wait_for(lambda: node.status()["kept"]["blocks"] >= knows["window"]["payloads"], 20, "the kept blocks")
 
-    with cluster(bin_dir, RELEASES[-1], flags=SNAPSHOTS) as c:
+    with cluster(bin_dir, RELEASES[-1], flags=[*SNAPSHOTS, "--raft.max-level=3"]) as c:
         voters, first = c.nodes[:3], c.nodes[0]
         start(*voters)
         assert all(knowledge(n) and format_of(n) == 1 for n in voters)
@@ -184,6 +184,33 @@ def format_3_comes_with_level_3(bin_dir):
         first.ctl("force-new-cluster", storage(first), "--yes")
         start(first)
         assert_whole(first)
+
+
+def format_4_comes_with_level_4(bin_dir):
+    """From format 3. The blocks stay whole, and a backup has the halt."""
+    with cluster(bin_dir, RELEASES[-1], flags=SNAPSHOTS) as c:
+        voters, first = c.nodes[:3], c.nodes[0]
+        for level in (3, 4):
+            for n in voters:
+                use(n, bin_dir, OP_CONDUCTOR_RAFT_MAX_LEVEL=str(level))
+            start(*voters)
+            assert all(knowledge(n) for n in voters)
+            leader = c.wait_leader()
+            leader.call("conductor_removeServer", c.nodes[3].name, 0)
+            cl.wait_for(lambda: all(format_of(n) == level for n in voters), 20, f"format {level}")
+            if level == 4:
+                leader.call("conductor_halt", "an exploit")
+            index = leader.status()["last_index"]
+            cl.wait_for(lambda: int(max(storage(first).glob("*.snap")).stem) >= index, 20, "a snapshot")
+            assert c.stop()[:3] == [0, 0, 0]
+        first.ctl("backup", storage(first), c.dir / "copy")
+        shutil.rmtree(storage(first))
+        first.ctl("restore", c.dir / "copy", storage(first))
+        first.ctl("force-new-cluster", storage(first), "--yes")
+        start(first)
+        knows = knowledge(first)
+        assert all(knows[key] == c.told["knowledge"][key] for key in ("head", "window", "payload")), knows
+        assert first.status()["halt"]["reason"] == "an exploit"
 
 
 def losses_are_noticed(bin_dir):
@@ -287,8 +314,9 @@ def backups_are_restored(bin_dir):
             assert not [p for p in node.raft_dir.iterdir() if p.is_dir()], "a damaged copy was left"
 
 
-CASES = {f.__name__: f for f in (opens_whole, format_3_comes_with_level_3, losses_are_noticed,
-                                 a_cut_log_elects_no_shorter_one, an_interrupted_migration_is_repeated,
+CASES = {f.__name__: f for f in (opens_whole, format_3_comes_with_level_3, format_4_comes_with_level_4,
+                                 losses_are_noticed, a_cut_log_elects_no_shorter_one,
+                                 an_interrupted_migration_is_repeated,
                                  what_is_too_new_stays_untouched, backups_are_restored)}
 
 if __name__ == "__main__":

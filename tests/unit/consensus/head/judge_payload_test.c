@@ -364,6 +364,18 @@ static void every_combination(void **state)
         assert_true(answers[i] > 0);
 }
 
+static void a_halt_refuses_all_that_is_new(void **state)
+{
+    (void)state;
+    for (uint64_t number = FIRST + 1; number <= FIRST + COUNT + 1; number++)
+        for (uint64_t fork = 1; fork <= 2; fork++) {
+            struct judge_input in = question(number, fork, 1);
+            give_permit(&in);
+            in.is_halted = true;
+            assert_int_equal(ask(&in).rc, fork == 1 && number < FIRST + COUNT ? 0 : OC_EHALTED);
+        }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -379,6 +391,7 @@ int main(void)
         cmocka_unit_test_setup(the_first_head, setup),
         cmocka_unit_test_setup(a_new_cluster_takes_no_blocks_of_another_one, setup),
         cmocka_unit_test_setup(not_while_not_leading, setup),
+        cmocka_unit_test_setup(a_halt_refuses_all_that_is_new, setup),
         cmocka_unit_test_setup(every_combination, setup),
         cmocka_unit_test_setup(an_idle_leader_extends_nothing, setup),
     };

@@ -80,7 +80,7 @@ static void malformed_ones_are_invalid(void **state)
     p = example(PROPOSAL_NAME_CHAIN);
     p.reason = REWIND_OPERATOR;
     assert_int_equal(offer_bare(&p), PROPOSAL_INVALID);
-    p.kind++;
+    p.kind = PROPOSAL_ORDERS + 1;
     assert_int_equal(offer_bare(&p), PROPOSAL_LATER);
 }
 

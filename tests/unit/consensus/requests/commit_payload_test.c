@@ -62,6 +62,7 @@ void leader_view_take(const struct node *n, struct leader_view *ret)
     (void)n;
     chain_init(&ret->chain, history);
     ret->members.count = 0;
+    ret->is_halted = false;
 }
 
 void move_head_on_refused(struct node *n, const struct leader_view *v, const struct block_id *refused,

@@ -43,15 +43,19 @@ static bool make_input(unsigned code, struct decide_input *in)
 static bool is_allowed(const struct decide_input *in, enum decide_action action)
 {
     bool leads = in->standing == STANDING_LEADER && in->order != ORDER_SHUT_DOWN;
-    bool commands = in->order == ORDER_SEQUENCE && in->may_command;
+    bool commands = in->order != ORDER_PAUSE && in->order != ORDER_SHUT_DOWN && in->may_command;
     bool may_start = leads && commands && in->step == WAIT_NONE && in->start.until_ns <= NOW;
+    if (leads && in->order == ORDER_HALT && action != DECIDE_TRANSFER && action != DECIDE_NOTHING)
+        return action == DECIDE_STOP && commands && in->stop.until_ns <= NOW &&
+               (in->step == WAIT_START || (in->step == WAIT_NONE && in->sequencer >= SEQUENCER_MAY_RUN));
     switch (action) {
     case DECIDE_START:
-        return may_start && in->sequencer != SEQUENCER_RUNS && course_gives_blocks(in->way);
+        return may_start && in->order == ORDER_SEQUENCE && in->sequencer != SEQUENCER_RUNS &&
+               course_gives_blocks(in->way);
     case DECIDE_ADOPT:
         return may_start && in->sequencer == SEQUENCER_RUNS && in->way == WAY_JOIN && in->permit == NO_PERMIT;
     case DECIDE_RESTART:
-        return may_start && in->sequencer < SEQUENCER_MAY_RUN && in->way == WAY_OWN_HEAD;
+        return may_start && in->order == ORDER_SEQUENCE && in->sequencer < SEQUENCER_MAY_RUN && in->way == WAY_OWN_HEAD;
     case DECIDE_STOP:
         if (!leads && in->step == WAIT_START)
             return commands && in->stop.until_ns <= NOW;
@@ -80,8 +84,8 @@ static const char *find_broken_rule(const struct decide_input *in, const struct 
         return "a handover that is due comes first";
     if (!leads && is_allowed(in, DECIDE_STOP) && (is_deposed || in->step == WAIT_START) != (out->action == DECIDE_STOP))
         return "a sequencer is stopped when its node is known not to lead";
-    if (leads && in->must_stop && is_allowed(in, DECIDE_STOP) && out->action != DECIDE_STOP &&
-        out->action != DECIDE_TRANSFER)
+    if (leads && (in->must_stop || in->order == ORDER_HALT) && is_allowed(in, DECIDE_STOP) &&
+        out->action != DECIDE_STOP && out->action != DECIDE_TRANSFER)
         return "a sequencer whose blocks do harm is stopped";
     if (out->action != DECIDE_NOTHING)
         return *out->why == '\0' ? "an action says why" : NULL;

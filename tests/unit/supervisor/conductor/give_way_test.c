@@ -25,7 +25,9 @@ static void test_the_table(void **state)
         {{.ability = ABILITY_FULL, .grounds = ON(L1), .is_about_to_start = true}, 0, WAIT_NONE, false},
         {{.ability = ABILITY_FULL, .grounds = ON(SAFE), .is_about_to_start = true}, 30000, WAIT_LASTING_FAULT, false},
         {{.ability = ABILITY_FULL, .grounds = ON(DISK), .is_about_to_start = true}, 30000, WAIT_LASTING_FAULT, false},
+        {{.ability = ABILITY_NONE, .grounds = ON(ABILITY), .is_drained = true}, 0, WAIT_NONE, true},
         /* It commits blocks. */
+        {{.ability = ABILITY_MAYBE, .grounds = ON(ABILITY), .is_drained = true}, 0, WAIT_NONE, false},
         {{.ability = ABILITY_SHAKY, .grounds = ON(ABILITY)}, 2000, WAIT_LASTING_FAULT, false},
         {{.ability = ABILITY_FULL, .grounds = ON(CHECKS)}, 2000, WAIT_LASTING_FAULT, false},
         {{.ability = ABILITY_FULL, .grounds = ON(HEAD)}, 2000, WAIT_LASTING_FAULT, false},
