@@ -17,6 +17,7 @@
 
 #include "consensus/entries/identity.h"
 #include "consensus/raft/driver.h"
+#include "shared/proto/call_bodies.h"
 
 #include <stdbool.h>
 #include <stddef.h>

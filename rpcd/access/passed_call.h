@@ -9,6 +9,7 @@
 
 #include "rpcd/access/caller.h"
 #include "shared/json/json_scan.h"
+#include "shared/proto/call_bodies.h"
 
 #define PASSED_CALL_SIGNATURES_BYTES ((size_t)2 * JWT_MAC_BYTES)
 #define PASSED_CALL_MAX_AGE_MS (JWT_MAX_AGE_S * UINT64_C(1000))
