@@ -24,7 +24,6 @@ def refusal(node, *params):
 def expect_refusal(node, code, text, *params):
     e = refusal(node, *params)
     assert e.code == code and text in str(e), f"{params}: {e.code} {e}"
-    return str(e)
 
 
 def reaches(node, other):
@@ -48,7 +47,8 @@ def answers_are_unchanged(c, lead, first, second):
         second.call("conductor_removeServer", "nobody", 0)
         raise AssertionError("a follower has removed a member")
     except cl.RpcError as direct:
-        assert expect_refusal(first, direct.code, "", second.name, "conductor_removeServer", ["nobody", 0]) == str(direct)
+        passed = refusal(first, second.name, "conductor_removeServer", ["nobody", 0])
+        assert (passed.code, str(passed)) == (direct.code, str(direct)), passed
     expect_refusal(first, -32602, "want a limit", second.name, "conductor_events", [0, 0])
     expect_refusal(first, -32602, "non-array", second.name, "conductor_events", {})
     expect_refusal(first, -32602, "longer than", second.name, "conductor_restartWorker", ["x" * 3000])
