@@ -1,4 +1,4 @@
-# Alerts on the metrics of op-conductor (docs/metrics.md). The manual says what to do about each.
+# Alerts on the metrics of op-conductor (docs/metrics.md). docs/troubleshooting.md says what to do about each.
 #
 # Scrape each cluster under its own job. "critical" means that the chain has stopped or two nodes sequence, "warning" that
 # the next failure may stop it.

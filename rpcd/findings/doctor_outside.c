@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-#define LOST_FOR_GOOD "see 'A majority is lost for good' in the manual"
+#define LOST_FOR_GOOD "see 'A majority is lost for good' in emergencies.md"
 #define ADD_IT "run conductorctl add-voter NAME ADDRESS on any member"
 
 static const struct {
