@@ -189,7 +189,7 @@ def pauses_alone_halt_nothing(s):
 
 @scenario(flags=["--raft.max-level=3"])
 def orders_need_their_level(s):
-    """Below it, they are refused with the cause. The leader still keeps a halt by pauses, as the Go op-conductor does."""
+    """Below it, they are refused with the cause. The leader still keeps a halt by pauses, while it runs."""
     lead = s.c.wait_sequencer()
     assert "needs level 4 on every member" in refusal(lead, "conductor_halt")
     assert all((own_dir(n) / "identity").read_bytes()[8] == 3 for n in s.c.nodes)

@@ -45,8 +45,10 @@ struct op_node_news facts_take_health(struct facts *f, const struct msg_health *
         op_node_take_health(&f->node, h, facts_head(f), clock_misled_healthd(&f->clock, f->now_ns), f->now_ns);
     uint64_t now_s = f->wall_ms / 1000;
     bool is_old = op_node_fails(&f->node, HEALTH_UNSAFE_LAG) && facts_is_building(f) && now_s > h->unsafe_timestamp;
-    if (news.has_verdict)
+    if (news.has_verdict) {
+        f->verdict_check_ms = f->opts->health_interval_ms;
         progress_take_age(&f->progress, is_old ? now_s - h->unsafe_timestamp : 0, f->now_ns);
+    }
     if (news.is_taken)
         safe_lag_take_health(&f->safe_lag, f->opts->max_safe_lag, h);
     if (news.has_left_blocks)
@@ -92,7 +94,8 @@ bool facts_is_building(const struct facts *f)
 
 uint64_t facts_verdict_ends_ns(const struct facts *f)
 {
-    const struct pace pace = facts_pace(f);
+    struct pace pace = facts_pace(f);
+    pace.check_ms = limit_longer(pace.check_ms, f->verdict_check_ms);
     return f->node.is_checked ? f->node.verdict_ns + limit_verdict_ms(&pace) * MS_NS : 0;
 }
 

@@ -41,6 +41,7 @@ struct facts {
     struct pause_watch pause_watch;
     struct progress progress;
     struct op_node node;
+    uint64_t verdict_check_ms; /* --healthcheck.interval at the last health check: a reload may have cut it since */
     struct safe_lag safe_lag;
     struct place place;
     struct rpcd_life rpcd;

@@ -47,6 +47,23 @@ static void test_the_execution_client_hangs(void **state)
     assert_string_equal(fake_take(f, MSG_TRANSFER).body.transfer.target_id, "b");
 }
 
+/* A reload cuts the interval while the last check is already older than the new one. */
+static void test_a_shorter_interval_voids_no_check(void **state)
+{
+    struct options opts = {.server_id = "a", .health_interval_ms = 60000};
+    struct facts *facts = calloc(1, sizeof *facts);
+    const struct msg_health h = {.healthy = 1, .node_reachable = 1, .is_full_check = 1};
+    (void)state;
+    facts_init(facts, &opts, 1000 * MS);
+    (void)facts_take_health(facts, &h);
+    const uint64_t ends_ns = facts_verdict_ends_ns(facts);
+    opts.health_interval_ms = 1000;
+    assert_int_equal(facts_verdict_ends_ns(facts), ends_ns);
+    (void)facts_take_health(facts, &h);
+    assert_in_range(facts_verdict_ends_ns(facts), 1, ends_ns - 1);
+    free(facts);
+}
+
 /* ---- reasons ---- */
 
 static struct options opts = {.health_interval_ms = 1000, .window_payloads = 64, .window_bytes = 64 << 20};
@@ -394,6 +411,7 @@ int main(void)
         T(test_a_window_of_large_payloads),
         cmocka_unit_test(test_the_life_of_rpcd),
         T(test_a_leader_whose_rpcd_keeps_ending),
+        cmocka_unit_test(test_a_shorter_interval_voids_no_check),
         T(test_one_late_record_is_no_wrong_clock),
         T(test_priority_needs_a_ready_node_at_the_head),
         cmocka_unit_test_setup(test_doubt_explains_an_old_head_but_no_other_fault, make_fit),
