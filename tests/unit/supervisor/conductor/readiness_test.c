@@ -52,7 +52,7 @@ static void test_a_shorter_interval_voids_no_check(void **state)
 {
     struct options opts = {.server_id = "a", .health_interval_ms = 60000};
     struct facts *facts = calloc(1, sizeof *facts);
-    const struct msg_health h = {.healthy = 1, .node_reachable = 1, .is_full_check = 1};
+    const struct msg_health h = {.healthy = 1, .node_reachable = 1, .is_full_check = 1, .checked_mono_ns = 1000 * MS};
     (void)state;
     facts_init(facts, &opts, 1000 * MS);
     (void)facts_take_health(facts, &h);
