@@ -226,7 +226,7 @@ void http_conn_write(struct http_conn *c, const char *head, size_t head_len, con
 void http_conn_send(struct http_conn *c, const char *head, size_t head_len, const char *body, size_t body_len,
                     char *owned);
 /* Sends malloc'd bytes without a look at the limits. http_conn_on_written follows, but not in this turn. */
-void http_conn_queue(struct http_conn *c, char *owned, size_t len);
+__attribute__((nonnull)) void http_conn_queue(struct http_conn *c, char *owned, size_t len);
 /* Whether the server may keep that many more bytes of answers. */
 bool http_server_has_room(const struct http_server *s, size_t bytes);
 size_t http_conn_unsent_bytes(const struct http_conn *c);

@@ -33,8 +33,8 @@ def enter_namespace():
     except OSError as e:
         print(f"clients on other machines are left out: {e}")
         return False
-    for address in OWN, FAR:
-        subprocess.run(["ip", "address", "add", address, "dev", "lo"], check=True)
+    network.add_address(0, OWN)
+    network.add_address(1, FAR)
     return True
 
 

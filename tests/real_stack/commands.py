@@ -43,7 +43,10 @@ class Commands:
         return f"/ip4/127.0.0.1/tcp/{port('node_p2p', n)}/p2p/{self.peer_ids[n]}"
 
     def conductor_url(self, n, role):
-        return url("con", n, f"any:{self.tokens[role]}@" if self.tokens else "")
+        """op-node stays plain, as it may on the conductor's machine."""
+        if not self.tokens:
+            return url("con", n)
+        return url("con", n, f"any:{self.tokens[role]}@", "http" if role == "node" else "https")
 
     def via_boost(self, what, n):
         return url("boost" if self.s.boost and n in SEQUENCERS else what, n)
@@ -156,13 +159,14 @@ class Commands:
         (self.dir / f"data/con-{n}").mkdir(exist_ok=True)
         flags = f"""--consensus.addr=127.0.0.1 --consensus.port={port("raft", n)} --raft.server.id=seq-{n}
             --raft.storage.dir={self.file(f"data/con-{n}")} --node.rpc={url("node", n)}
-            --execution.rpc={self.via_boost("el", n)} --healthcheck.interval=1 --healthcheck.min-peer-count=1
+            --execution.rpc={self.via_boost("el", n)} --healthcheck.interval=1
             --healthcheck.unsafe-interval={self.s.unsafe_interval} --rpc.addr=127.0.0.1 --rpc.port={port("con", n)}
             --log.format=logfmtms {"--rollup-boost.enabled" if self.s.boost else ""} {self.s.con_flags} {extra}"""
         if self.s.flashblocks:
             flags += f" --rollupboost.ws-url={web_socket('boost_ws', n)} --websocket.server-port={port('relay', n)}"
         if self.s.conductor == "go":
-            return f"{self.program('op-conductor-go')} {flags} --rollup.config=rollup.json"
+            return f"{self.program('op-conductor-go')} {flags} --healthcheck.min-peer-count=1 " \
+                "--rollup.config=rollup.json"
         if self.s.flashblocks:
             flags += " --websocket.server-addr=127.0.0.1"
         if self.s.l1_rpc:
@@ -172,12 +176,15 @@ class Commands:
         return f"""{shlex.quote(str(self.bin_dir / "op-conductor"))} {flags}
             --raft.initial-members={",".join("=".join(member(other)) for other in SEQUENCERS)}
             --consensus.tls.cert={self.file(f"tls/seq-{n}.crt")} --consensus.tls.key={self.file(f"tls/seq-{n}.key")}
-            --consensus.tls.ca={self.file("tls/ca.crt")} --rpc.jwt-secret={self.file("secret")}
+            --consensus.tls.ca={self.file("tls/ca.crt")} --rpc.jwt-secret={self.file(f"secret-{n}")}
+            --rpc.tls.cert={self.file(f"tls/rpc/seq-{n}.crt")} --rpc.tls.key={self.file(f"tls/rpc/seq-{n}.key")}
+            --config={self.file(f"config-{n}")}
             --rpc.admin-socket={self.file(f"admin-{n}.sock")} {"-- " + self.node(n) if self.is_managed(n) else ""}"""
 
     def batcher(self, _):
         proxies = ",".join(self.conductor_url(n, "batcher") for n in SEQUENCERS)
-        return f"""{self.program("op-batcher")} --l1-eth-rpc={url("l1")} --l2-eth-rpc={proxies} --rollup-rpc={proxies}
+        return f"""env SSL_CERT_FILE=tls/rpc/ca.crt {self.program("op-batcher")} --l1-eth-rpc={url("l1")}
+            --l2-eth-rpc={proxies} --rollup-rpc={proxies}
             --private-key={keys.BATCHER:064x} --data-availability-type=calldata --max-channel-duration={self.s.channel}
             --poll-interval=1s --sub-safety-margin=4 --num-confirmations=1 --txmgr.receipt-query-interval=1s
             --resubmission-timeout=20s --rpc.addr=127.0.0.1 --rpc.port={port("batcher")} --log.format=logfmtms

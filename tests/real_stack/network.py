@@ -18,7 +18,7 @@ PORTS = {"l1": 0, "l1_engine": 1, "beacon": 2, "batcher": 3, "proxy": 4, "proxy_
          "builder_ws": 55, "node_p2p": 60, "boost_ws": 65, "con": 70, "relay": 75, "raft": 80, "boost": 90,
          "boost_debug": 95}
 CLONE_NEWUSER, CLONE_NEWNET = 0x10000000, 0x40000000
-SIOCSIFFLAGS, IFF_UP = 0x8914, 1
+SIOCSIFFLAGS, SIOCSIFADDR, IFF_UP = 0x8914, 0x8916, 1
 NO_ANSWER = (OSError, ValueError, http.client.HTTPException)
 
 
@@ -34,12 +34,19 @@ def isolate():
         fcntl.ioctl(s, SIOCSIFFLAGS, struct.pack("16sH22x", b"lo", IFF_UP))
 
 
+def add_address(number, address):
+    """One more for loopback, after isolate(). Not with `ip`: in a user namespace, a new program has no rights."""
+    request = struct.pack("16sH2x4s16x", f"lo:{number}".encode(), socket.AF_INET, socket.inet_aton(address))
+    with socket.socket() as s:
+        fcntl.ioctl(s, SIOCSIFADDR, request)
+
+
 def port(what, n=0):
     return FIRST_PORT + PORTS[what] + n
 
 
-def url(what, n=0, login=""):
-    return f"http://{login}127.0.0.1:{port(what, n)}"
+def url(what, n=0, login="", scheme="http"):
+    return f"{scheme}://{login}127.0.0.1:{port(what, n)}"
 
 
 def call(what, n, method, *params, timeout=2, auth=None):

@@ -2,7 +2,10 @@
 import collections
 from functools import partial
 
+import console
 import failures
+import halts
+import operations
 from faults import ABOVE_CLIENTS
 from reorgs import reorg
 from stack import MACHINE
@@ -19,7 +22,7 @@ def has_part(what):
     return lambda settings: settings.boost or what not in ("boost", "builder")
 
 
-PLAYS = {
+FAULT_PLAYS = {
     "new_chain": Play(failures.new_chain, f"the first block comes by itself, within {failures.FIRST_BLOCK_MAX_S} s"),
     "transfers": Play(failures.transfers, "each node hands leadership over once; no flashblock is void"),
     **{f"kill_{what}": Play(partial(failures.kill, what=what), f"the leader's {text} dies", fits=has_part(what))
@@ -54,10 +57,37 @@ PLAYS = {
                               "all clients lose 1,000 blocks that are not on L1; every one returns with its hash",
                               FAR_BEHIND)}
 
+
+def is_operated(settings):
+    return settings.conductor == "ours" and settings.managed
+
+
+def operate(function, settings=None, is_one_down=False, fits=is_operated):
+    text = function.__doc__ + ("; one follower is down" if is_one_down else "")
+    return Play(partial(console.play, function=function, is_one_down=is_one_down), text, settings or {}, fits)
+
+
+# A task, and the same interrupted half way.
+TASKS = {"halt": (halts.halt, halts.halt_cut), "pause": (operations.pause, operations.pause_cut),
+         "drain": (operations.drain, operations.drain_cut), "members": (operations.members, operations.members_cut),
+         "rolling": (operations.rolling, operations.rolling_cut), "reload": (operations.reload, operations.reload_cut),
+         "rotate": (operations.rotate, operations.rotate_cut), "renew": (operations.renew, operations.renew_cut),
+         "timeline": (operations.timeline, operations.timeline_cut)}
+OPERATE_PLAYS = {
+    **{name: play for task, (whole, cut) in TASKS.items() for name, play in (
+        (task, operate(whole)), (f"{task}_one_down", operate(whole, is_one_down=True)), (f"{task}_cut", operate(cut)))},
+    "halt_rolling": operate(halts.rolling),
+    "halt_lasts": operate(halts.order_lasts),
+    "old_halt_lasts": operate(halts.pauses_last),
+    "halt_kona": operate(halts.halt_beside_kona, {"node": "kona-node"},
+                         fits=lambda settings: is_operated(settings) and not (settings.follow or settings.elsync))}
+PLAYS = FAULT_PLAYS | OPERATE_PLAYS
+
 # One of each kind. The reorg is last: L1 is deep enough by then, and kona-node may stop for good.
-QUICK = [name for name, play in PLAYS.items()
+QUICK = [name for name, play in FAULT_PLAYS.items()
          if not play.settings and name not in ("follower_away", "restart_nodes")] + ["reorg_4"]
-GROUPS = {"all": PLAYS, "quick": {name: PLAYS[name]._replace(settings={}) for name in QUICK}}
+GROUPS = {"all": FAULT_PLAYS, "operate": OPERATE_PLAYS,
+          "quick": {name: PLAYS[name]._replace(settings={}) for name in QUICK}}
 
 
 def may_end_the_chain(name, settings):

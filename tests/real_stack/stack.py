@@ -34,20 +34,41 @@ class Stack:
         return subprocess.run(command, cwd=self.dir, text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
                               timeout=120, check=check, **options).stdout.strip()
 
+    def write_private(self, name, text):
+        (self.dir / name).touch(0o600)
+        (self.dir / name).write_text(text, encoding="ascii")
+
+    def write_config(self, n, **variables):
+        """The file of --config. The names are without OP_CONDUCTOR_."""
+        variables = {"HEALTHCHECK_MIN_PEER_COUNT": 1, **variables}
+        self.write_private(f"config-{n}", "".join(f"OP_CONDUCTOR_{k}={v}\n" for k, v in variables.items()))
+
+    def write_secrets(self, *secrets):
+        """Those of the RPC: for each conductor, and for the operator."""
+        for name in "secret", *(f"secret-{n}" for n in SEQUENCERS):
+            self.write_private(name, "".join(f"{secret}\n" for secret in secrets))
+
+    def make_tokens(self):
+        for role in "node", "batcher", "operate":
+            self.commands.tokens[role] = self.run(self.commands.bin_dir / "conductorctl", "token", role,
+                                                  env={"OP_CONDUCTOR_RPC_JWT_SECRET": "secret"})
+
+    def pki(self, *words):
+        self.run(self.commands.bin_dir / "conductorctl", "pki", *words, "tls")
+
     def make_keys(self):
-        for name in "jwt", "secret":
-            (self.dir / name).touch(0o600)
-            (self.dir / name).write_text(os.urandom(32).hex(), encoding="ascii")
+        self.write_private("jwt", os.urandom(32).hex())
         for n in self.nodes:
             self.commands.peer_ids[n] = self.run(self.commands.programs / "op-node", "p2p", "priv2id",
                                                  input=f"{keys.FIRST_PEER + n:064x}")
         if self.settings.conductor == "ours":
-            tool = self.commands.bin_dir / "conductorctl"
-            for words in ["init"], *(["issue", f"seq-{n}"] for n in SEQUENCERS):
-                self.run(tool, "pki", *words, "tls")
-            for role in "node", "batcher", "operate":
-                self.commands.tokens[role] = self.run(tool, "token", role,
-                                                      env={"OP_CONDUCTOR_RPC_JWT_SECRET": "secret"})
+            self.pki("init")
+            for n in SEQUENCERS:
+                self.pki("issue", f"seq-{n}")
+                self.pki("issue", f"seq-{n},127.0.0.1")
+                self.write_config(n)
+            self.write_secrets(os.urandom(32).hex())
+            self.make_tokens()
 
     def up(self):
         """Returns when the first blocks are there."""

@@ -117,13 +117,16 @@ class Watch:
         return pauses((b.seen for b in self.blocks()), begin, end)
 
     def stall_s(self, begin, end):
-        """The longest time without a greater height."""
+        return longest(self.stalls(begin, end))
+
+    def stalls(self, begin, end):
+        """The stretches without a greater height."""
         top, times = 0, []
         for b in self.blocks():
             if b.number > top:
                 top = b.number
                 times.append(b.seen)
-        return longest(pauses(times, begin, end))
+        return pauses(times, begin, end)
 
     def left_behind(self):
         """The blocks that are not on the branch of the newest one. Only meaningful while the nodes are in step."""
