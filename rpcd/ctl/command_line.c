@@ -39,7 +39,7 @@ static const struct command commands[] = {
     {"bench-disk", "DIR", 1, 1, 0, METHOD_COUNT, ctl_bench_disk,
      "measure whether a disk is fast enough for the Raft log"},
     {"wait-ready", "", 0, 0, 0, METHOD_COUNT, ctl_wait_ready, "wait until this node is ready to take over"},
-    {"halt", "", 0, 0, ASKS | FOR_LEADER, METHOD_COUNT, ctl_halt, "stop the chain until resume, whatever restarts"},
+    {"halt", "", 0, 0, ASKS, METHOD_COUNT, ctl_halt, "stop the chain until resume, whatever restarts"},
     {"pause", "", 0, 0, 0, METHOD_PAUSE, ctl_pause, "leave op-node's sequencer alone until resume"},
     {"resume", "", 0, 0, 0, METHOD_RESUME, ctl_resume, "end a halt of the chain, and this node's pause"},
     {"drain", "NAME", 1, 1, FOR_LEADER, METHOD_COUNT, ctl_drain, "keep a member from leading until undrain"},

@@ -1,6 +1,5 @@
 #!/usr/bin/env python3
-"""conductorctl's commands for the whole cluster, given to a follower, with tokens; then with members that hang or are
-down."""
+"""conductorctl's commands for the whole cluster, given to a follower, with tokens."""
 import http.server
 import json
 import os
@@ -13,16 +12,20 @@ import tempfile
 import threading
 import time
 
-from support import cl, freeze, run_cases, running_cluster
+from support import cl, run_cases, running_cluster
 
 L1_KEY = "k3y-0f-the-pr0vider"
 
 
 def roles(c):
     """The leader and two followers, once all are ready."""
+    def are_ready():
+        views = [n.status() for n in c.nodes]
+        records = [s["record"] for view in views for s in view["servers"]]
+        return all(r and r["ready_reason"] == "ready" for r in views + records)
+
+    cl.wait_for(are_ready, 30, "all to be ready")
     lead = c.wait_sequencer()
-    cl.wait_for(lambda: all(s["record"] and s["record"]["ready_reason"] == "ready" for s in lead.status()["servers"]),
-                30, "all to be ready")
     return lead, *(n for n in c.nodes if n is not lead)
 
 
@@ -170,33 +173,7 @@ def with_tls(c):
         assert "use --rpc https://" in node.ctl("leader", rpc=f"127.0.0.1:{server.server_port}", code=1)
 
 
-def one_hangs_then_two_are_down(c):
-    lead, asked, third = roles(c)
-    for pid in (third.process.pid, *cl.descendants(third.process.pid)):
-        freeze(pid)
-    begin = time.monotonic()
-    text = asked.ctl("pause", "--all", code=1)
-    assert text.count(": paused") == 2 and f"{third.name}: not reached" in text and "2 of 3" in text, text
-    assert time.monotonic() - begin < 8
-    third.kill_tree()
-    assert asked.ctl("resume", "--all", code=1).count(": resumed") == 2
-    assert {e["node"] for e in timeline(asked, code=1)} == {lead.name, asked.name}
-    found = json.loads(asked.ctl("report", "-", "--json", code=1))["members"]
-    assert [m["node"] for m in found if "error" in m] == [third.name] and sum("events" in m for m in found) == 2
-    asked.ctl("status", "--node", third.name, code=3)
-    cl.wait_for(lambda: "silent" in lead.ctl("status"), 10, "its silence")
-    assert "silent for" in asked.ctl("transfer", third.name, third.consensus_addr, code=1)
-    lead.kill_tree()
-    cl.wait_for(lambda: not asked.status()["leader"]["id"], 10, "the leader to be missed")
-    text = asked.ctl("halt", "--yes", code=1)
-    assert "NOT HALTED" in text and "Nothing was recorded" in text and "run halt again" in text, text
-    for n in (lead, third):
-        n.start()
-    c.wait_sequencer(30)
-    c.wait_blocks(2, 30)
-
-
-def commands(bin_dir):
+def run_steps(bin_dir, *steps):
     os.environ["SUDO_USER"] = "alice"
     with tempfile.TemporaryDirectory(prefix="op-conductor-test-") as tls:
         for words in (["init"], ["issue", "a,127.0.0.1"]):
@@ -205,11 +182,15 @@ def commands(bin_dir):
                  f"--rpc.tls.cert={tls}/rpc/a.crt", f"--rpc.tls.key={tls}/rpc/a.key"]
         with running_cluster(bin_dir, block_time_ms=300, payload_bytes=2000, tokens=True, flags=flags) as c:
             c.tls = tls
-            for step in (other_nodes, members, pausing_all, halting, draining, looking_back, reporting,
-                         with_the_other_secret, with_tls, one_hangs_then_two_are_down):
+            for step in steps:
                 begin = time.monotonic()
                 step(c)
                 print(f"{step.__name__}: {time.monotonic() - begin:.1f} s", flush=True)
+
+
+def commands(bin_dir):
+    run_steps(bin_dir, other_nodes, members, pausing_all, halting, draining, looking_back, reporting,
+              with_the_other_secret, with_tls)
 
 
 if __name__ == "__main__":

@@ -41,8 +41,10 @@ cJSON *cluster_wait(const struct ctl_request *req, cluster_goal_fn is_reached, c
 {
     const uint64_t begin_ms = clock_mono_ms();
     for (;;) {
+        /* A look at a leader that hangs takes long, and ends with old news. So the last one begins after the time. */
+        const bool is_last = clock_mono_ms() - begin_ms >= timeout_ms;
         cJSON *status = cluster_look(req);
-        if ((status != NULL && is_reached(status, name)) || clock_mono_ms() - begin_ms >= timeout_ms)
+        if ((status != NULL && is_reached(status, name)) || is_last)
             return status;
         cJSON_Delete(status);
         ctl_pause_ms(CLUSTER_POLL_MS);

@@ -7,7 +7,7 @@
 
 #define STOP_TIMEOUT_S 10
 /* Leadership may move while the call is on its way. */
-#define TRIES 2
+#define TRIES 3
 
 static bool is_ordered(const cJSON *status)
 {
@@ -20,10 +20,11 @@ static bool has_stopped(const cJSON *status, const char *unused)
     return is_ordered(status) && judge_find_sequencer(status) == NULL;
 }
 
-static bool is_decided(const cJSON *status, const char *unused)
+/* An earlier release is asked at once, and says that it lacks the method. */
+static bool can_be_asked(const cJSON *status, const char *unused)
 {
     (void)unused;
-    return is_ordered(status) || cluster_is_leaders(status);
+    return (cluster_is_leaders(status) && field_is(status, "leader_ready")) || !judge_passes_calls_on(status);
 }
 
 static void explain_no_majority(const cJSON *status, bool was_sent)
@@ -39,39 +40,45 @@ static void explain_no_majority(const cJSON *status, bool was_sent)
             "node that runs, or stop its op-node. Then bring the voters back, and run halt again\n");
 }
 
-/* `status` is from before. */
-static int record(struct ctl_request *req, const char *params, const cJSON *status)
+/* `last` is the latest call, if one was made. */
+static void explain_failure(const cJSON *status, const struct call *last)
 {
-    if (judge_passes_calls_on(status) && !cluster_is_leaders(status) && judge_leader(status)[0] == '\0') {
-        explain_no_majority(status, false);
-        return CTL_REFUSED;
-    }
-    for (unsigned tries = 1;; tries++) {
-        struct call call = {.rpc = req->rpc,
-                            .member = req->node,
-                            .method = "conductor_halt",
-                            .params = params,
-                            .timeout_ms = CALL_TIMEOUT_LONG_MS};
-        call_all(&call, 1);
-        cJSON_Delete(call.result);
-        if (call.failure == CALL_FINE)
-            return CTL_OK;
-        cJSON *now = cluster_wait(req, is_decided, NULL, judge_passes_calls_on(status) ? CLUSTER_SETTLE_MS : 0);
-        const bool is_recorded = is_ordered(now), is_led = cluster_is_leaders(now);
-        const bool has_moved = is_led && field_number(now, "term") != field_number(status, "term");
-        const bool is_over = is_recorded || !has_moved || tries == TRIES;
-        if (is_over && !is_recorded)
-            fprintf(stderr, "conductorctl: %s\n", call.problem);
-        if (is_over && !is_recorded && now != NULL && judge_leader(now)[0] == '\0')
-            explain_no_majority(now, true);
-        else if (is_over && !is_recorded)
-            fprintf(stderr, "conductorctl: THE CHAIN IS NOT HALTED. To stop it without a halt, pause every node, and "
-                            "call admin_stopSequencer on the leader's op-node\n");
-        snprintf(req->leader, sizeof req->leader, "%s", judge_leader(now));
-        req->node = req->leader;
-        cJSON_Delete(now);
-        if (is_over)
-            return is_recorded ? CTL_OK : CTL_REFUSED;
+    if (last->method != NULL)
+        fprintf(stderr, "conductorctl: %s\n", last->problem);
+    if (status != NULL && judge_passes_calls_on(status) && judge_leader(status)[0] == '\0')
+        explain_no_majority(status, last->method != NULL);
+    else
+        fprintf(stderr,
+                "conductorctl: THE CHAIN IS NOT HALTED%s. Try again on the leader, or pause every node and call "
+                "admin_stopSequencer on the leader's op-node\n",
+                last->method != NULL ? "" : ": no leader was reached, and nothing was recorded");
+}
+
+/* Tries again with each new leader. `self` is the node that was asked. */
+static bool record(const struct ctl_request *req, const char *self, const char *params)
+{
+    struct call call = {.rpc = req->rpc, .params = params, .timeout_ms = CALL_TIMEOUT_LONG_MS};
+    uint64_t term = UINT64_MAX;
+    for (unsigned tries = 0;; tries++) {
+        cJSON *status = cluster_wait(req, can_be_asked, NULL, CLUSTER_SETTLE_MS);
+        bool is_recorded = is_ordered(status) && cluster_is_leaders(status);
+        const bool can_try =
+            status != NULL && can_be_asked(status, NULL) && field_number(status, "term") != term && tries < TRIES;
+        if (is_recorded && tries == 0)
+            cluster_say(req, "the chain was halted before");
+        if (can_try) {
+            term = field_number(status, "term");
+            call.member = strcmp(field_text(status, "node"), self) != 0 ? field_text(status, "node") : NULL;
+            call.method = "conductor_halt";
+            call_all(&call, 1);
+            cJSON_Delete(call.result);
+            is_recorded = call.failure == CALL_FINE;
+        } else if (!is_recorded) {
+            explain_failure(status, &call);
+        }
+        cJSON_Delete(status);
+        if (is_recorded || !can_try)
+            return is_recorded;
     }
 }
 
@@ -99,27 +106,18 @@ static void print_outcome(const struct ctl_request *req, const cJSON *status)
 
 int ctl_halt(const struct ctl_request *req)
 {
-    struct ctl_request aimed = *req;
-    /* Somebody may have taken long to confirm. */
-    aimed.node = NULL;
-    int code = req->is_yes ? CTL_OK : ctl_aim(&aimed);
-    if (req->is_yes)
-        aimed.node = req->node;
     cJSON *status = NULL;
-    if (code == CTL_OK)
-        code = ctl_ask(stderr, &aimed, "conductor_status", "[]", &status);
+    int code = ctl_call(stderr, req->rpc, "conductor_status", "[]", &status);
     if (code != CTL_OK) {
-        fprintf(stderr, "conductorctl: THE CHAIN IS NOT HALTED: nothing was recorded. Try again, or on another node\n");
+        fprintf(stderr, "conductorctl: THE CHAIN IS NOT HALTED: nothing was recorded\n");
         return code;
     }
     char *params = cluster_make_params(req->reason != NULL ? req->reason : "", NULL, false);
-    if (is_ordered(status))
-        cluster_say(req, "the chain was halted before");
-    code = record(&aimed, params, status);
+    const bool is_recorded = record(req, field_text(status, "node"), params);
     free(params);
     cJSON_Delete(status);
-    if (code != CTL_OK)
-        return code;
+    if (!is_recorded)
+        return CTL_REFUSED;
     status = cluster_wait(req, has_stopped, NULL, cluster_read_seconds_ms(req->timeout, STOP_TIMEOUT_S));
     if (is_ordered(status))
         print_outcome(req, status);
