@@ -6,6 +6,7 @@ add_executable(wire_floor wire_floor.c)
 set_target_properties(commit_load disk_floor wire_floor PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bench)
 
 if(BUILD_TESTING)
+  add_test(NAME bench.page COMMAND python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/page_test.py)
   add_test(NAME bench.peer COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/peer_test.py ${CMAKE_SOURCE_DIR}/build/release)
   set_tests_properties(bench.peer PROPERTIES TIMEOUT 300 COST 40 ENVIRONMENT "PYTHONDONTWRITEBYTECODE=1")
 endif()

@@ -11,14 +11,15 @@ def add_latency(figures, name, samples):
     figures.add(f"{name} p99", percentile(values, 0.99), "ms")
 
 
-def counts(quick):
+def counts(quick, sizes=SIZES):
     """How many commits of each size one round makes."""
     full = {"1 KB": 150, "10 KB": 150, "100 KB": 100, "1 MB": 50, "2 MB": 30, "5 MB": 16, "10 MB": 8}
-    return {size: max(12, n // 4) if quick else n for size, n in full.items() if not quick or SIZES[size] <= 2_000_000}
+    return {size: max(12, n // 4) if quick else n for size, n in full.items()
+            if size in sizes and (not quick or SIZES[size] <= 2_000_000)}
 
 
-def floor_round(figures, floors, quick):
-    for label, count in counts(quick).items():
+def floor_round(figures, floors, quick, sizes=SIZES):
+    for label, count in counts(quick, sizes).items():
         size, count = SIZES[label], count // 2
         for writers in (1, 3):
             for mode in ("rewrite", "fresh"):
@@ -31,9 +32,9 @@ def floor_round(figures, floors, quick):
         figures.add(f"floor memcpy {label} p50", percentile(floors.wire("memcpy", size, count), 0.5) / 1000, "ms")
 
 
-def commit_round(figures, quiet, quick):
+def commit_round(figures, quiet, quick, sizes=SIZES):
     nodes = len(quiet.cluster.nodes)
-    for label, count in counts(quick).items():
+    for label, count in counts(quick, sizes).items():
         size = SIZES[label]
         for kind in ("json", "ssz"):
             name = f"commit {nodes} node{'s' if nodes > 1 else ''} {kind} {label}"

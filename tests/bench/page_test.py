@@ -1,0 +1,53 @@
+#!/usr/bin/env python3
+"""Tests that tests/bench/page puts results into copies of the pages, and leaves no older figure there."""
+import json
+import pathlib
+import re
+import shutil
+import subprocess
+import sys
+import tempfile
+import unittest
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+PAGES = ("README.md", "docs/performance.md")
+MACHINE = {"cpu": "Abacus", "cores": 2, "memory_gib": 4, "kernel": "6.1", "load_before": 0, "commit": "abc1234"}
+KILL = "node kill to sequencer started p95"
+
+
+def prose(text):
+    return re.sub(r"<!-- figures.*?<!-- end -->", "", text, flags=re.S)
+
+
+class PageTest(unittest.TestCase):
+    def setUp(self):
+        self.dir = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="op-conductor-test-")))
+        (self.dir / "docs").mkdir()
+        for name in PAGES:
+            shutil.copy(ROOT / name, self.dir / name)
+
+    def write(self, *runs):
+        """Each run has the rounds of one figure, so all others are missing. Returns the pages."""
+        files = [self.dir / f"{i}.json" for i in range(len(runs))]
+        for file, rounds in zip(files, runs):
+            file.write_text(json.dumps({"machine": MACHINE, "figures": {KILL: {"unit": "ms", "rounds": rounds}}}))
+        done = subprocess.run([sys.executable, ROOT / "tests/bench/page", "--root", self.dir, *files],
+                              capture_output=True, text=True, timeout=60, check=False)
+        self.assertEqual((done.returncode, done.stderr), (1, ""))
+        self.assertIn("not measured", done.stdout)
+        return [(self.dir / name).read_text(encoding="utf-8") for name in PAGES]
+
+    def test_both_pages_get_the_median(self):
+        readme, page = self.write([41, 47.4, 99])
+        self.assertIn("| 47 ms |", readme)
+        self.assertIn("| 47 ms | 150 ms |", page)
+        self.assertIn("abc1234 on Abacus", page)
+        self.assertIn("| rpcd | not measured |", page)
+        self.assertEqual([prose(readme), prose(page)], [prose((ROOT / name).read_text("utf-8")) for name in PAGES])
+
+    def test_a_later_run_counts_and_a_miss_is_bold(self):
+        self.assertIn("| **151 ms** | 150 ms |", self.write([47], [151])[1])
+
+
+if __name__ == "__main__":
+    unittest.main()
