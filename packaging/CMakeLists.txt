@@ -31,10 +31,9 @@ if(OC_DEBIAN_PACKAGE)
   install(FILES debian/op-conductor.env DESTINATION /etc/op-conductor
           PERMISSIONS OWNER_READ OWNER_WRITE GROUP_READ)
   install(FILES ${CMAKE_SOURCE_DIR}/LICENSE DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/op-conductor RENAME copyright)
-  install(FILES ${CMAKE_SOURCE_DIR}/README.md ${CMAKE_SOURCE_DIR}/docs/architecture.md
-          ${CMAKE_SOURCE_DIR}/docs/configuration.md ${CMAKE_SOURCE_DIR}/docs/operations.md ${CMAKE_SOURCE_DIR}/docs/status-page.png
-          ${CMAKE_SOURCE_DIR}/docs/compatibility.md ${CMAKE_SOURCE_DIR}/docs/metrics.md ${CMAKE_SOURCE_DIR}/docs/flashblocks.md
-          DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/op-conductor)
+  # All pages, because they link to each other.
+  file(GLOB pages CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/docs/*.md ${CMAKE_SOURCE_DIR}/docs/*.png)
+  install(FILES ${CMAKE_SOURCE_DIR}/README.md ${pages} DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/op-conductor)
   configure_file(debian/changelog.in changelog)
   oc_install_compressed(${CMAKE_CURRENT_BINARY_DIR}/changelog changelog.gz ${CMAKE_INSTALL_DATADIR}/doc/op-conductor)
   set(CPACK_GENERATOR DEB)

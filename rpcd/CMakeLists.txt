@@ -1,6 +1,7 @@
-# Embeds the files of the status page as C arrays.
+# Embeds the files of the status page, and the OpenRPC document, as C arrays.
 set(page_files status_page.html status_page.css status_page.js)
 list(TRANSFORM page_files PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/status_page/)
+list(APPEND page_files ${CMAKE_CURRENT_SOURCE_DIR}/methods/openrpc.json)
 add_custom_command(OUTPUT status_page_files.c
                    COMMAND ${CMAKE_COMMAND} -DOUTPUT=status_page_files.c "-DFILES=${page_files}"
                            -P ${CMAKE_CURRENT_SOURCE_DIR}/status_page/embed.cmake

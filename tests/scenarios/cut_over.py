@@ -1,4 +1,4 @@
-"""The change from a running Go op-conductor, step by step as in docs/operations.md."""
+"""The change from a running Go op-conductor, step by step as in docs/migrate.md."""
 import http.server
 import json
 import threading

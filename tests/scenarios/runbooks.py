@@ -1,4 +1,5 @@
-"""The procedures of docs/operations.md with the commands as printed there. Only names and addresses differ."""
+"""The procedures of docs/migrate.md, docs/everyday.md and docs/emergencies.md, with the commands as printed there. Only
+names and addresses differ."""
 import os
 import pty
 import re
@@ -57,7 +58,7 @@ def from_one_sequencer_to_three(s):
 
     def hand_over():
         first.node_call("admin_stopSequencer")
-        ctl(first, "transfer", second.name, second.consensus_addr)
+        ctl(first, "transfer", second.name)
         ctl(second, "wait-ready", "--leading")
 
     s.cost("sequencing goes to the second, by its conductor", hand_over, lambda: s.c.wait_sequencer(10), 10)
@@ -78,19 +79,20 @@ def blue_and_green(s):
     for n in green:
         s.start(n)
     lead = form(s, blue)
+    follower = next(n for n in blue if n is not lead)
 
     def join():
         for n in green:
-            ctl(lead, "add-nonvoter", n.name, n.consensus_addr)
+            ctl(follower, "add-nonvoter", n.name, n.consensus_addr)
         for n in green:
             s.wait_caught_up(n)
-            ctl(lead, "add-voter", n.name, n.consensus_addr)
+            ctl(follower, "add-voter", n.name, n.consensus_addr)
         for n in green:
             ctl(n, "wait-ready")
 
     s.cost("three green nodes join and get their votes", join, s.c.wait_sequencer, 40)
     assert s.costs[-1]["gap_ms"] < 1500 and set(members(lead).values()) == {0} and len(members(lead)) == 6
-    s.cost("a green one leads", lambda: ctl(lead, "transfer", green[0].name, green[0].consensus_addr),
+    s.cost("a green one leads", lambda: ctl(follower, "transfer", green[0].name),
            lambda: ctl(green[0], "wait-ready", "--leading"), 10)
     assert s.costs[-1]["gap_ms"] < 1500
 
@@ -134,8 +136,7 @@ def override_while_two_of_three_are_down(s):
             ctl(n, "pause")
         lead.stop_op_node()
         lead.start_op_node("--sequencer.stopped")
-        for n in s.c.nodes:
-            ctl(n, "resume")
+        ctl(lead, "resume", "--all")
 
     s.cost("they are back, the override ends", end, lambda: (s.wait_moving(3, 40), s.c.wait_sequencer(30))[1], 45)
     assert s.count(lead, "acknowledged", before) + s.count(others[0], "acknowledged", before) + \

@@ -4,7 +4,10 @@
 * every link leads to a file, and to a heading in it;
 * every file of the project, every command of conductorctl and every scenario that is named exists;
 * every --dotted.flag and every name_with_underscores (a metric, a method) occurs somewhere in the project's other files;
-* every log line that an alert names is written by the program.
+* every log line that an alert names is written by the program;
+* every page that the code names exists, and the README leads to every page;
+* docs/troubleshooting.md explains every reason for not being ready, and for waiting;
+* no page has a date: the manual describes the present.
 """
 import fnmatch
 import pathlib
@@ -15,6 +18,8 @@ import sys
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 # A setting of Linux, a pattern for names, and a metric of op-conductor-mon.
 NOT_OURS = {"ip_local_reserved_ports", "module_verb_noun", "op_conductor_mon_errors_total"}
+SIGNPOST = "operations.md"  # released programs and alerts name it
+NO_TROUBLE = {"ready", "witness", "nothing"}
 CODE = re.compile(r"^```.*?^```|`[^`]+`", re.M | re.S)
 FLAG_OR_NAME = re.compile(r"(?<=--)[a-z-]+(?:\.[\w-]+)+|\b[a-z][a-z0-9]*(?:_[a-z0-9]+)+\b")
 LINK = re.compile(r"\]\(([^)\s]+)\)")
@@ -87,6 +92,27 @@ def check_log_lines(alerts, sources):
             yield f"no log line begins with {message!r}"
 
 
+def check_named_pages(sources, pages):
+    """Messages and comments say "docs/PAGE.md", or "'HEADING' in PAGE.md"."""
+    code = re.sub(r'"\s*"', "", sources)
+    for name in sorted(set(re.findall(r"\bdocs/([a-z-]+\.md)", code)) - set(pages)):
+        yield f"there is no docs/{name}"
+    for heading, name in re.findall(r"'([A-Z][^'\n]+)' in (?:docs/)?([a-z-]+\.md)", code):
+        if heading.lower() not in pages.get(name, "").lower():
+            yield f"docs/{name} says nothing of {heading!r}"
+
+
+def check_manual(pages):
+    for name, text in pages.items():
+        if name not in ("README.md", "CONTRIBUTING.md", SIGNPOST) and f"](docs/{name})" not in pages["README.md"]:
+            yield f"README.md does not lead to docs/{name}"
+        yield from (f"{name} has the date {date}" for date in re.findall(r"\b20\d\d-\d\d-\d\d\b", CODE.sub("", text)))
+    for source in ("ready_reason.c", "wait_reason.c"):
+        for reason in re.findall(r'\] = \{"(\w+)"', (ROOT / "shared/proto" / source).read_text(encoding="utf-8")):
+            if reason not in NO_TROUBLE and f"`{reason}`" not in pages["troubleshooting.md"]:
+                yield f"docs/troubleshooting.md does not explain {reason} of {source}"
+
+
 def main():
     folder = pathlib.Path(sys.argv[1] if len(sys.argv) > 1 else ROOT).resolve()
     pages = [folder / "README.md", folder / "CONTRIBUTING.md", *sorted((folder / "docs").glob("*.md"))]
@@ -100,6 +126,9 @@ def main():
     commands = re.search(r"1:command:\(([^)]*)\)", completion).group(1).split()
     alerts = (ROOT / "packaging/prometheus/op-conductor-alerts.yml").read_text(encoding="utf-8")
     errors = [f"the alerts: {error}" for error in check_log_lines(alerts, others)]
+    by_name = {page.name: text for page, text in documents.items()}
+    errors += (f"the code: {error}" for error in check_named_pages(others, by_name))
+    errors += check_manual(by_name)
     for page, text in documents.items():
         found = list(check_links(page, text, documents))
         for code in CODE.findall(text):

@@ -163,7 +163,7 @@ static void trust(struct side *s, const struct test_certificate *signer, const c
     assert_true(peers_is_connected(a.peers, b.self.raft_id) && peers_is_connected(b.peers, a.self.raft_id));
 }
 
-/* As docs/operations.md changes a running cluster. Nobody counts as gone. */
+/* As docs/access.md changes a running cluster. Nobody counts as gone. */
 static void test_new_authority(void **state)
 {
     (void)state;
