@@ -23,6 +23,7 @@ static void fill_server(const struct node *n, const struct member *m, uint64_t n
     s->suffrage = suffrages[m->role];
     if (m->id != n->raft_id)
         s->contact_age_ms = !heard ? UINT64_MAX : now_ms > heard ? now_ms - heard : 0;
+    s->is_connected = m->id == n->raft_id || peers_is_connected(n->peers, m->id);
     s->is_drained = orders_drain(window_orders(n->window), s->id);
     s->queued_bytes = peers_queued_bytes(n->peers, m->id);
     s->is_placeholder = identity_is_placeholder(m);

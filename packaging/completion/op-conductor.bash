@@ -8,7 +8,7 @@ complete -o default -F _op_conductor op-conductor
 _conductorctl() {
     local cur=${COMP_WORDS[COMP_CWORD]} prev=${COMP_WORDS[COMP_CWORD - 1]} word words='status leader active members events timeline report settings reload payload flashblocks doctor bench-disk wait-ready halt pause resume drain undrain stop transfer bootstrap add-voter add-nonvoter demote remove node restart override adopt-head accept-loss backup restore force-new-cluster token pki invite call'
     case $prev in
-        --rpc) COMPREPLY=($(compgen -f -- "$cur")); return ;;
+        --rpc|--ca) COMPREPLY=($(compgen -f -- "$cur")); return ;;
         bench-disk|backup|restore|force-new-cluster|--dir) COMPREPLY=($(compgen -d -- "$cur")); return ;;
         add-nonvoter) COMPREPLY=($(compgen -W 'a add member standby: vote without' -- "$cur")); return ;;
         node) COMPREPLY=($(compgen -W 'logs restart start stop' -- "$cur")); return ;;
@@ -35,7 +35,7 @@ _conductorctl() {
             halt) words='--reason --timeout' ;;
             leader) words='--node' ;;
             members) words='--node' ;;
-            node) words='--node --node --node --rolling --grace -n --follow --timeout --force' ;;
+            node) words='--node --rolling --grace -n --follow --timeout --force' ;;
             override) words='--node' ;;
             pause) words='--node --all' ;;
             reload) words='--node --all' ;;
@@ -51,6 +51,6 @@ _conductorctl() {
             add-nonvoter|add-voter|backup|force-new-cluster|invite|payload|pki|report|restore|token|undrain) words='' ;;
         esac
     done
-    COMPREPLY=($(compgen -W "--rpc --json --yes --help --version $words" -- "$cur"))
+    COMPREPLY=($(compgen -W "--rpc --ca --json --yes --help --version $words" -- "$cur"))
 }
 complete -F _conductorctl conductorctl

@@ -178,7 +178,10 @@ static const char *hint_at_tls(const struct transfer *t, CURLcode rc)
         return t->trust_problem;
     if (rc == CURLE_PEER_FAILED_VERIFICATION)
         return "Use a name that its certificate has, and give the certificate of its CA with --ca FILE";
-    if (rc == CURLE_SSL_CONNECT_ERROR)
+    /* OpenSSL's words for a plain answer. After any other failure, this hint would only get a token sent in the clear.
+     */
+    if (rc == CURLE_SSL_CONNECT_ERROR &&
+        (strstr(t->error, "wrong version number") != NULL || strstr(t->error, "packet length too long") != NULL))
         return "If that port has no TLS, use http://";
     return is_cut && rpc[0] != '/' && !url_find_server(rpc).is_tls ? "If that port has TLS, use https://" : NULL;
 }

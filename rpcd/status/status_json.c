@@ -167,6 +167,7 @@ static void put_servers(struct text *o, const struct page_consensus *p)
     for (uint64_t i = 0; i < p->server_count; i++) {
         const struct page_server *s = &p->servers[i];
         put_server(o, s, i == 0);
+        text_put(o, ",\"connected\":%s", bool_text(s->is_connected != 0));
         text_put(o, ",\"drained\":%s,\"awaited\":%s,\"forked\":%s,\"contact_age_ms\":", bool_text(s->is_drained != 0),
                  bool_text(s->awaited != 0), bool_text(heads_are_forked(p, s)));
         if (s->contact_age_ms == UINT64_MAX)

@@ -24,6 +24,7 @@ struct page_server {
     char addr[SERVER_ADDR_SIZE];
     uint64_t suffrage;
     uint64_t contact_age_ms; /* since its last message to this node; UINT64_MAX = never */
+    uint64_t is_connected;   /* this node's connections to it are up, or it is this node */
     uint64_t is_drained;
     uint64_t queued_bytes;   /* that wait to be sent to it */
     uint64_t is_placeholder; /* an initial member that has never started */

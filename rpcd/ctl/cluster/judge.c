@@ -29,6 +29,8 @@ static bool is_heard(const cJSON *status, const cJSON *member, char why[JUDGE_WH
                  field_number(member, "contact_age_ms") / 1000);
     else if (!member_is_self(status, member) && !cJSON_IsNumber(field_get(member, "contact_age_ms")))
         snprintf(why, JUDGE_WHY_SIZE, "%.128s is silent: it was never heard from", name);
+    else if (cJSON_IsFalse(field_get(member, "connected"))) /* an earlier release does not say */
+        snprintf(why, JUDGE_WHY_SIZE, "%.128s is not connected", name);
     else
         return true;
     return false;

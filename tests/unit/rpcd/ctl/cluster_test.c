@@ -65,6 +65,7 @@ static void targets_of_a_transfer(void **state)
         {"{'id':'b','suffrage':0,'contact_age_ms':5,'record':null}", "does not report", NULL},
         {SILENT("b"), "silent for 9 s", "silent for 9 s"},
         {"{'id':'b','suffrage':0,'contact_age_ms':null}", "never heard", "never heard"},
+        {SERVER("b", "'connected':false,", "10", "'ready_reason':'ready'"), "not connected", "not connected"},
         {READY("x"), "not a member", "not a member"},
     };
     (void)state;
