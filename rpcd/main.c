@@ -14,8 +14,6 @@
 #include "shared/sandbox/sandbox.h"
 #include "shared/shm/page_contents.h"
 
-#include <stdlib.h>
-
 #define PROXY_ANSWER_MAX_BYTES (UINT64_C(64) << 20)
 
 static void enter_sandbox(const struct config_rpcd *config)
@@ -63,7 +61,6 @@ int main(void)
     credentials_init(&app.credentials, &app.config); /* now, because OpenSSL may read its configuration */
     if (rpc_tls_load_first(&app) < 0)
         return WORKER_EXIT_CONFIG;
-    (void)setenv("UV_THREADPOOL_SIZE", "1", 1); /* only for handshakes, which come one at a time */
     app.worker.take_settings = rpcd_take_settings;
     app.worker.ctx = &app;
     int reserve_fd = loop_open_reserve();

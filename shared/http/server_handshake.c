@@ -5,7 +5,10 @@
 #include <netinet/in.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
+#include <time.h>
 
+#define NICENESS 15 /* as for rpcd's other work in these threads: the loop gets a core first */
 #define PERIOD_MS 100
 #define PERIOD_BUSY_MAX_NS UINT64_C(25000000)
 
@@ -62,13 +65,22 @@ void http_handshake_begin(struct http_conn *c)
         http_handshake_fail(c, "out of memory");
 }
 
+/* Time in which the thread had to wait for a core does not count, or a busy machine would allow few handshakes. */
+static uint64_t thread_time_ns(void)
+{
+    struct timespec now = {0};
+    (void)clock_gettime(CLOCK_THREAD_CPUTIME_ID, &now);
+    return (uint64_t)now.tv_sec * 1000000000 + (uint64_t)now.tv_nsec;
+}
+
 /* In the other thread. */
 static void compute(uv_work_t *work)
 {
     struct http_handshake_step *step = work->data;
-    const uint64_t start_ns = uv_hrtime();
+    const uint64_t start_ns = thread_time_ns();
+    (void)setpriority(PRIO_PROCESS, 0, NICENESS); /* on Linux, of this thread only */
     step->result = tls_stream_shake_hands(step->tls);
-    step->busy_ns = uv_hrtime() - start_ns;
+    step->busy_ns = thread_time_ns() - start_ns;
 }
 
 static void go_on(struct http_conn *c, int result)
