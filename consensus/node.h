@@ -49,6 +49,7 @@ struct node {
     struct block_wishes wishes;
     struct log_wait adoption; /* of a head, requested by an operator */
     struct log_wait order_waits[ORDERS_IN_FLIGHT_MAX];
+    struct pause_memory pauses;
     struct members members;
     struct calls calls;
     struct formation formation;

@@ -94,12 +94,13 @@ static enum proposal_result apply_proposal(struct node *n, uint64_t index, struc
 {
     const struct block_id *head = window_head(n->window);
     const struct block_id before = head != NULL ? *head : (struct block_id){0};
+    const enum halt_kind halt = (enum halt_kind)window_orders(n->window)->halt.kind;
     struct msg_head_event rewind;
     struct leader_view view;
     bool is_rewind = report_move_prepare(n, e, &rewind);
     enum proposal_result result = window_apply(n->window, index, e);
     if (result == PROPOSAL_BESIDE && is_news(n, index))
-        order_report(n);
+        order_report(n, halt);
     if (result != PROPOSAL_ACCEPTED || block_id_equal(&before, window_head(n->window)))
         return result;
     n->head_changed_ms = clock_mono_ms();

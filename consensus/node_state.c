@@ -150,7 +150,7 @@ void node_take_self_record(struct node *n, const struct msg_self_record *record)
     driver_set_preferred(n->driver, find_preferred(n, record->priority, clock_mono_ms()));
     leader_view_take(n, &view);
     move_head_look(n, &view, clock_mono_ms());
-    order_look(n, record);
+    order_look(n);
 }
 
 void node_tick(struct node *n)
@@ -220,6 +220,8 @@ void node_publish_changes(struct node *n)
     uint64_t now_ms = clock_mono_ms();
     look_after_blocks(n, now_ms);
     silent_supervisor_tick(n, now_ms); /* here, because the next timer may be far away */
+    if (n->commits.is_paused)          /* the last member may have been paused, and a restart may follow at once */
+        order_look(n);
     enum other_cluster other_cluster = peers_cluster_beside(n->peers, now_ms);
     n->is_dirty = n->is_dirty || other_cluster != n->other_cluster;
     n->other_cluster = other_cluster;

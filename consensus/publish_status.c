@@ -102,7 +102,8 @@ void publish_page(struct node *n)
     page.tls_refused_total = peers_tls_refused_total(n->peers);
     page.level = node_level(n);
     page.highest_level = LEVEL_HIGHEST;
-    page.halt = window_orders(n->window)->halt;
+    page.halt = order_find_shown_halt(n);
+    page.are_all_paused = n->pauses.are_all_paused;
     page.head_valid = head != NULL;
     uint64_t now_ns = clock_mono_ns();
     if (head != NULL)

@@ -25,12 +25,15 @@ static enum order_effect set_halt(struct standing_orders *o, enum halt_kind kind
 {
     if (kind == HALT_NONE ? o->halt.kind == HALT_NONE : o->halt.kind >= kind)
         return ORDER_IS_NEEDLESS;
-    memset(&o->halt, 0, sizeof o->halt);
-    memset(o->counted_on, 0, sizeof o->counted_on);
+    if (o->halt.kind != HALT_PREPARED || kind != HALT_PAUSED) { /* else a resume may be on its way */
+        memset(&o->halt, 0, sizeof o->halt);
+        memset(o->counted_on, 0, sizeof o->counted_on);
+    }
     if (kind == HALT_NONE)
         return ORDER_CHANGES;
     o->halt.kind = kind;
-    o->halt.serial = o->serial + 1;
+    if (o->halt.serial == 0)
+        o->halt.serial = o->serial + 1;
     o->halt.wall_ms = wall_ms;
     memcpy(o->halt.by, order->by, sizeof o->halt.by);
     memcpy(o->halt.reason, order->text, sizeof o->halt.reason);
@@ -57,6 +60,8 @@ static enum order_effect change(struct standing_orders *o, const struct order *o
         return o->serial == 0 ? ORDER_CHANGES : ORDER_IS_NEEDLESS;
     case VERB_HALT:
         return set_halt(o, HALT_ORDERED, order, wall_ms);
+    case VERB_PREPARE:
+        return set_halt(o, HALT_PREPARED, order, wall_ms);
     case VERB_PAUSE_ALL:
         return set_halt(o, HALT_PAUSED, order, wall_ms);
     case VERB_END_HALT:

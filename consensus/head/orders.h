@@ -11,7 +11,7 @@
 struct standing_orders {
     uint64_t serial; /* counts the entries; 0: there was none */
     struct halt halt;
-    uint64_t counted_on[CLUSTER_SERVERS_MAX]; /* HALT_PAUSED: raft ids, see own_orders */
+    uint64_t counted_on[CLUSTER_SERVERS_MAX]; /* of a halt by pauses: raft ids, see own_orders */
     /* By name, so that it holds for a member that comes back with an empty disk. "": free. */
     char drained[CLUSTER_SERVERS_MAX][SERVER_ID_SIZE];
     struct order last; /* what has led to this state */

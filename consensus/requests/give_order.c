@@ -158,37 +158,58 @@ void order_drop_callers(struct node *n)
 
 /* ---- what the members report ---- */
 
-/* A member may be resumed while the entry is on its way. It then finds itself in the entry, and lifts the halt. */
-static bool pause_all(const struct node *n, struct standing_orders *orders)
+static enum pause_word word_of(const struct msg_self_record *r)
 {
-    static const struct order order = {.verb = VERB_PAUSE_ALL,
-                                       .text = "the members were paused, and then the sequencer was stopped"};
-    const struct membership *all = node_membership(n);
-    if (orders_take(orders, &order, clock_wall_ms()) != ORDER_CHANGES)
-        return false;
-    for (unsigned i = 0; i < all->count; i++) {
-        struct msg_self_record record;
-        if (all->members[i].role == MEMBER_VOTER && get_record(n, &all->members[i], &record) &&
-            record.pause_word != WORD_RESUME)
-            orders->counted_on[i] = all->members[i].id;
-    }
-    return true;
+    if (r->pause_word != WORD_UNTOLD)
+        return (enum pause_word)r->pause_word;
+    return r->paused ? WORD_PAUSE : r->reason == READY_STOPPED || r->reason == READY_WITNESS ? WORD_ASIDE : WORD_RESUME;
 }
 
-static bool lift_pause(const struct node *n, struct standing_orders *orders)
+static void take_reports(const struct node *n, struct pause_case *ret)
 {
     const struct membership *all = node_membership(n);
-    for (const struct member *m = all->members; m < all->members + all->count; m++) {
+    const struct block_id *head = window_head(n->window);
+    *ret = (struct pause_case){
+        .count = all->count, .has_head = head != NULL, .head_number = head != NULL ? head->number : 0};
+    for (unsigned i = 0; i < all->count; i++) {
+        struct pause_report *m = &ret->members[i];
         struct msg_self_record record;
-        struct order order = {.verb = VERB_END_HALT};
-        char name[SERVER_ID_SIZE];
-        if (!get_record(n, m, &record) || record.lifts_halt != orders->halt.serial)
+        uint64_t age_ms;
+        m->is_voter = all->members[i].role == MEMBER_VOTER;
+        if (!peers_get_record(n->peers, all->members[i].id, clock_mono_ms(), &record, &age_ms))
             continue;
-        node_server_name(n, m->id, name);
-        snprintf(order.by, sizeof order.by, "a resume on %.100s", name);
-        return orders_take(orders, &order, clock_wall_ms()) == ORDER_CHANGES;
+        m->is_heard = age_ms <= RECORD_MAX_AGE_MS;
+        m->word = word_of(&record);
+        m->lifts_halt = record.lifts_halt;
+        if (all->members[i].id != n->raft_id)
+            continue;
+        ret->is_paused = m->word == WORD_PAUSE;
+        ret->sequences = record.sequencing != 0;
+        ret->saw_both_steps = record.asks_for_halt != 0;
     }
-    return false;
+}
+
+/* Returns whether `orders` have changed. */
+static bool follow_verdict(const struct node *n, const struct pause_case *c, const struct pause_verdict *v,
+                           struct standing_orders *orders)
+{
+    const struct member *members = node_membership(n)->members;
+    const bool is_new = orders->halt.kind == HALT_NONE;
+    struct order order = {.verb = v->verb};
+    char name[SERVER_ID_SIZE];
+    if (v->verb == VERB_END_HALT) {
+        node_server_name(n, members[v->member].id, name);
+        snprintf(order.by, sizeof order.by, "a %s %.100s", v->was_resumed ? "resume on" : "restart of", name);
+    } else {
+        snprintf(order.text, sizeof order.text, "the members were paused, and then the sequencer stopped");
+    }
+    if (orders_take(orders, &order, clock_wall_ms()) != ORDER_CHANGES)
+        return false;
+    /* A member may be resumed while the entry is on its way. It then finds itself in the entry, and lifts the halt. */
+    for (unsigned i = 0; i < c->count && is_new; i++)
+        if (c->members[i].word == WORD_PAUSE || c->members[i].word == WORD_NONE)
+            orders->counted_on[i] = members[i].id;
+    return true;
 }
 
 /* A member that is down counts with a low level. So the cluster is raised now, not when an operator needs it. */
@@ -198,21 +219,35 @@ static bool open_level(const struct node *n, struct standing_orders *orders)
            orders_take(orders, &(struct order){.verb = VERB_OPEN}, 0) == ORDER_CHANGES;
 }
 
-void order_look(struct node *n, const struct msg_self_record *own)
+void order_look(struct node *n)
 {
+    struct standing_orders scratch;
+    struct pause_case c;
     uint64_t index, term;
-    if (check_leader(n) != 0 || node_level(n) < LEVEL_ORDERS)
+    if (check_leader(n) != 0) {
+        n->pauses = (struct pause_memory){0};
         return;
-    struct standing_orders scratch, orders = *find_newest(n, &scratch);
-    if (orders.halt.kind == HALT_PAUSED ? lift_pause(n, &orders)
-        : own->asks_for_halt != 0       ? pause_all(n, &orders)
-                                        : open_level(n, &orders))
+    }
+    struct standing_orders orders = *find_newest(n, &scratch);
+    take_reports(n, &c);
+    const struct pause_verdict verdict = judge_pauses(&c, &orders.halt, &n->pauses);
+    if (node_level(n) >= LEVEL_ORDERS &&
+        (verdict.verb != VERB_OPEN ? follow_verdict(n, &c, &verdict, &orders) : open_level(n, &orders)))
         (void)propose(n, &orders, &index, &term);
 }
 
 /* ---- every member ---- */
 
-void order_report(struct node *n)
+struct halt order_find_shown_halt(const struct node *n)
+{
+    struct standing_orders scratch;
+    /* After a restart, nothing is applied until a leader says how much is committed. */
+    const bool is_behind = node_view(n).applied_index < n->logged_index;
+    const struct standing_orders *known = is_behind ? find_newest(n, &scratch) : window_orders(n->window);
+    return known->halt.kind != HALT_PREPARED ? known->halt : (struct halt){0};
+}
+
+void order_report(struct node *n, enum halt_kind before)
 {
     static const char *const texts[VERB_COUNT] = {
         [VERB_HALT] = "The chain is halted: no commit is accepted until conductorctl resume",
@@ -222,7 +257,7 @@ void order_report(struct node *n)
         [VERB_UNDRAIN] = "A member is no longer drained",
     };
     const struct order *order = &window_orders(n->window)->last;
-    if (order->verb == VERB_OPEN)
+    if (texts[order->verb] == NULL || (order->verb == VERB_END_HALT && before == HALT_PREPARED))
         return;
     LOG_WARN(texts[order->verb], LOG_S(order->verb >= VERB_DRAIN ? "member" : "reason", order->text),
              LOG_S("by", order->by));

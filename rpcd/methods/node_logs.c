@@ -1,14 +1,5 @@
 /* conductor_nodeLogs: the newest output of the managed op-node, which the supervisor keeps. It may contain secrets, so
- * only the admin socket serves it.
- *
- *   params   [after], [limit]     both may be left out or null
- *            With `after`, the oldest lines after that sequence. Else the newest `limit` lines, by default
- *            LINES_DEFAULT. An answer ends early if they do not fit.
- *   result   node, instance, next_sequence, lines
- *   line     sequence, time_ms (wall), kind ("line", "started" or "ended"), text
- *
- * To go on, a client passes the last sequence that it saw. A gap means that lines were dropped meanwhile. `instance`
- * changes when op-conductor restarts, and sequences then begin at 1 again. */
+ * only the admin socket serves it. */
 #include "rpcd/channels.h"
 #include "rpcd/methods/methods.h"
 #include "rpcd/rpcd.h"

@@ -1,4 +1,4 @@
-/* Writes the shared pages as JSON. status.h describes the members. */
+/* Writes the shared pages as JSON. rpcd/methods/descriptions.toml describes the fields. */
 #include "rpcd/status/flashblocks.h"
 #include "rpcd/status/heads.h"
 #include "rpcd/status/status.h"

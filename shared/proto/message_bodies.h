@@ -268,7 +268,7 @@ struct msg_self_record {
     struct fitness fitness;
     uint64_t disk_ms;    /* consensus fills it in: how long a durable write takes lately */
     uint64_t pause_word; /* enum pause_word */
-    uint64_t lifts_halt; /* the serial of a HALT_PAUSED that a resume of this node has ended; 0: none */
+    uint64_t lifts_halt; /* the serial of a halt by pauses that a resume of this node has ended; 0: none */
     /* Not for peers: */
     uint64_t asks_for_halt;   /* see pause_watch.h */
     uint64_t goes_later;      /* in an election, better voters go first */

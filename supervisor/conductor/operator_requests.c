@@ -107,7 +107,7 @@ static void answer_resumes(struct conductor *c)
         struct orders *o = &c->facts.orders;
         resume_conductor(c);
         o->word = WORD_RESUME;
-        if (o->logged.halt == HALT_PAUSED)
+        if (halt_is_by_pauses(o->logged.halt))
             o->lifts_halt = o->logged.halt_serial;
     }
     end_resumes(c, verdict.refusal);
@@ -124,7 +124,7 @@ void operator_on_orders(struct conductor *c, const struct own_orders *logged)
     const bool was_kept = is_kept_from_starting(f);
     f->orders.logged = *logged;
     /* This node was resumed before it has learnt of the halt. */
-    if (logged->halt == HALT_PAUSED && logged->counts_on_it != 0 && f->orders.word == WORD_RESUME)
+    if (halt_is_by_pauses(logged->halt) && logged->counts_on_it != 0 && f->orders.word == WORD_RESUME)
         f->orders.lifts_halt = logged->halt_serial;
     if (!was_kept || is_kept_from_starting(f))
         return;

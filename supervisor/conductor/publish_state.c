@@ -65,7 +65,7 @@ void report_record(struct conductor *c)
     struct msg_self_record r = {
         .reason = readiness_for_peers(&situation),
         .paused = facts_is_paused(f),
-        .pause_word = f->orders.word,
+        .pause_word = facts_pause_word(f),
         .lifts_halt = f->orders.lifts_halt,
         .asks_for_halt = pause_watch_sees_halt(&f->pause_watch),
         .sequencing = f->node.sequencer == SEQUENCER_RUNS,

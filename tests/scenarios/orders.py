@@ -107,6 +107,14 @@ def an_ordered_halt_outlasts_everything(s):
     assert (status["halt"]["reason"], status["waits_for"], status["ready_reason"]) == ("an exploit", "halt", "ready")
     assert status["last_block_age_ms"] > 4000, status["last_block_age_ms"]
     assert "not the leader" in refusal(s.others(lead)[0], "conductor_endHalt")
+    s.c.stop()
+    s.start(lead)
+    cl.wait_for(lambda: (x := lead.try_status()) and x["halt"], 10, "a node without a leader to show the halt")
+    assert "the halt goes on" in lead.ctl("resume", code=1)
+    for n in s.others(lead):
+        s.start(n)
+    check()
+    lead = s.c.leader()
     lead.call("conductor_endHalt")
     s.wait_moving()
     s.leads_for(lead, 1)
@@ -172,19 +180,51 @@ def a_halt_with_one_member_down(s):
 
 @scenario()
 def pauses_alone_halt_nothing(s):
-    """One pause ends at a restart. So do the pauses of all, if nobody stops the sequencer."""
+    """One pause ends at a restart. So do the pauses of all, if the chain goes on."""
     wait_level(s)
     lead = s.c.wait_sequencer()
     lead.call("conductor_pause")
     lead.node_call("admin_stopSequencer")
     heir = s.c.wait_sequencer(not_this=lead)
+    assert all(m["record"]["fitness"]["failures"] == 0 for m in lead.status()["servers"]), "a pause is no failure"
     for n in s.c.nodes:
         n.call("conductor_pause")
         s.wait_seen(n, "paused")
-    heir.stop()
-    s.start(heir)
     s.wait_moving(3)
     assert all(n.status()["halt"] is None for n in s.c.nodes)
+    lead.stop()
+    s.start(lead)
+    s.wait_moving(3)
+    s.wait_seen(lead, "ready")
+    assert s.failover("the paused leader dies", lambda n: n.kill_tree()) is lead is not heir
+
+
+@scenario(flags=["--healthcheck.interval=10"])
+def a_halt_by_pauses_that_the_leader_has_not_seen(s):
+    """The leader, its op-node or everything restarts long before the next health check."""
+    def restart(*nodes, end=cl.Node.stop):
+        for n in nodes:
+            end(n)
+        for n in nodes:
+            s.start(n)
+
+    wait_level(s)
+    for fault in (restart, lambda n: restart(n, end=cl.Node.kill_tree), lambda n: n.call("conductor_restartNode"),
+                  lambda n: restart(n, *s.others(n))):
+        lead = s.c.wait_sequencer(30)
+        for n in s.c.nodes:
+            n.call("conductor_pause")
+        s.wait_moving(1)
+        lead.node_call("admin_stopSequencer")
+        since_ms = wall_ms()
+        fault(lead)
+        restart(s.others(lead)[0])
+        wait_halt("paused", *s.c.nodes)
+        time.sleep(2)
+        assert not s.starts(since_ms), f"started in a halt: {s.starts(since_ms)}"
+        for n in s.c.nodes:
+            n.call("conductor_resume")
+        s.wait_moving()
 
 
 @scenario(flags=["--raft.max-level=3"])
@@ -227,7 +267,8 @@ def orders_before_the_first_block(s):
     wait_halt("ordered", *s.c.nodes)
     for n in s.c.nodes:
         cl.wait_for(lambda n=n: cl.try_resume(n), 30, f"{n.name} to resume")
-        assert n.status()["drained"] == [second.name] and n.status()["unsafe_head"] is None
+        cl.wait_for(lambda n=n: n.status()["drained"] == [second.name], 5, f"{n.name} to know the drain")
+        assert n.status()["unsafe_head"] is None
     cl.wait_for(lambda: s.c.leader() not in (None, second), 10, "a leader that is not drained")
     s.c.leader().call("conductor_endHalt")
     assert s.c.wait_sequencer(30) is not second

@@ -152,7 +152,7 @@ bool facts_may_command(const struct facts *f)
 
 static bool is_cluster_paused(const struct orders *o)
 {
-    return o->logged.halt == HALT_PAUSED && o->logged.halt_serial != o->lifts_halt;
+    return halt_is_by_pauses(o->logged.halt) && o->logged.halt_serial != o->lifts_halt;
 }
 
 bool facts_is_paused(const struct facts *f)
@@ -173,6 +173,13 @@ bool facts_is_halted_by_order(const struct facts *f)
 bool facts_is_drained(const struct facts *f)
 {
     return f->orders.logged.is_drained != 0;
+}
+
+enum pause_word facts_pause_word(const struct facts *f)
+{
+    const bool is_aside =
+        f->orders.pause != PAUSE_NONE || f->orders.stopped || f->opts->raft_witness || facts_is_drained(f);
+    return is_aside && f->orders.word != WORD_PAUSE ? WORD_ASIDE : f->orders.word;
 }
 
 bool facts_is_left_alone(const struct facts *f)

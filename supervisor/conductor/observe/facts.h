@@ -89,6 +89,8 @@ bool facts_is_halted(const struct facts *f);
 /* … and whether no commit is accepted. */
 bool facts_is_halted_by_order(const struct facts *f);
 bool facts_is_drained(const struct facts *f);
+/* What this node tells its peers about its pause. */
+enum pause_word facts_pause_word(const struct facts *f);
 /* Whether an operator controls the sequencer, or wants none. */
 bool facts_is_left_alone(const struct facts *f);
 

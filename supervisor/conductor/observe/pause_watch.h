@@ -1,7 +1,6 @@
-/* With the Go op-conductor, operators halt a chain in two steps: they pause every member, and stop the leader's
- * sequencer. A pause ends at a restart, and a paused leader hands over if it builds nothing. So the leader watches for
- * these steps, and then has the halt written into the log. It takes both as evidence: members that are all paused, and
- * a sequencer that has stopped while its op-node runs on. Pure. */
+/* The leader watches for both steps of a halt by pauses (consensus/head/judge_pauses.h): all members are paused, and
+ * then its sequencer stops while op-node runs on. This catches the halts that the log has not been prepared for: in a
+ * cluster of one, after a member has restarted between the steps, and below the level of orders. Pure. */
 #ifndef OC_SUPERVISOR_CONDUCTOR_OBSERVE_PAUSE_WATCH_H
 #define OC_SUPERVISOR_CONDUCTOR_OBSERVE_PAUSE_WATCH_H
 

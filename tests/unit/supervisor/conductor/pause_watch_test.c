@@ -8,21 +8,21 @@
 
 #include <cmocka.h>
 
-/* p: paused by a call; f: paused by the flag; a: active since its start; r: resumed; w: a witness; -: silent;
- * o, O: an earlier release, active and paused */
+/* p: paused by a call; a: active since its start; r: resumed; -: silent; o, O: an earlier release, active and paused */
 static void describe(struct page_server *s, char state)
 {
+    static const enum pause_word words[] = {
+        ['p'] = WORD_PAUSE, ['a'] = WORD_NONE, ['r'] = WORD_RESUME, ['-'] = WORD_RESUME};
     s->record_age_ms = state == '-' ? RECORD_MAX_AGE_MS + 1 : 0;
-    s->record.paused = state == 'p' || state == 'f' || state == 'O';
-    s->record.reason = state == 'w' ? READY_WITNESS : READY_OK;
-    s->record.pause_word = state == 'p' ? WORD_PAUSE : state == 'r' ? WORD_RESUME : WORD_NONE;
-    if (state == 'o' || state == 'O')
-        s->record.pause_word = WORD_UNTOLD;
+    s->record.paused = state == 'p' || state == 'O';
+    s->record.pause_word = words[(unsigned char)state];
 }
 
 /* A step is four characters: the leader, its two followers, and its sequencer (Runs, Idle, Down, May run). */
 static bool play(const char *steps)
 {
+    static const enum sequencer_state states[] = {
+        ['R'] = SEQUENCER_RUNS, ['I'] = SEQUENCER_IDLE, ['D'] = SEQUENCER_DOWN, ['M'] = SEQUENCER_MAY_RUN};
     static struct known_cluster k = {.self_id = "0", .view_valid = true, .standing = STANDING_LEADER};
     struct pause_watch w = {0};
     k.view.server_count = 3;
@@ -31,8 +31,7 @@ static bool play(const char *steps)
             snprintf(k.view.servers[i].id, SERVER_ID_SIZE, "%u", i);
             describe(&k.view.servers[i], at[i]);
         }
-        const enum sequencer_state states[] = {
-            ['R'] = SEQUENCER_RUNS, ['I'] = SEQUENCER_IDLE, ['D'] = SEQUENCER_DOWN, ['M'] = SEQUENCER_MAY_RUN};
+        k.view.are_all_paused = strspn(at, "pO-") == 3;
         pause_watch_look(&w, &k, (enum pause_word)k.view.servers[0].record.pause_word, states[(unsigned char)at[3]]);
         if (at[4] == '\0')
             return pause_watch_sees_halt(&w);
@@ -46,16 +45,13 @@ static void test_the_table(void **state)
         bool is_halt;
     } rows[] = {
         {"pppR pppI", true},       {"pppR pppM pppI pppD", true},
-        {"pp-R pp-I", true},       {"ppwR ppwI", true},
-        {"ppfR ppfI", true},       {"pOOR pOOI", true},
+        {"pp-R pp-I", true},       {"pOOR pOOI", true},
         {"pppR ppaR ppaI", true}, /* a follower has restarted between the steps */
         {"pppR", false},           {"pppI", false},
         {"pppR pppD pppI", false}, /* op-node has crashed */
         {"pppR pppI pppR", false}, {"pppR pprR pprI", false},
         {"pOOR pOoR pOoI", false}, {"pppR pppI rppI", false},
-        {"ppaR ppaI", false},      {"p--R p--I", false},
-        {"pw-R pw-I", false},      {"pffR pffI", false},
-        {"fppR fppI", false},
+        {"ppaR ppaI", false},
     };
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++)

@@ -1,0 +1,48 @@
+#include "consensus/head/judge_pauses.h"
+
+/* The next block may have been on its way when the sequencer was stopped. */
+#define BLOCKS_THAT_SHOW_IT 2
+
+/* Returns how many voters are paused, or 0 if that is not all of them. A member that is down cannot be paused, so it
+ * does not count. But if nobody sequences, it may be the last leader, which has only been restarted. */
+static unsigned count_paused(const struct pause_case *c)
+{
+    unsigned voters = 0, paused = 0;
+    for (const struct pause_report *m = c->members; m < c->members + c->count; m++) {
+        const bool is_aside = m->word == WORD_PAUSE || m->word == WORD_ASIDE;
+        if (m->is_voter && !is_aside && (m->is_heard || !c->sequences))
+            return 0;
+        voters += m->is_voter;
+        paused += m->is_voter && m->word == WORD_PAUSE;
+    }
+    return c->is_paused && paused > voters / 2 ? paused : 0;
+}
+
+static struct pause_verdict judge_prepared(const struct pause_case *c, struct pause_memory *memory)
+{
+    unsigned i = 0;
+    while (i < c->count && !(c->members[i].is_voter && c->members[i].is_heard && c->members[i].word == WORD_NONE))
+        i++;
+    if (!c->sequences)
+        return (struct pause_verdict){.verb = VERB_PAUSE_ALL};
+    if (i == c->count || memory->ends_at_number == 0)
+        memory->ends_at_number = i == c->count ? 0 : c->head_number + BLOCKS_THAT_SHOW_IT;
+    const bool goes_on = i < c->count && c->head_number >= memory->ends_at_number;
+    return (struct pause_verdict){.verb = goes_on ? VERB_END_HALT : VERB_OPEN, .member = i};
+}
+
+struct pause_verdict judge_pauses(const struct pause_case *c, const struct halt *halt, struct pause_memory *memory)
+{
+    const unsigned paused = count_paused(c);
+    memory->are_all_paused = paused > 0;
+    if (halt->kind != HALT_PREPARED)
+        memory->ends_at_number = 0;
+    if (halt->kind == HALT_NONE && c->saw_both_steps)
+        return (struct pause_verdict){.verb = VERB_PAUSE_ALL};
+    if (halt->kind == HALT_NONE) /* a single pause ends at a restart, also in a cluster of one */
+        return (struct pause_verdict){.verb = paused > 1 && c->has_head ? VERB_PREPARE : VERB_OPEN};
+    for (unsigned i = 0; i < c->count && halt->kind != HALT_ORDERED; i++)
+        if (c->members[i].lifts_halt == halt->serial)
+            return (struct pause_verdict){.verb = VERB_END_HALT, .member = i, .was_resumed = true};
+    return halt->kind == HALT_PREPARED ? judge_prepared(c, memory) : (struct pause_verdict){.verb = VERB_OPEN};
+}

@@ -1,0 +1,49 @@
+/* With the Go op-conductor, operators halt a chain in two steps: they pause every member, and stop the leader's
+ * sequencer. A pause ends at a restart, and the leader may restart before it has seen the second step. So the first
+ * step already goes into the log. Pure.
+ *
+ *   the log has     the leader sees                                     it writes
+ *   no halt         that all members are paused                         HALT_PREPARED
+ *   no halt         both steps (supervisor: pause_watch.h)              HALT_PAUSED
+ *   HALT_PREPARED   that its sequencer does not run                     HALT_PAUSED
+ *   HALT_PREPARED   that blocks come after a member's pause has ended   no halt
+ *   either          that a member was resumed                           no halt
+ */
+#ifndef OC_CONSENSUS_HEAD_JUDGE_PAUSES_H
+#define OC_CONSENSUS_HEAD_JUDGE_PAUSES_H
+
+#include "shared/proto/message_bodies.h"
+
+#include <stdbool.h>
+#include <stdint.h>
+
+/* A member's last report, however old. All zero: there was none. */
+struct pause_report {
+    bool is_voter, is_heard;
+    enum pause_word word;
+    uint64_t lifts_halt;
+};
+
+struct pause_case {
+    unsigned count;
+    struct pause_report members[CLUSTER_SERVERS_MAX];
+    bool is_paused, sequences, saw_both_steps; /* the leader */
+    bool has_head;
+    uint64_t head_number;
+};
+
+/* What the leader remembers. */
+struct pause_memory {
+    bool are_all_paused;
+    uint64_t ends_at_number; /* this block will show that the chain has gone on; 0: none */
+};
+
+struct pause_verdict {
+    enum order_verb verb; /* VERB_OPEN: nothing is to be done */
+    unsigned member;      /* VERB_END_HALT: because of this one */
+    bool was_resumed;     /* else its pause has ended at a restart */
+};
+
+struct pause_verdict judge_pauses(const struct pause_case *c, const struct halt *halt, struct pause_memory *memory);
+
+#endif

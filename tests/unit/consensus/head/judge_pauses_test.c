@@ -1,0 +1,78 @@
+/* What the leader writes into the log when members are paused. */
+#include "consensus/head/judge_pauses.h"
+
+#include <ctype.h>
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+
+#include <cmocka.h>
+
+enum { SERIAL = 7 };
+
+/* The leader first. p: paused by a call; s: set aside; a: active since its start; r: resumed; l: it lifts the halt;
+ * o: it has lifted an earlier one. A capital: that was its last word, and it is silent. -: never heard. */
+static struct pause_case describe(const char *members, bool sequences)
+{
+    static const enum pause_word words[] = {['p'] = WORD_PAUSE,  ['s'] = WORD_ASIDE,  ['a'] = WORD_NONE,
+                                            ['r'] = WORD_RESUME, ['l'] = WORD_RESUME, ['o'] = WORD_RESUME};
+    struct pause_case c = {
+        .is_paused = members[0] == 'p', .sequences = sequences, .has_head = true, .head_number = 100};
+    for (const char *m = members; *m != '\0'; m++)
+        c.members[c.count++] = (struct pause_report){.is_voter = true,
+                                                     .is_heard = islower(*m) != 0,
+                                                     .word = words[tolower(*m)],
+                                                     .lifts_halt = *m == 'l' ? SERIAL : *m == 'o'};
+    return c;
+}
+
+static void test_the_table(void **state)
+{
+    static const struct {
+        enum halt_kind kind;
+        const char *members;
+        bool sequences;
+        enum order_verb verb;
+    } rows[] = {
+        {HALT_NONE, "ppp", true, VERB_PREPARE},      {HALT_NONE, "pps", true, VERB_PREPARE},
+        {HALT_NONE, "ppA", true, VERB_PREPARE},      {HALT_NONE, "pp-", true, VERB_PREPARE},
+        {HALT_NONE, "ppP", false, VERB_PREPARE}, /* the last leader died before it could write it */
+        {HALT_NONE, "ppA", false, VERB_OPEN},    /* … or was never paused */
+        {HALT_NONE, "pp-", false, VERB_OPEN},        {HALT_NONE, "ppa", true, VERB_OPEN},
+        {HALT_NONE, "ppr", true, VERB_OPEN},         {HALT_NONE, "app", true, VERB_OPEN},
+        {HALT_NONE, "spp", true, VERB_OPEN},         {HALT_NONE, "pss", true, VERB_OPEN},
+        {HALT_NONE, "psA", true, VERB_OPEN},         {HALT_NONE, "p", true, VERB_OPEN},
+        {HALT_PREPARED, "ppp", true, VERB_OPEN},     {HALT_PREPARED, "ppa", true, VERB_OPEN},
+        {HALT_PREPARED, "ppl", true, VERB_END_HALT}, {HALT_PREPARED, "aaa", false, VERB_PAUSE_ALL},
+        {HALT_PAUSED, "aao", true, VERB_OPEN},       {HALT_PAUSED, "aal", false, VERB_END_HALT},
+        {HALT_ORDERED, "lll", false, VERB_OPEN},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        const struct pause_case c = describe(rows[i].members, rows[i].sequences);
+        const struct halt halt = {.kind = rows[i].kind, .serial = rows[i].kind != HALT_NONE ? SERIAL : 0};
+        if (judge_pauses(&c, &halt, &(struct pause_memory){0}).verb != rows[i].verb)
+            fail_msg("row %zu", i);
+    }
+}
+
+/* Not so after the sequencer has stopped once: then an operator builds these blocks by hand. */
+static void test_a_restart_ends_the_pauses_if_blocks_go_on(void **state)
+{
+    (void)state;
+    for (enum halt_kind kind = HALT_PREPARED; kind <= HALT_PAUSED; kind++) {
+        const struct halt halt = {.kind = kind, .serial = SERIAL};
+        struct pause_memory memory = {0};
+        struct pause_case c = describe("ppa", true);
+        for (; c.head_number < 102; c.head_number++)
+            assert_int_equal(judge_pauses(&c, &halt, &memory).verb, VERB_OPEN);
+        assert_int_equal(judge_pauses(&c, &halt, &memory).verb, kind == HALT_PREPARED ? VERB_END_HALT : VERB_OPEN);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_the_table),
+                                       cmocka_unit_test(test_a_restart_ends_the_pauses_if_blocks_go_on)};
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
