@@ -60,6 +60,7 @@ static int pause_conductor(struct conductor *c)
         LOG_INFO("OpConductor has been paused", LOG_S("server", f->opts->server_id));
     f->orders.pause = PAUSE_ASKED;
     f->orders.word = WORD_PAUSE;
+    f->orders.lifts_halt = 0; /* takes back a resume that has found no leader yet */
     sequencer_on_event(&c->sequencer, EVENT_FORBIDDEN);
     return 0;
 }

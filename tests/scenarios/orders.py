@@ -227,6 +227,21 @@ def a_halt_by_pauses_that_the_leader_has_not_seen(s):
         s.wait_moving()
 
 
+@scenario()
+def a_resume_without_a_majority_is_taken_back(s):
+    """It would end a halt by pauses when the majority is back. A pause after it keeps the halt."""
+    wait_level(s)
+    check = halt(s, "paused")
+    survivor = s.others(s.c.leader())[0]
+    for n in s.others(survivor):
+        n.kill_tree()
+    survivor.call("conductor_resume")
+    survivor.call("conductor_pause")
+    for n in s.others(survivor):
+        s.start(n)
+    check(3)
+
+
 @scenario(flags=["--raft.max-level=3"])
 def orders_need_their_level(s):
     """Below it, they are refused with the cause. The leader still keeps a halt by pauses, while it runs."""

@@ -173,6 +173,8 @@ def old_disks_of_another_cluster(s):
         empty_disk(n)
         (n.dir / "old").rename(n.raft_dir)
     start(s, *s.c.nodes)
+    cl.wait_for(lambda: (x := two[0].try_status()) and x["halt"] and x["leader"]["id"], 30, "the halt on the old disks")
+    two[0].call("conductor_resume")
     s.wait_moving(5, 60)
     wait_outside(third, "It keeps its log")
     assert "move its storage directory away" in third.ctl("doctor", code=4)
