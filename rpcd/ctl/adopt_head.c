@@ -81,9 +81,7 @@ int ctl_adopt_majority(const struct ctl_request *req)
         snprintf(params, sizeof params, "[%" PRIu64 ",\"%s\"]", field_number(head, "number"), field_text(head, "hash"));
         call.method = "conductor_adoptHead";
         code = ctl_ask(stderr, req, call.method, params, &result);
-        if (code == CTL_REFUSED)
-            ctl_hint_leader(&call);
-        else if (code == CTL_OK)
+        if (code == CTL_OK)
             ctl_print(&call, result);
     }
     cJSON_Delete(status);

@@ -1,7 +1,9 @@
 /* Makes one call, and prints why it failed. */
 #include "rpcd/ctl/call.h"
 #include "rpcd/ctl/conductorctl.h"
+#include "rpcd/ctl/way_to_leader.h"
 
+#include <string.h>
 #include <unistd.h>
 
 static int make(FILE *err, struct call *call, cJSON **ret_result)
@@ -39,6 +41,12 @@ int ctl_ask_within(FILE *err, const struct ctl_request *req, const char *method,
     struct call call = {
         .rpc = req->rpc, .member = req->node, .method = method, .params = params, .timeout_ms = timeout_ms};
     const int code = make(err, &call, ret_result);
+    if (err != NULL && way_was_wrong(&call) && (req->is_for_leader || req->run == NULL))
+        ctl_hint_leader(req);
+    else if (err != NULL && req->is_for_leader && strstr(call.problem, "transfer timeout") != NULL)
+        fprintf(err,
+                "conductorctl: the other voter has not taken over in time. If it hangs, it may still do so when it "
+                "wakes up: see conductorctl status\n");
     /* The operator has named no member, and the conductor that was named has answered. */
     return call.failure == CALL_NOT_REACHED && req->is_for_leader ? CTL_REFUSED : code;
 }

@@ -46,7 +46,7 @@ static const struct command commands[] = {
     {"undrain", "NAME", 1, 1, FOR_LEADER, METHOD_COUNT, ctl_undrain, "let it lead again"},
     {"stop", "", 0, 0, ASKS, METHOD_STOP, NULL, "do not sequence again until op-conductor is restarted"},
     {"transfer", "", 0, 0, FOR_LEADER, METHOD_TRANSFER_LEADER, ctl_transfer,
-     "hand leadership to the best voter that is ready"},
+     "hand leadership to the best voter, unless that would stop the chain"},
     {"transfer", "NAME", 1, 1, FOR_LEADER, METHOD_TRANSFER_LEADER_TO, ctl_transfer,
      "hand leadership to this voter, if it is ready"},
     {"transfer", "NAME HOST:PORT", 2, 2, FOR_LEADER, METHOD_TRANSFER_LEADER_TO, ctl_transfer,
@@ -171,7 +171,8 @@ void ctl_print_help(void)
     printf("\nWithout --rpc, conductorctl uses $CONDUCTORCTL_RPC, else the admin socket\n" CTL_ADMIN_SOCKET
            ", else http://127.0.0.1:8545.\n"
            "HOST:PORT is a member's consensus address. VERSION comes from 'members': if the membership has\n"
-           "changed since then, the command is refused. Any member takes commands for the leader, or for all.\n\n"
+           "changed since then, the command is refused. Any member takes commands for the leader, or for all.\n"
+           "After --, no word is an option.\n\n"
            "Exit codes: 0 done, 1 refused, failed or not done on all members, 2 wrong usage or not confirmed,\n"
            "3 conductor not reachable, 4 wait-ready gave up, or a check found an error, 5 a check found a warning.\n");
 }
@@ -358,9 +359,14 @@ int ctl_parse(int argc, char **argv, const char *rpc_default, struct ctl_request
     const struct option *given[OPTION_COUNT + 1];
     char *words[CTL_WORDS_MAX];
     unsigned count = 0, given_count = 0;
+    bool takes_options = true;
     memset(ret, 0, sizeof *ret);
     for (int i = 1; i < argc && !ret->is_help && !ret->is_version; i++) {
-        if (argv[i][0] != '-' || argv[i][1] == '\0') {
+        if (takes_options && strcmp(argv[i], "--") == 0) {
+            takes_options = false;
+            continue;
+        }
+        if (!takes_options || argv[i][0] != '-' || argv[i][1] == '\0') {
             if (count == CTL_WORDS_MAX)
                 return fail(ret, "too many arguments: the limit is %d", CTL_WORDS_MAX);
             words[count++] = argv[i];

@@ -50,9 +50,7 @@ static int run(struct ctl_request *req)
     if (req->run != NULL)
         return req->run(req);
     code = ctl_ask(stderr, req, req->method, req->params, &result);
-    if (code == CTL_REFUSED)
-        ctl_hint_leader(req);
-    else if (code == CTL_OK && strcmp(req->command, "leader") == 0 && field_text(result, "id")[0] == '\0')
+    if (code == CTL_OK && strcmp(req->command, "leader") == 0 && field_text(result, "id")[0] == '\0')
         code = explain_no_leader(req, result);
     else if (code == CTL_OK)
         ctl_print(req, result);

@@ -76,7 +76,7 @@ void ctl_service_setting(const char *name, char *ret, size_t size);
 void ctl_read_setting(const char *path, const char *name, char *ret, size_t size);
 /* After a failed connection to the default address: prints on stderr what to try. */
 void ctl_hint_unreachable(const struct ctl_request *req);
-/* After a refusal: prints on stderr who leads, if only the leader accepts this request and another node leads. */
+/* After a node has refused because it does not lead: prints on stderr who does, or why nobody does. */
 void ctl_hint_leader(const struct ctl_request *req);
 
 /* One JSON-RPC call. Returns CTL_OK with *ret_result, which the caller deletes, or another exit code after printing the

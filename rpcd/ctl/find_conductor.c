@@ -1,11 +1,8 @@
-/* Finds the conductor to ask, and explains what to do if it is the wrong one. */
+/* Finds the conductor to ask, and explains what to do if it does not answer. */
 #include "rpcd/ctl/conductorctl.h"
-#include "rpcd/ctl/json_field.h"
-#include "rpcd/rpc/method_table.h"
 
 #include <grp.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -45,18 +42,4 @@ void ctl_hint_unreachable(const struct ctl_request *req)
                 "conductorctl: check that op-conductor runs. If it listens on another address, add --rpc URL or "
                 "set $CONDUCTORCTL_RPC\n");
     }
-}
-
-void ctl_hint_leader(const struct ctl_request *req)
-{
-    const struct method *m = method_find(req->method);
-    cJSON *status = NULL;
-    if (m == NULL || m->kind != KIND_LEADER || ctl_ask(NULL, req, "conductor_status", "[]", &status) != CTL_OK)
-        return;
-    const cJSON *leader = field_get(status, "leader");
-    const char *id = field_text(leader, "id");
-    if (id[0] != '\0' && strcmp(id, field_text(status, "node")) != 0)
-        fprintf(stderr, "conductorctl: %s leads (consensus address %s): run this there, or add --rpc URL\n", id,
-                field_text(leader, "addr"));
-    cJSON_Delete(status);
 }

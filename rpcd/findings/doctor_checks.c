@@ -299,9 +299,13 @@ static void judge_member(struct doctor_report *r, const struct cluster_counts *c
 {
     const char *id = field_text(server, "id");
     const char *refusal = field_text(server, "refusal");
-    char state[48], ask[160];
+    char state[48], ask[256];
     describe_silence(server, state, sizeof state);
-    snprintf(ask, sizeof ask, "conductorctl doctor %.128s says why", id);
+    if (strcmp(member_reason(server), "paused") == 0)
+        snprintf(ask, sizeof ask, "to end its pause, run conductorctl %s --node %.128s",
+                 orders_halt(status) ? "call conductor_resume" : "resume", id);
+    else
+        snprintf(ask, sizeof ask, "conductorctl doctor %.128s says why", id);
     if (field_is(status, "sequencer_active") && !cJSON_IsObject(field_get(status, "unsafe_head")) &&
         !cJSON_IsObject(field_get(server, "record")))
         doctor_add(r, DOCTOR_ERROR, "first-block",
@@ -430,7 +434,11 @@ static void judge_level(struct doctor_report *r, const cJSON *status)
     cJSON_ArrayForEach(server, field_get(status, "servers"))
     {
         const uint64_t level = field_number(server, "level");
-        if (level != 0 && level < highest)
+        if (level != 0 && level < field_number(status, "level"))
+            doctor_add(r, DOCTOR_WARNING, "level", "upgrade that node, or remove its --raft.max-level",
+                       "%s announces only level %" PRIu64 ", but the cluster uses level %" PRIu64 " already",
+                       field_text(server, "id"), level, field_number(status, "level"));
+        else if (level != 0 && level < highest)
             doctor_add(r, DOCTOR_WARNING, "level",
                        "when you no longer need the way back, upgrade that node, or remove its --raft.max-level",
                        "%s keeps the cluster at level %" PRIu64 ", and this release knows level %" PRIu64,

@@ -32,6 +32,8 @@ static const cJSON *find_sequencer(const cJSON *status)
 
 struct sequencers {
     unsigned drained, left; /* voters that have an op-node */
+    unsigned present;       /* of those left: in contact, and neither stopped nor without their op-node */
+    unsigned paused;        /* of those present */
 };
 
 static struct sequencers count_sequencers(const cJSON *status)
@@ -44,17 +46,29 @@ static struct sequencers count_sequencers(const cJSON *status)
             continue;
         count.drained += field_is(server, "drained");
         count.left += !field_is(server, "drained");
+        const char *reason = member_reason(server);
+        if (field_is(server, "drained") || !doctor_is_in_contact(status, server) || strcmp(reason, "stopped") == 0 ||
+            strcmp(reason, "node_down") == 0)
+            continue;
+        count.present++;
+        count.paused += strcmp(reason, "paused") == 0;
     }
     return count;
 }
 
-bool orders_stop_chain(const cJSON *status)
+/* Without a leader, the chain would stand without the drains, too. */
+static bool are_only_drained_left(const cJSON *status)
 {
     const struct sequencers count = count_sequencers(status);
+    return count.drained > 0 && (count.left == 0 || (count.present == 0 && member_explain_no_leader(status) == NULL));
+}
+
+bool orders_stop_chain(const cJSON *status)
+{
     if (orders_halt(status) && !orders_pause_all(status))
         return true;
     /* A sequencer that was started by hand still commits, and so does a drained one that nobody can relieve. */
-    return (orders_halt(status) || (count.drained > 0 && count.left == 0)) && find_sequencer(status) == NULL;
+    return (orders_halt(status) || are_only_drained_left(status)) && find_sequencer(status) == NULL;
 }
 
 /* The builder judges its health by the age of its head, too. */
@@ -129,11 +143,12 @@ static void judge_drain(struct doctor_report *r, const cJSON *status, const cJSO
     const struct sequencers count = count_sequencers(status);
     const char *id = field_text(server, "id");
     char fix[sizeof r->findings[0].fix];
-    snprintf(fix, sizeof fix, "when its maintenance is over, run conductorctl undrain %s", id);
+    snprintf(fix, sizeof fix, "when its maintenance is over, run conductorctl undrain %s%s", id,
+             count.left > 0 && count.present == 0 ? ". Or bring another voter back" : "");
     if (server == find_sequencer(status))
         doctor_add(r, DOCTOR_WARNING, "drained", fix, "%s is drained, but sequences until another voter can take over",
                    id);
-    else if (count.left == 0 && find_sequencer(status) == NULL)
+    else if (are_only_drained_left(status) && find_sequencer(status) == NULL)
         doctor_add(r, DOCTOR_ERROR, "drained", fix,
                    "%s is drained. No voter is left that may sequence, so the chain stands still", id);
     else
@@ -141,11 +156,23 @@ static void judge_drain(struct doctor_report *r, const cJSON *status, const cJSO
                    count.left <= 1 ? ". No spare voter is left, so nobody can take over" : "");
 }
 
+/* The finding "successor" has the same severity, but does not know the cause. */
+static void judge_pauses(struct doctor_report *r, const cJSON *status)
+{
+    const struct sequencers count = count_sequencers(status);
+    if (count.paused > 0 && count.paused == count.present && count.left + count.drained > 1 &&
+        member_explain_no_leader(status) == NULL && find_sequencer(status) == NULL)
+        doctor_add(r, DOCTOR_ERROR, "all-paused", "when the chain may go on, run conductorctl resume --all on any node",
+                   "every voter that could sequence is paused, and no sequencer runs");
+}
+
 void doctor_judge_orders(struct doctor_report *r, const cJSON *status)
 {
     const cJSON *server;
     if (orders_halt(status))
         judge_halt(r, status);
+    else
+        judge_pauses(r, status);
     cJSON_ArrayForEach(server, field_get(status, "servers"))
     {
         if (field_is(server, "drained"))

@@ -7,7 +7,7 @@
 
 /* Whether there is a halt of any kind. conductorctl resume ends it, so no other finding may advise that. */
 bool orders_halt(const cJSON *status);
-/* Whether no blocks are due: the chain is halted, or all voters that could sequence are drained. */
+/* Whether no blocks are due: the chain is halted, or all voters that could sequence are drained or away. */
 bool orders_stop_chain(const cJSON *status);
 /* Whether every member counts as paused, because of a halt. */
 bool orders_pause_all(const cJSON *status);

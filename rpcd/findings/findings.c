@@ -45,9 +45,9 @@ const char *doctor_severity_name(enum doctor_severity severity)
 static size_t rank_of(const char *check)
 {
     static const char *const order[] = {
-        "process", "stopped", "member",  "cluster", "lost-end", "halt", "drained",
-        "quorum",  "op-node", NULL, /* all others */
-        "leader",  "waits",   "contact", "health",  "ready",    "lag",  "successor",
+        "process",    "stopped", "member", "cluster", "lost-end", "halt",  "drained", "quorum",
+        "op-node",    NULL, /* all others */
+        "all-paused", "leader",  "waits",  "contact", "health",   "ready", "lag",     "successor",
     };
     size_t rank = 0;
     for (size_t i = 0; i < sizeof order / sizeof order[0]; i++) {

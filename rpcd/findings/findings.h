@@ -42,7 +42,7 @@ const struct doctor_finding *doctor_next_step(const struct doctor_report *r);
 
 /* Runs all the checks below. payload: see doctor_judge_unproven. */
 void doctor_judge_status(struct doctor_report *r, const cJSON *status, const cJSON *payload);
-/* Names a halt, and the members that are drained. */
+/* Names a halt, pauses that hold the chain, and the members that are drained. */
 void doctor_judge_orders(struct doctor_report *r, const cJSON *status);
 /* Checks the node itself: its processes, op-node, health, pause and stop. */
 void doctor_judge_node(struct doctor_report *r, const cJSON *status);

@@ -46,6 +46,7 @@ def other_nodes(c):
     asked.ctl("resume", "--node", third.name)
     asked.ctl("transfer", third.name)
     assert asked.ctl("leader").startswith(third.name)
+    assert asked.ctl("transfer") == "done\n" and not third.call("conductor_leader")
     assert "healthcheck.interval" in asked.ctl("settings", "--node", lead.name)
 
 
@@ -66,6 +67,8 @@ def pausing_all(c):
     term = lead.status()["term"]
     assert asked.ctl("pause", "--all").count(": paused") == 3
     assert all(n.call("conductor_paused") for n in c.nodes)
+    assert "the chain would stop" in asked.ctl("transfer", code=1)
+    assert "no voter is ready" in asked.ctl("node", "restart", "--rolling", "--yes", code=1)
     assert [m["error"] for m in json.loads(asked.ctl("resume", "--all", "--json"))["members"]] == [None] * 3
     assert not any(n.call("conductor_paused") for n in c.nodes)
     order = [(e["subject"], e["node"]) for e in timeline(asked) if e["subject"] in ("pause", "resume")][-6:]
@@ -82,12 +85,22 @@ def halting(c):
     assert f"the last block is {head['number']} {head['hash']}" in text and not lead.sequencing(), text
     assert "HALTED: an exploit (ordered by alice" in third.ctl("status", "--node", lead.name)
     assert "halted before" in third.ctl("halt", "--yes")
-    assert "the halt has ended: an exploit" in third.ctl("resume")
+    reader = f"http://any:{asked.ctl('token', 'read').strip()}@127.0.0.1:{asked.rpc_port}"
+    assert asked.ctl("call", "conductor_endHalt", rpc=reader, code=1).count("\n") == 1
+    asked.ctl("pause", "--all")
+    text = third.ctl("resume")
+    assert "the halt has ended: an exploit" in text and text.count("stays paused") == 2, text
+    third.ctl("resume", "--all")
+    text = asked.ctl("halt", "--yes", rpc=reader, code=1)
+    assert "NOT HALTED" in text and "another token" in text and "pause" not in text, text
     c.wait_blocks(2, 20)
 
 
 def draining(c):
     lead, asked, third = roles(c)
+    lead.ctl("pause")
+    assert "goes on leading, because it is paused" in asked.ctl("drain", lead.name, code=1)
+    lead.ctl("resume")
     assert f"{lead.name} is drained, and" in asked.ctl("drain", lead.name)
     assert not lead.call("conductor_leader")
     assert f"conductorctl undrain {lead.name}" in asked.ctl("transfer", lead.name, code=1)
@@ -153,6 +166,18 @@ def with_the_other_secret(c):
     assert status(os.urandom(32), c.secret) == 0 and status(os.urandom(32), os.urandom(32)) == 1
 
 
+def without_the_leaders_secret(c):
+    lead, asked, _ = roles(c)
+    other = os.urandom(32)
+    (c.dir / "jwt.hex").write_text(other.hex())
+    asked.call("conductor_reload")
+    for words in (["halt", "--yes"], ["transfer"], ["drain", asked.name]):
+        text = asked.ctl(*words, code=1)
+        assert "does not have the secret" in text and f"{lead.name} leads" in text and "pause" not in text, text
+    (c.dir / "jwt.hex").write_text(c.secret.hex())
+    cl.rpc(asked.rpc_port, "conductor_reload", secret=other)
+
+
 class WantsTls(http.server.BaseHTTPRequestHandler):
     """Answers like a conductor on another machine."""
 
@@ -190,7 +215,7 @@ def run_steps(bin_dir, *steps):
 
 def commands(bin_dir):
     run_steps(bin_dir, other_nodes, members, pausing_all, halting, draining, looking_back, reporting,
-              with_the_other_secret, with_tls)
+              with_the_other_secret, without_the_leaders_secret, with_tls)
 
 
 if __name__ == "__main__":

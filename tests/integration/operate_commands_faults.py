@@ -15,12 +15,42 @@ def halting_while_the_leader_hangs(c):
     for pid in pids:
         freeze(pid)
     try:
-        assert "the chain is halted" in asked.ctl("halt", "--yes")
+        text = asked.ctl("halt", "--yes", code=1)
+        assert "the chain is halted" in text and f"{lead.name} sequenced when it was last heard" in text, text
+        assert "has stopped\n" not in text, text
     finally:
         for pid in pids:
             cl.send_signal(pid, signal.SIGCONT)
     asked.ctl("resume")
     c.wait_blocks(2, 20)
+
+
+def resuming_right_after_a_restart(c):
+    _, asked, _ = roles(c)
+    asked.ctl("halt", "--yes")
+    for n in c.nodes:
+        n.kill_tree()
+    for n in c.nodes:
+        n.start()
+    asked.wait_rpc()
+    assert "the halt has ended" in asked.ctl("resume")
+    c.wait_blocks(2, 30)
+
+
+def resuming_in_vain(c):
+    lead, asked, third = roles(c)
+    asked.ctl("halt", "--yes")
+    third.ctl("stop", "--yes")
+    assert "the halt was not ended" in third.ctl("resume", code=1) and lead.status()["halt"]
+    lead.ctl("pause")
+    asked.ctl("drain", asked.name, "--force")
+    text = asked.ctl("resume", code=1)
+    assert "STILL STANDS" in text and f"{lead.name} stays paused" in text, text
+    asked.ctl("undrain", asked.name)
+    lead.ctl("resume")
+    third.kill_tree()
+    third.start()
+    third.wait_rpc()
 
 
 def one_hangs_then_two_are_down(c):
@@ -43,6 +73,7 @@ def one_hangs_then_two_are_down(c):
     cl.wait_for(lambda: not asked.status()["leader"]["id"], 10, "the leader to be missed")
     text = asked.ctl("halt", "--yes", code=1)
     assert "NOT HALTED" in text and "Nothing was recorded" in text and "run halt again" in text, text
+    assert "--paused" in text and "needs a majority" in asked.ctl("undrain", asked.name, code=1)
     for n in (lead, third):
         n.start()
     c.wait_sequencer(30)
@@ -50,7 +81,8 @@ def one_hangs_then_two_are_down(c):
 
 
 def faults(bin_dir):
-    run_steps(bin_dir, halting_while_the_leader_hangs, one_hangs_then_two_are_down)
+    run_steps(bin_dir, halting_while_the_leader_hangs, resuming_right_after_a_restart, resuming_in_vain,
+              one_hangs_then_two_are_down)
 
 
 if __name__ == "__main__":

@@ -63,6 +63,8 @@ static int remove_through_other(const struct ctl_request *req)
         cluster_print_done(req);
     else
         fprintf(stderr, "conductorctl: %s\n", call.problem);
+    if (way_was_wrong(&call))
+        ctl_hint_leader(req);
     return is_done ? CTL_OK : call.failure == CALL_NOT_REACHED ? CTL_REFUSED : call_exit_code(&call);
 }
 
@@ -82,9 +84,7 @@ int ctl_change_member(const struct ctl_request *req)
         goto out;
     }
     code = ctl_ask(stderr, req, req->method, params != NULL ? params : req->params, &result);
-    if (code == CTL_REFUSED)
-        ctl_hint_leader(req);
-    else if (code == CTL_OK && (!explain_no_effect(req, before) || req->is_json))
+    if (code == CTL_OK && (!explain_no_effect(req, before) || req->is_json))
         ctl_print(req, result);
 out:
     free(params);

@@ -3,8 +3,9 @@
 #define OC_RPCD_CTL_CLUSTER_CLUSTER_H
 
 #include "rpcd/ctl/call.h"
-#include "rpcd/ctl/cluster/judge.h"
 #include "rpcd/ctl/conductorctl.h"
+#include "rpcd/ctl/judge.h"
+#include "rpcd/ctl/way_to_leader.h"
 #include "shared/proto/chain_facts.h"
 
 /* The node that was asked need not be a member. */
@@ -13,13 +14,17 @@
 /* How long a command waits for a leader, and for news to reach another member. */
 #define CLUSTER_SETTLE_MS 2000
 
-/* The leader's status, else that of the node asked, else NULL. The caller deletes it. */
+/* The leader's status, else that of the node asked, else NULL. way_judge says why. The caller deletes it. */
 cJSON *cluster_look(const struct ctl_request *req);
 /* Polls that until `is_reached`, and returns the last one. */
 typedef bool (*cluster_goal_fn)(const cJSON *status, const char *name);
 cJSON *cluster_wait(const struct ctl_request *req, cluster_goal_fn is_reached, const char *name, uint64_t timeout_ms);
 /* Whether the status is that of the leader. */
 bool cluster_is_leaders(const cJSON *status);
+/* A goal: a leader is ready for commands, or waiting would not help. */
+bool cluster_is_settled(const cJSON *status, const char *unused);
+/* Prints "conductorctl: ", `lead_in`, why the leader is not reached, and the next step. */
+void cluster_explain_way(const char *lead_in, const cJSON *status);
 
 /* A JSON array of one or two texts, and `true` if `is_forced`. The caller frees it. Never NULL. */
 char *cluster_make_params(const char *first, const char *second, bool is_forced);

@@ -11,6 +11,17 @@ static bool is_led_by_other(const cJSON *status, const char *name)
     return cluster_is_leaders(status) && strcmp(judge_leader(status), name) != 0;
 }
 
+/* A paused conductor leaves its sequencer alone, so it hands nothing over. */
+static bool leads_paused(const cJSON *status, const char *name)
+{
+    return cluster_is_leaders(status) && strcmp(judge_leader(status), name) == 0 && field_is(status, "paused");
+}
+
+static bool is_decided(const cJSON *status, const char *name)
+{
+    return is_led_by_other(status, name) || leads_paused(status, name);
+}
+
 /* The leader refuses by itself what is wrong in other ways. */
 static bool can_do_without(const cJSON *status, const char *name)
 {
@@ -46,13 +57,22 @@ int ctl_drain(const struct ctl_request *req)
     int code = order(req, "conductor_drain");
     if (code != CTL_OK)
         return code;
-    status = cluster_wait(req, is_led_by_other, name,
-                          has_heir ? cluster_read_seconds_ms(req->timeout, HANDOVER_TIMEOUT_S) : 0);
+    status =
+        cluster_wait(req, is_decided, name, has_heir ? cluster_read_seconds_ms(req->timeout, HANDOVER_TIMEOUT_S) : 0);
     if (is_led_by_other(status, name)) {
         cluster_say(req, "%s is drained, and %s leads. To end that: conductorctl undrain %s", name,
                     judge_leader(status), name);
     } else if (!has_heir) {
         cluster_say(req, "%s is drained. It may go on leading until another voter is ready", name);
+    } else if (leads_paused(status, name)) {
+        fprintf(stderr,
+                "conductorctl: %s is drained, but goes on leading, because it is paused. To end only that pause: "
+                "conductorctl call conductor_resume --node %s\n",
+                name, name);
+        code = CTL_REFUSED;
+    } else if (!cluster_is_leaders(status)) {
+        cluster_explain_way("the drain is recorded, but no new leader was seen: ", status);
+        code = CTL_REFUSED;
     } else {
         fprintf(stderr, "conductorctl: %s is drained, but no other member leads yet (see conductorctl doctor)\n", name);
         code = CTL_REFUSED;

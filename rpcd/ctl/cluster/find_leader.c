@@ -10,7 +10,7 @@ bool cluster_is_leaders(const cJSON *status)
 }
 
 /* NULL if the node asked leads itself, or cannot reach a leader. */
-static cJSON *ask_leader(const struct ctl_request *req, const cJSON *own)
+static cJSON *ask_leader(const struct ctl_request *req, cJSON *own)
 {
     struct call call = {.rpc = req->rpc,
                         .member = judge_leader(own),
@@ -22,6 +22,7 @@ static cJSON *ask_leader(const struct ctl_request *req, const cJSON *own)
     call_all(&call, 1);
     if (cluster_is_leaders(call.result))
         return call.result;
+    way_note_failure(own, &call);
     cJSON_Delete(call.result);
     return NULL;
 }
@@ -51,22 +52,51 @@ cJSON *cluster_wait(const struct ctl_request *req, cluster_goal_fn is_reached, c
     }
 }
 
-static bool has_leader(const cJSON *status, const char *unused)
+bool cluster_is_settled(const cJSON *status, const char *unused)
 {
     (void)unused;
-    return cluster_is_leaders(status) && field_is(status, "leader_ready");
+    const enum way way = way_judge(status, NULL);
+    if (status != NULL && !judge_passes_calls_on(status))
+        return true;
+    return way == WAY_OPEN ? field_is(status, "leader_ready") : way != WAY_NO_LEADER;
 }
 
-/* If no leader is reached, the command goes to the node asked, which says why it refuses. */
-static void aim_at_leader(struct ctl_request *req, const cJSON *own)
+void cluster_explain_way(const char *lead_in, const cJSON *status)
 {
-    if (cluster_is_leaders(own) || !judge_passes_calls_on(own) || member_find(own, field_text(own, "node")) == NULL)
-        return;
-    cJSON *status = cluster_wait(req, has_leader, NULL, CLUSTER_SETTLE_MS);
-    if (cluster_is_leaders(status) && strcmp(judge_leader(status), field_text(own, "node")) != 0) {
+    char text[WAY_TEXT_SIZE];
+    way_explain(status, text);
+    (void)fflush(stdout);
+    fprintf(stderr, "conductorctl: %s%s\n", lead_in, text);
+}
+
+static int aim_at_leader(struct ctl_request *req, const cJSON *own)
+{
+    if (way_judge(own, NULL) == WAY_OPEN)
+        return CTL_OK;
+    cJSON *status = cluster_wait(req, cluster_is_settled, NULL, CLUSTER_SETTLE_MS);
+    const bool is_open = way_judge(status, NULL) == WAY_OPEN;
+    if (!is_open) {
+        cluster_explain_way("refused: ", status);
+    } else if (strcmp(judge_leader(status), field_text(own, "node")) != 0) {
         snprintf(req->leader, sizeof req->leader, "%s", judge_leader(status));
         req->node = req->leader;
     }
+    cJSON_Delete(status);
+    return is_open ? CTL_OK : CTL_REFUSED;
+}
+
+void ctl_hint_leader(const struct ctl_request *req)
+{
+    cJSON *status = NULL;
+    if (req->is_for_leader)
+        status = cluster_look(req);
+    else if (ctl_ask(NULL, req, "conductor_status", "[]", &status) != CTL_OK)
+        return;
+    if (req->is_for_leader || cluster_is_leaders(status) || judge_leader(status)[0] == '\0')
+        cluster_explain_way("", status);
+    else
+        fprintf(stderr, "conductorctl: %s leads (consensus address %s): run this there, or add --rpc URL\n",
+                judge_leader(status), field_text(field_get(status, "leader"), "addr"));
     cJSON_Delete(status);
 }
 
@@ -100,7 +130,7 @@ int ctl_aim(struct ctl_request *req)
     int code = ctl_call(can_wait ? NULL : stderr, req->rpc, "conductor_status", "[]", &own);
     req->is_reached = code == CTL_OK;
     if (code == CTL_OK && req->is_for_leader)
-        aim_at_leader(req, own);
+        code = aim_at_leader(req, own);
     else if (can_wait && cJSON_GetArraySize(field_get(own, "servers")) == 0) /* it may be starting */
         code = CTL_OK;
     else if (code == CTL_OK)

@@ -8,6 +8,7 @@
 #define STOP_TIMEOUT_S 10
 /* Leadership may move while the call is on its way. */
 #define TRIES 3
+#define RETRY_MS 300
 
 static bool is_ordered(const cJSON *status)
 {
@@ -21,65 +22,101 @@ static bool has_stopped(const cJSON *status, const char *unused)
 }
 
 /* An earlier release is asked at once, and says that it lacks the method. */
-static bool can_be_asked(const cJSON *status, const char *unused)
+static bool can_be_asked(const cJSON *status)
 {
-    (void)unused;
-    return (cluster_is_leaders(status) && field_is(status, "leader_ready")) || !judge_passes_calls_on(status);
+    return status != NULL && (!judge_passes_calls_on(status) ||
+                              (way_judge(status, NULL) == WAY_OPEN && field_is(status, "leader_ready")));
 }
 
-static void explain_no_majority(const cJSON *status, bool was_sent)
+static bool may_take_effect(const struct call *call)
 {
-    const char *why = member_explain_no_leader(status);
-    fprintf(stderr, "conductorctl: THE CHAIN IS NOT HALTED: %s %s, and a halt needs a majority of the voters. %s\n",
-            field_text(status, "node"), why != NULL ? why : "cannot reach the leader",
-            was_sent ? "No majority has recorded it, but it may take effect when one is back."
-                     : "Nothing was recorded.");
-    fprintf(stderr,
-            "conductorctl: other voters may have a majority: try halt there. If not, no block is committed now, "
-            "but the chain goes on when a majority is back. To prevent that, run conductorctl stop on every "
-            "node that runs, or stop its op-node. Then bring the voters back, and run halt again\n");
+    return call->failure == CALL_NOT_REACHED || call->failure == CALL_NO_CONDUCTOR ||
+           strstr(call->problem, "may still") != NULL || strstr(call->problem, "leadership lost") != NULL;
 }
 
-/* `last` is the latest call, if one was made. */
-static void explain_failure(const cJSON *status, const struct call *last)
+/* Whether another try would end the same way. */
+static bool is_final(const struct call *call)
 {
-    if (last->method != NULL)
-        fprintf(stderr, "conductorctl: %s\n", last->problem);
-    if (status != NULL && judge_passes_calls_on(status) && judge_leader(status)[0] == '\0')
-        explain_no_majority(status, last->method != NULL);
-    else
-        fprintf(stderr,
-                "conductorctl: THE CHAIN IS NOT HALTED%s. Try again on the leader, or pause every node and call "
-                "admin_stopSequencer on the leader's op-node\n",
-                last->method != NULL ? "" : ": no leader was reached, and nothing was recorded");
+    return call->failure != CALL_FINE && !may_take_effect(call) && !way_was_wrong(call) &&
+           strstr(call->problem, "in progress") == NULL;
 }
 
-/* Tries again with each new leader. `self` is the node that was asked. */
+/* `last` is the latest call, if one was made. is_pending: one of the calls may still take effect. */
+static void explain_failure(const cJSON *status, const struct call *last, bool is_pending)
+{
+    static const char by_pausing[] = "To halt the chain all the same, run conductorctl pause on every node, then call "
+                                     "admin_stopSequencer on the leader's op-node";
+    char why[WAY_TEXT_SIZE] = "";
+    const enum way way = way_judge(status, why);
+    const char *step = NULL;
+    if (is_final(last) || (way == WAY_OPEN && last->method != NULL && can_be_asked(status))) {
+        snprintf(why, sizeof why, "%s",
+                 strstr(last->problem, "may still") != NULL ? "no majority has answered in time" : last->problem);
+        step = !is_final(last) ? "Run halt again" : strstr(why, "token") == NULL ? by_pausing : NULL;
+    } else if (way == WAY_EARLIER) {
+        step = by_pausing;
+    } else if (way == WAY_OPEN || way == WAY_NO_LEADER) {
+        if (way == WAY_OPEN)
+            snprintf(why, sizeof why, "no majority of the voters confirms that %s leads", judge_leader(status));
+        step =
+            "Other voters may have a majority: try halt there. If none has, the chain stands, but goes on as soon as "
+            "a majority is back. To prevent that, run conductorctl pause on every node that runs, and start the "
+            "others with --paused. Then run halt again";
+    } else {
+        way_explain(status, why);
+    }
+    fprintf(stderr, "conductorctl: %s\nconductorctl: %s\n",
+            is_pending ? "THE HALT IS NOT CONFIRMED. It may still take effect"
+                       : "THE CHAIN IS NOT HALTED. Nothing was recorded",
+            why);
+    if (step != NULL)
+        fprintf(stderr, "conductorctl: %s\n", step);
+}
+
+/* `self` is the node that was asked. */
 static bool record(const struct ctl_request *req, const char *self, const char *params)
 {
     struct call call = {.rpc = req->rpc, .params = params, .timeout_ms = CALL_TIMEOUT_LONG_MS};
-    uint64_t term = UINT64_MAX;
+    bool is_pending = false;
     for (unsigned tries = 0;; tries++) {
-        cJSON *status = cluster_wait(req, can_be_asked, NULL, CLUSTER_SETTLE_MS);
-        bool is_recorded = is_ordered(status) && cluster_is_leaders(status);
-        const bool can_try =
-            status != NULL && can_be_asked(status, NULL) && field_number(status, "term") != term && tries < TRIES;
-        if (is_recorded && tries == 0)
-            cluster_say(req, "the chain was halted before");
+        cJSON *status = cluster_wait(req, cluster_is_settled, NULL, CLUSTER_SETTLE_MS);
+        bool is_recorded = is_ordered(status) && can_be_asked(status);
+        const bool was_halted = is_recorded && !is_pending;
+        const bool can_try = can_be_asked(status) && !is_final(&call) && tries < TRIES;
         if (can_try) {
-            term = field_number(status, "term");
             call.member = strcmp(field_text(status, "node"), self) != 0 ? field_text(status, "node") : NULL;
             call.method = "conductor_halt";
             call_all(&call, 1);
             cJSON_Delete(call.result);
             is_recorded = call.failure == CALL_FINE;
+            is_pending |= may_take_effect(&call);
         } else if (!is_recorded) {
-            explain_failure(status, &call);
+            explain_failure(status, &call, is_pending);
         }
         cJSON_Delete(status);
+        if (is_recorded && was_halted)
+            cluster_say(req, "the chain was halted before");
         if (is_recorded || !can_try)
             return is_recorded;
+        if (!is_final(&call))
+            ctl_pause_ms(RETRY_MS);
     }
+}
+
+/* Returns how many there are. */
+static unsigned name_unseen(const struct ctl_request *req, const cJSON *status)
+{
+    const cJSON *member;
+    unsigned count = 0;
+    cJSON_ArrayForEach(member, field_get(status, "servers"))
+    {
+        char why[JUDGE_WHY_SIZE];
+        if (judge_target(status, field_text(member, "id"), false, why))
+            continue;
+        cluster_say(req, "not seen: %s. Stop its op-node, if that still sequences", why);
+        count++;
+    }
+    return count;
 }
 
 static void print_outcome(const struct ctl_request *req, const cJSON *status)
@@ -92,13 +129,15 @@ static void print_outcome(const struct ctl_request *req, const cJSON *status)
         (void)cJSON_AddBoolToObject(root, "sequencing", judge_find_sequencer(status) != NULL);
         ctl_print_json_line(root);
         cJSON_Delete(root);
+        (void)name_unseen(req, status);
         return;
     }
     char halt[CTL_HALT_SIZE];
     ctl_describe_halt(field_get(status, "halt"), halt, sizeof halt);
     printf("the chain is halted: %s\n", halt);
-    if (judge_find_sequencer(status) == NULL)
-        printf("the sequencer has stopped\n");
+    const unsigned unseen = name_unseen(req, status);
+    if (judge_find_sequencer(status) == NULL && judge_find_lost_sequencer(status) == NULL)
+        printf("the sequencer has stopped%s\n", unseen > 0 ? " on the members that were seen" : "");
     if (cJSON_IsObject(head))
         printf("the last block is %" PRIu64 " %s\n", field_number(head, "number"), field_text(head, "hash"));
     printf("to go on: conductorctl resume\n");
@@ -121,16 +160,21 @@ int ctl_halt(const struct ctl_request *req)
     status = cluster_wait(req, has_stopped, NULL, cluster_read_seconds_ms(req->timeout, STOP_TIMEOUT_S));
     if (is_ordered(status))
         print_outcome(req, status);
-    const char *sequencer = judge_find_sequencer(status);
+    const char *sequencer = judge_find_sequencer(status), *lost = judge_find_lost_sequencer(status);
     (void)fflush(stdout);
     if (!is_ordered(status))
         fprintf(stderr, "conductorctl: the halt was recorded, but it does not show now: see conductorctl status\n");
-    else if (sequencer != NULL)
+    else if (lost != NULL)
+        fprintf(stderr,
+                "conductorctl: the halt is recorded, but %s sequenced when it was last heard. Make sure that its "
+                "op-node has stopped: some clients go on without their conductor\n",
+                lost);
+    if (is_ordered(status) && sequencer != NULL && (lost == NULL || strcmp(lost, sequencer) != 0))
         fprintf(stderr,
                 "conductorctl: no block is committed any more, but the sequencer of %s has not stopped: call "
                 "admin_stopSequencer on its op-node, or stop that\n",
                 sequencer);
-    code = has_stopped(status, NULL) ? CTL_OK : CTL_REFUSED;
+    code = has_stopped(status, NULL) && lost == NULL ? CTL_OK : CTL_REFUSED;
     cJSON_Delete(status);
     return code;
 }

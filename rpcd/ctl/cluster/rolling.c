@@ -61,11 +61,11 @@ static cJSON *ask_status(const struct rolling *r, const char *name)
     return own;
 }
 
-static bool order(const struct rolling *r, const char *name, const char *method, const char *params)
+static bool order(FILE *err, const struct rolling *r, const char *name, const char *method, const char *params)
 {
     const struct ctl_request aimed = aim(r, name);
     cJSON *result = NULL;
-    const int code = ctl_ask(stderr, &aimed, method, params, &result);
+    const int code = ctl_ask(err, &aimed, method, params, &result);
     cJSON_Delete(result);
     return code == CTL_OK;
 }
@@ -123,7 +123,7 @@ static bool restart(struct rolling *r, struct rolling_member *m)
     if (is_interrupted != 0)
         return false;
     cluster_say(r->req, "%s: restarting op-node", m->name);
-    if (!order(r, m->name, "conductor_restartNode", "[]"))
+    if (!order(stderr, r, m->name, "conductor_restartNode", "[]"))
         return false;
     m->state = ROLLING_BEGUN;
     if (!wait_for_return(r, m->name, incarnation))
@@ -143,10 +143,10 @@ static bool can_lead(const cJSON *status, const char *name)
            (cluster_is_leaders(status) && judge_is_ready(status, member_find(status, name), NULL));
 }
 
-static bool transfer(const struct rolling *r, const cJSON *status, const char *name)
+static bool transfer(FILE *err, const struct rolling *r, const cJSON *status, const char *name)
 {
     char *params = cluster_make_params(name, field_text(member_find(status, name), "addr"), false);
-    const bool is_done = order(r, judge_leader(status), "conductor_transferLeaderToServer", params);
+    const bool is_done = order(err, r, judge_leader(status), "conductor_transferLeaderToServer", params);
     free(params);
     if (is_done)
         cJSON_Delete(cluster_wait(r->req, leads, name, CLUSTER_SETTLE_MS));
@@ -161,7 +161,8 @@ static void give_back(const struct rolling *r, const char *name)
         ctl_pause_ms(tries * CLUSTER_SETTLE_MS / 4);
         cJSON *status = cluster_wait(r->req, can_lead, name, GIVE_BACK_MS);
         const bool is_able = can_lead(status, name) && is_interrupted == 0;
-        is_back = leads(status, name) || (is_able && transfer(r, status, name));
+        is_back =
+            leads(status, name) || (is_able && transfer(tries + 1 == TRANSFERS_MAX ? stderr : NULL, r, status, name));
         cJSON_Delete(status);
         if (!is_able)
             break;
@@ -210,7 +211,7 @@ static bool take_step(struct rolling *r, const struct rolling_step *step, const 
     }
     cluster_say(r->req, "%s: handing leadership to %s", judge_leader(status), m->name);
     /* If it failed, leadership may have moved meanwhile: choose anew. */
-    return !transfer(r, status, m->name) || prove(r, step, status);
+    return !transfer(stderr, r, status, m->name) || prove(r, step, status);
 }
 
 static void roll(struct rolling *r)
@@ -267,19 +268,25 @@ static void sort_members(struct rolling *r)
 
 static int check_start(const struct rolling *r)
 {
-    char warning[256];
-    cJSON *status = cluster_look(r->req);
+    char warning[256], why[JUDGE_WHY_SIZE];
+    cJSON *status = cluster_wait(r->req, cluster_is_settled, NULL, CLUSTER_SETTLE_MS);
     const struct rolling_step step = rolling_choose(&r->plan, status);
-    cJSON_Delete(status);
-    if (count_state(r, ROLLING_SKIPPED) > 0 && !r->req->is_forced) {
+    int code = CTL_REFUSED;
+    if (!cluster_is_leaders(status))
+        cluster_explain_way("refused: ", status);
+    else if (count_state(r, ROLLING_SKIPPED) > 0 && !r->req->is_forced)
         fprintf(stderr, "conductorctl: refused: not all members are ready. To restart the others only, add --force\n");
-        return CTL_REFUSED;
-    }
-    if (step.action == ROLLING_FINISH || step.action == ROLLING_WAIT) {
-        fprintf(stderr, "conductorctl: refused: %s\n",
-                step.action == ROLLING_WAIT ? step.why : "no member has a managed op-node that can be restarted");
-        return CTL_REFUSED;
-    }
+    else if (step.action == ROLLING_FINISH)
+        fprintf(stderr, "conductorctl: refused: no member has a managed op-node that can be restarted\n");
+    else if ((!r->req->is_forced || step.action == ROLLING_WAIT) && !rolling_can_finish(&r->plan, status, why))
+        fprintf(stderr, "conductorctl: refused: %s\n", why);
+    else if (step.action == ROLLING_WAIT)
+        fprintf(stderr, "conductorctl: refused: %s (see conductorctl status)\n", step.why);
+    else
+        code = CTL_OK;
+    cJSON_Delete(status);
+    if (code != CTL_OK)
+        return code;
     snprintf(warning, sizeof warning,
              "This restarts op-node on %u members, one at a time, and the leader's last. Leadership moves before that.",
              count_state(r, ROLLING_PENDING));

@@ -66,6 +66,7 @@ void rolling_sort(struct rolling_member *m, const cJSON *own)
                             (op_node == NULL && is_set_aside(own) && !cJSON_IsObject(field_get(own, "node_head")) &&
                              !cJSON_IsObject(field_get(own, "client")));
     m->state = ROLLING_SKIPPED;
+    m->is_ready = is(own, "ready_reason", "ready") || is(own, "ready_reason", "held_down");
     if (is_witness) {
         m->state = ROLLING_UNMANAGED;
         snprintf(m->why, sizeof m->why, "a witness has no op-node");
@@ -142,6 +143,37 @@ static unsigned find_unproven(const struct rolling_plan *plan, const char *leade
     return plan->proven == NULL ? i : plan->count;
 }
 
+/* Then nobody is ready, and nobody has to be. */
+static bool sleeps(const cJSON *status)
+{
+    return is(field_get(status, "halt"), "kind", "paused") && judge_find_sequencer(status) == NULL;
+}
+
+bool rolling_can_finish(const struct rolling_plan *plan, const cJSON *status, char ret_why[JUDGE_WHY_SIZE])
+{
+    const struct rolling_member *last = NULL;
+    unsigned ready = 0;
+    for (const struct rolling_member *m = plan->members; m < plan->members + plan->count; m++) {
+        if (!m->is_ready || !member_is_voter(member_find(status, m->name)))
+            continue;
+        last = m;
+        ready++;
+    }
+    if (sleeps(status) || ready > 1 || (last != NULL && last->state != ROLLING_PENDING))
+        return true;
+    if (last == NULL)
+        snprintf(ret_why, JUDGE_WHY_SIZE,
+                 "no voter is ready to sequence (see conductorctl status). Resume or undrain two, or restart each "
+                 "op-node with conductorctl node restart --node NAME");
+    else
+        snprintf(
+            ret_why, JUDGE_WHY_SIZE,
+            "no voter but %.128s is ready to sequence. If the chain may stand meanwhile, restart each op-node with "
+            "conductorctl node restart --node NAME",
+            last->name);
+    return false;
+}
+
 struct rolling_step rolling_choose(const struct rolling_plan *plan, const cJSON *status)
 {
     const char *leader = judge_leader(status);
@@ -155,12 +187,11 @@ struct rolling_step rolling_choose(const struct rolling_plan *plan, const cJSON 
     const char *name = plan->members[next].name;
     const unsigned heir = find_heir(plan, status), unproven = find_unproven(plan, leader);
     const bool is_leader = strcmp(name, leader) == 0;
-    /* Then nobody is ready, and nobody has to be. */
-    const bool is_asleep = is(field_get(status, "halt"), "kind", "paused") && judge_find_sequencer(status) == NULL;
+    const bool is_asleep = sleeps(status);
     if (leader[0] == '\0' || !is(status, "node", leader)) {
         snprintf(step.why, sizeof step.why, "no leader is reached");
     } else if (!is_asleep && (!judge_has_other_ready(status, name) || (is_leader && heir == plan->count))) {
-        snprintf(step.why, sizeof step.why, "no voter but %.128s is ready to sequence", name);
+        snprintf(step.why, sizeof step.why, "no other voter is ready to sequence while %.128s restarts", name);
     } else if (!is_asleep && is_leader) {
         step.action = ROLLING_TRANSFER;
         step.member = heir;

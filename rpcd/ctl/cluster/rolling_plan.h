@@ -2,7 +2,7 @@
 #ifndef OC_RPCD_CTL_CLUSTER_ROLLING_PLAN_H
 #define OC_RPCD_CTL_CLUSTER_ROLLING_PLAN_H
 
-#include "rpcd/ctl/cluster/judge.h"
+#include "rpcd/ctl/judge.h"
 #include "shared/proto/chain_facts.h"
 
 /* An op-node that has exited this often by itself will not come back. */
@@ -21,6 +21,7 @@ enum rolling_state {
 struct rolling_member {
     const char *name;
     enum rolling_state state;
+    bool is_ready;            /* by its own word, before the start */
     char why[JUDGE_WHY_SIZE]; /* of the last two states */
 };
 
@@ -50,6 +51,8 @@ enum rolling_verdict { ROLLING_GOOD, ROLLING_NOT_YET, ROLLING_BAD };
 
 /* Sets the state of a member from its own status. */
 void rolling_sort(struct rolling_member *m, const cJSON *own);
+/* Whether another voter could sequence during each restart. If not, ret_why gets the cause and the next step. */
+bool rolling_can_finish(const struct rolling_plan *plan, const cJSON *status, char ret_why[JUDGE_WHY_SIZE]);
 /* `status` is that of the leader, if there is one. */
 struct rolling_step rolling_choose(const struct rolling_plan *plan, const cJSON *status);
 

@@ -32,6 +32,8 @@ static int check_state(const struct ctl_request *req)
     const bool is_fit = !cluster_is_leaders(status) || judge_target(status, name, needs_ready, why);
     if (!is_fit && field_is(member_find(status, name), "drained"))
         fprintf(stderr, "conductorctl: refused: %s. First run: conductorctl undrain %s\n", why, name);
+    else if (!is_fit && strcmp(member_reason(member_find(status, name)), "witness") == 0)
+        fprintf(stderr, "conductorctl: refused: %s is a witness, which never sequences. Name another voter\n", name);
     else if (!is_fit)
         fprintf(stderr, "conductorctl: refused: %s. To try anyway, add --force\n", why);
     cJSON_Delete(status);
@@ -57,8 +59,6 @@ static int hand_over(const struct ctl_request *req, const char *params)
 {
     cJSON *result = NULL;
     const int code = ctl_ask(stderr, req, req->method, params, &result);
-    if (code == CTL_REFUSED)
-        ctl_hint_leader(req);
     if (code == CTL_OK) {
         wait_for_news(req);
         ctl_print(req, result);
@@ -67,18 +67,77 @@ static int hand_over(const struct ctl_request *req, const char *params)
     return code;
 }
 
-/* Like the Go op-conductor, a follower would do nothing and report success. */
+static bool has_heir(const cJSON *status, const char *unused)
+{
+    char why[JUDGE_WHY_SIZE];
+    (void)unused;
+    return cluster_is_leaders(status) && judge_transfer(status, why);
+}
+
+/* A member's report may be older than a pause that was just ordered, so each is asked. */
+static void refresh_reasons(const struct ctl_request *req, cJSON *status)
+{
+    struct survey s;
+    if (!judge_passes_calls_on(status) || survey_begin(NULL, req, &s) != CTL_OK)
+        return;
+    survey_ask_all(&s, "conductor_status", "[]", NEWS_MS / 4);
+    for (unsigned i = 0; i < s.count; i++) {
+        const char *reason = field_text(s.calls[i].result, "ready_reason");
+        cJSON *record = cJSON_GetObjectItemCaseSensitive(member_find(status, s.names[i]), "record");
+        cJSON *reported = cJSON_GetObjectItemCaseSensitive(record, "ready_reason");
+        if (reason[0] != '\0' && cJSON_IsString(reported))
+            (void)cJSON_SetValuestring(reported, reason);
+    }
+    survey_end(&s);
+}
+
+/* Returns an exit code. ret_leader gets who leads now. */
+static int check_heirs(const struct ctl_request *req, char ret_leader[CTL_NAME_SIZE])
+{
+    char why[JUDGE_WHY_SIZE];
+    int code = CTL_REFUSED;
+    cJSON *status = cluster_wait(req, has_heir, NULL, req->is_forced ? 0 : NEWS_MS);
+    if (!req->is_forced)
+        refresh_reasons(req, status);
+    if (!cluster_is_leaders(status))
+        cluster_explain_way("refused: ", status);
+    else if (!req->is_forced && !judge_transfer(status, why))
+        fprintf(stderr, "conductorctl: refused: %s\n", why);
+    else
+        code = CTL_OK;
+    snprintf(ret_leader, CTL_NAME_SIZE, "%s", judge_leader(status));
+    cJSON_Delete(status);
+    return code;
+}
+
+static bool has_moved(const cJSON *status, const char *old)
+{
+    return judge_leader(status)[0] != '\0' && strcmp(judge_leader(status), old) != 0;
+}
+
+/* The answer proves nothing: like the Go op-conductor, a node that has just lost leadership reports success, too. */
 static int transfer_to_best(const struct ctl_request *req)
 {
-    cJSON *leads = NULL;
-    int code = ctl_ask(stderr, req, "conductor_leader", "[]", &leads);
-    if (code == CTL_OK && cJSON_IsFalse(leads)) {
-        fprintf(stderr, "conductorctl: refused: this node is not the leader\n");
-        ctl_hint_leader(req);
-        code = CTL_REFUSED;
-    }
-    cJSON_Delete(leads);
-    return code == CTL_OK ? hand_over(req, "[]") : code;
+    char old[CTL_NAME_SIZE];
+    cJSON *result = NULL;
+    int code = check_heirs(req, old);
+    if (code == CTL_OK)
+        code = ctl_ask(stderr, req, req->method, "[]", &result);
+    if (code != CTL_OK)
+        return code;
+    wait_for_news(req);
+    cJSON *status = cluster_wait(req, has_moved, old, CLUSTER_SETTLE_MS);
+    code = has_moved(status, old) ? CTL_OK : CTL_REFUSED;
+    if (code == CTL_OK)
+        ctl_print(req, result);
+    else if (cluster_is_leaders(status))
+        fprintf(stderr, "conductorctl: %s still leads: no other voter has kept leadership (see conductorctl status)\n",
+                old);
+    else
+        cluster_explain_way("no new leader was seen: ", status);
+    cJSON_Delete(status);
+    cJSON_Delete(result);
+    return code;
 }
 
 static bool leads(const struct ctl_request *req, const char *name)

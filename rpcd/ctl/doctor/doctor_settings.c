@@ -11,7 +11,7 @@
 
 #define SHARE_SECRET                                                                                                   \
     "unless you mean it, put the same secret into the file of --rpc.jwt-secret on all members, and run conductorctl "  \
-    "reload on each"
+    "reload on each. Until then, halt, transfer and the other commands for the leader may work only on the leader"
 
 /* Cut when it is full. */
 struct sentence {
@@ -111,7 +111,7 @@ static void judge_strangers(struct doctor_report *r, const struct doctor_setting
                 append_name(&strangers, b->name);
         if (strangers.text[0] == '\0')
             continue;
-        append(&s, "%s shares no token secret with %s. Commands by name do not pass between them", a->name,
+        append(&s, "%s shares no token secret with %s. No command passes between them, not even halt", a->name,
                strangers.text);
         doctor_advise(r, "secret", SHARE_SECRET, s.text);
         return;
@@ -156,7 +156,8 @@ static void judge_unasked(struct doctor_report *r, const struct doctor_settings 
         return;
     if (strstr(members[at].problem, "--rpc.jwt-secret") != NULL) { /* it has refused the call for that reason */
         append(&s,
-               "%s shares no token secret with this caller, so commands by name do not reach it, and its settings were "
+               "%s shares no token secret with this caller, so no command reaches it from here, not even halt, and its "
+               "settings were "
                "not compared",
                members[at].name);
         doctor_advise(r, "secret", SHARE_SECRET, s.text);

@@ -1,5 +1,6 @@
 /* Prints the cluster as a table, as one node sees it. */
 #include "rpcd/ctl/conductorctl.h"
+#include "rpcd/ctl/judge.h"
 #include "rpcd/ctl/member.h"
 
 #include <inttypes.h>
@@ -49,14 +50,35 @@ void ctl_describe_halt(const cJSON *halt, char *ret, size_t size)
                  by[0] != '\0' ? " by " : "", by, when);
 }
 
+static void print_halt(FILE *out, const cJSON *status)
+{
+    char text[CTL_HALT_SIZE];
+    const cJSON *halt = field_get(status, "halt");
+    const char *sequencer = judge_find_sequencer(status);
+    const bool is_by_pauses = strcmp(field_text(halt, "kind"), "paused") == 0;
+    ctl_describe_halt(halt, text, sizeof text);
+    if (is_by_pauses && sequencer != NULL) {
+        fprintf(out,
+                "WARNING: %s BUILDS BLOCKS, although %s. Nobody would take over. To stop the chain: conductorctl halt. "
+                "To go on: conductorctl resume --all\n",
+                sequencer, text);
+        return;
+    }
+    fprintf(out, "THE CHAIN IS HALTED: %s. To go on: conductorctl resume%s\n", text, is_by_pauses ? " --all" : "");
+    if (sequencer != NULL)
+        fprintf(out,
+                "WARNING: %s still sequences, but the cluster commits none of its blocks. If this lasts, call "
+                "admin_stopSequencer on its op-node\n",
+                sequencer);
+}
+
 static void print_orders(FILE *out, const cJSON *status)
 {
     const cJSON *name;
-    char text[CTL_HALT_SIZE];
-    if (cJSON_IsObject(field_get(status, "halt"))) {
-        ctl_describe_halt(field_get(status, "halt"), text, sizeof text);
-        fprintf(out, "THE CHAIN IS HALTED: %s. To go on: conductorctl resume\n", text);
-    }
+    if (field_text(status, "outside")[0] != '\0')
+        fprintf(out, "this node is not a member, so what follows may be out of date: ask a member\n");
+    if (cJSON_IsObject(field_get(status, "halt")))
+        print_halt(out, status);
     cJSON_ArrayForEach(name, field_get(status, "drained"))
     {
         if (!cJSON_IsString(name))

@@ -10,6 +10,7 @@
 #include "rpcd/ctl/cluster/merge_events.h"
 #include "rpcd/ctl/cluster/rolling_plan.h"
 #include "rpcd/ctl/conductorctl.h"
+#include "rpcd/ctl/way_to_leader.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -89,10 +90,141 @@ static void who_else_is_ready_and_who_sequences(void **state)
     assert_false(judge_has_other_ready(status, "a"));
     assert_true(judge_has_other_ready(status, "b"));
     assert_null(judge_find_sequencer(status)); /* what b said is old */
+    assert_string_equal(judge_find_lost_sequencer(status), "b");
     cJSON_Delete(status);
     status = parse(CLUSTER(LED_BY("a"), READY("a"), READY("b"), SERVER("c", "", "10", "'sequencing':true")));
     assert_string_equal(judge_find_sequencer(status), "c");
+    assert_null(judge_find_lost_sequencer(status));
     cJSON_Delete(status);
+}
+
+#define RUNS LED_BY("a") ",'sequencer_active':true,'unsafe_head':{'number':7}"
+#define ALL_PAUSED(head) CLUSTER(head, IS("a", "paused"), IS("b", "paused"), IS("c", "paused"))
+
+static void a_transfer_without_a_name(void **state)
+{
+    static const char *const rows[][2] = {
+        {ALL_READY(RUNS), NULL},
+        {CLUSTER(RUNS, READY("a"), IS("b", "held_down"), SILENT("c")), NULL},
+        {CLUSTER(RUNS, READY("a"), IS("b", "unhealthy"), IS("c", "paused")), NULL},
+        {ALL_PAUSED(RUNS), "the chain would stop"},
+        {CLUSTER(RUNS, READY("a"), IS("b", "node_down"), IS("c", "witness")), "the chain would stop"},
+        /* No chain runs that it could stop. */
+        {ALL_PAUSED(LED_BY("a")), NULL},
+        {ALL_PAUSED(LED_BY("a") ",'sequencer_active':true,'unsafe_head':null"), NULL},
+        {ALL_PAUSED(RUNS ",'conductor_enabled':false"), NULL},
+        {CLUSTER(LED_BY("a"), READY("a"), IS("b", "stopped"), SILENT("c")), "no other voter can lead"},
+        {CLUSTER(RUNS, READY("a"), SERVER("b", "'drained':true,", "1", "'x':1"), IS("c", "witness")), "can lead"},
+        {"{" RUNS ",'servers':[" READY("a") "]}", "a is the only voter"},
+    };
+    (void)state;
+    for (size_t i = 0; i < COUNT(rows); i++) {
+        char why[JUDGE_WHY_SIZE] = "";
+        cJSON *status = parse(rows[i][0]);
+        if (judge_transfer(status, why) != (rows[i][1] == NULL))
+            fail_msg("row %zu: %s", i, why);
+        assert_has(i, why, rows[i][1]);
+        cJSON_Delete(status);
+    }
+}
+
+#define FOLLOWS(id) "'node':'b','halt':null,'leader':{'id':'" id "'}"
+
+static void why_the_leader_is_not_reached(void **state)
+{
+    static const struct {
+        const char *status, *problem, *cause, *step;
+        enum call_failure failure;
+        enum way way;
+    } rows[] = {
+        {ALL_READY(LED_BY("a") ",'leader_ready':true"), NULL, "a leads now", "try again", CALL_FINE, WAY_OPEN},
+        {ALL_READY(LED_BY("a")), NULL, "no majority", "Start those", CALL_FINE, WAY_OPEN},
+        {ALL_READY(FOLLOWS("")), NULL, "needs a majority", "start the voters", CALL_FINE, WAY_NO_LEADER},
+        {"{'node':'b','role':'unknown'}", NULL, "process is down", "another member", CALL_FINE, WAY_NO_LEADER},
+        {NULL, NULL, "does not answer", "another member", CALL_FINE, WAY_NO_LEADER},
+        {"{'node':'b','servers':[]}", NULL, "not in a cluster", "on a member", CALL_FINE, WAY_OUTSIDE},
+        {ALL_READY(LED_BY("a") ",'outside':'it was removed'"), NULL, "a is not a member", "on a member", CALL_FINE,
+         WAY_OUTSIDE},
+        {ALL_READY(FOLLOWS("a")), "a is not connected", "leader: a is not connected", "another member",
+         CALL_NOT_REACHED, WAY_NO_LEADER},
+        {ALL_READY(FOLLOWS("a")), "refused: a does not have the secret", "leader: a does not have the secret",
+         "run this there", CALL_REFUSED, WAY_REFUSED},
+        {ALL_READY(FOLLOWS("a")), "a runs an earlier release", "the leader runs an earlier", "run this there",
+         CALL_NOT_REACHED, WAY_EARLIER},
+        {ALL_READY("'node':'b','leader':{'id':'a'}"), NULL, "b is not the leader", "a leads", CALL_FINE, WAY_EARLIER},
+    };
+    (void)state;
+    for (size_t i = 0; i < COUNT(rows); i++) {
+        char text[WAY_TEXT_SIZE];
+        cJSON *status = parse(rows[i].status);
+        struct call call = {.failure = rows[i].failure};
+        if (rows[i].problem != NULL) {
+            snprintf(call.problem, sizeof call.problem, "%s", rows[i].problem);
+            way_note_failure(status, &call);
+        }
+        way_explain(status, text);
+        if (way_judge(status, NULL) != rows[i].way)
+            fail_msg("row %zu: %s", i, text);
+        assert_has(i, text, rows[i].cause);
+        assert_has(i, text, rows[i].step);
+        cJSON_Delete(status);
+    }
+}
+
+static void status_says_what_a_halt_means(void **state)
+{
+    static const char *const rows[][3] = {
+        {ALL_PAUSED(LED_BY("a") ",'halt':{'kind':'paused'}"), "To go on: conductorctl resume --all", "WARNING"},
+        {ALL_PAUSED(RUNS ",'halt':{'kind':'paused'}"), "a BUILDS BLOCKS", "IS HALTED"},
+        {ALL_READY(RUNS ",'halt':{'kind':'ordered'}"), "a still sequences", "--all"},
+        {ALL_READY(FOLLOWS("") ",'outside':'it was removed'"), "this node is not a member", "WARNING"},
+    };
+    (void)state;
+    for (size_t i = 0; i < COUNT(rows); i++) {
+        cJSON *status = parse(rows[i][0]);
+        char *text = NULL;
+        size_t len;
+        FILE *out = open_memstream(&text, &len);
+        ctl_print_cluster(out, status);
+        assert_int_equal(fclose(out), 0);
+        assert_has(i, text, rows[i][1]);
+        assert_null(strstr(text, rows[i][2]));
+        free(text);
+        cJSON_Delete(status);
+    }
+}
+
+static void a_rolling_restart_that_cannot_finish(void **state)
+{
+    static const struct {
+        const char *own[3], *status, *why;
+    } rows[] = {
+        {{OWN("", "ready"), OWN("", "held_down"), OWN("", "paused")}, ALL_READY(RUNS), NULL},
+        {{OWN("", "ready"), OWN("", "drained"), OWN("", "paused")}, ALL_READY(RUNS), "no voter but a"},
+        /* The leader has not heard of the pauses yet. */
+        {{OWN("", "paused"), OWN("", "paused"), OWN("", "paused")}, ALL_READY(RUNS), "no voter is ready"},
+        {{OWN("", "paused"), OWN("", "paused"), OWN("", "paused")},
+         ALL_PAUSED(LED_BY("a") ",'halt':{'kind':'paused'}"),
+         NULL},
+        {{OWN("'children':[],", "ready"), OWN("", "paused"), OWN("", "paused")}, ALL_READY(RUNS), NULL},
+    };
+    static const char *const names[] = {"a", "b", "c"};
+    (void)state;
+    for (size_t i = 0; i < COUNT(rows); i++) {
+        struct rolling_plan plan = {.count = 3, .first_leader = "a"};
+        char why[JUDGE_WHY_SIZE] = "";
+        for (unsigned k = 0; k < 3; k++) {
+            cJSON *own = parse(rows[i].own[k]);
+            plan.members[k].name = names[k];
+            rolling_sort(&plan.members[k], own);
+            cJSON_Delete(own);
+        }
+        cJSON *status = parse(rows[i].status);
+        if (rolling_can_finish(&plan, status, why) != (rows[i].why == NULL))
+            fail_msg("row %zu: %s", i, why);
+        assert_has(i, why, rows[i].why);
+        cJSON_Delete(status);
+    }
 }
 
 static void a_removal_is_seen(void **state)
@@ -358,6 +490,10 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(targets_of_a_transfer),
         cmocka_unit_test(who_else_is_ready_and_who_sequences),
+        cmocka_unit_test(a_transfer_without_a_name),
+        cmocka_unit_test(why_the_leader_is_not_reached),
+        cmocka_unit_test(status_says_what_a_halt_means),
+        cmocka_unit_test(a_rolling_restart_that_cannot_finish),
         cmocka_unit_test(a_removal_is_seen),
         cmocka_unit_test(clocks_are_compared_at_one_moment),
         cmocka_unit_test(status_shows_orders),

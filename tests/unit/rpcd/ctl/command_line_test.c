@@ -38,6 +38,7 @@ static void words_to_methods(void **state)
         {{"accept-loss", "--yes"}, "conductor_acceptLoss", "[]"},
         {{"accept-loss", "b"}, NULL, NULL},
         {{"remove", "a\"b"}, "conductor_removeServer", "[\"a\\\"b\",0]"},
+        {{"demote", "--yes", "--", "-b"}, "conductor_demoteVoter", "[\"-b\",0]"},
         {{"demote", "b", "7"}, "conductor_demoteVoter", "[\"b\",7]"},
         {{"override", "true"}, "conductor_overrideLeader", "[true]"},
         {{"override", "maybe"}, NULL, NULL},

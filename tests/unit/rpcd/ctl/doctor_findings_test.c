@@ -109,6 +109,23 @@ static void drained_members_are_named(void **state)
     expect_part(report.findings[1].text, "b is drained, but sequences");
 }
 
+static void what_holds_the_chain_is_the_next_step(void **state)
+{
+    (void)state;
+    expect("{" WELL
+           "'waits_for':'op_node'," SERVERS(DRAINED("a"), VOTER("b", "", "'ready_reason':'witness'"), SILENT("c")) "}",
+           "drained waits quorum successor contact",
+           "stands still; when its maintenance is over, run conductorctl undrain a");
+    expect("{'node':'a','health_reason':'ok'," SERVERS(DRAINED("a"), SILENT("b"), SILENT("c")) "}",
+           "drained leader quorum successor contact contact", "1 of 3 voters");
+    expect("{" OLD SERVERS(PAUSED("a"), PAUSED("b"), PAUSED("c")) "}",
+           "all-paused health flashblocks successor ready ready", "resume --all");
+    expect("{" WELL SERVERS(READY("a"), SEQUENCING("b", "ready"), PAUSED("c")) "}", "ready", "resume --node c");
+    expect("{" WELL "'level':4,'highest_level':4," SERVERS(READY("a"), SEQUENCING("b", "ready"),
+                                                           VOTER("c", ",'level':2", "'ready_reason':'ready'")) "}",
+           "level", "c announces only level 2, but the cluster uses level 4");
+}
+
 static void the_cause_comes_first(void **state)
 {
     (void)state;
@@ -184,7 +201,8 @@ static void secrets_are_compared(void **state)
     (void)state;
     assert_null(strstr(compare(old, old, old), "secret"));
     expect_part(compare(old, both, both), "matter\ntwo token secrets are still accepted by b, c\n");
-    expect_part(compare(both, old, next), "b shares no token secret with c.");
+    expect_part(compare(both, old, next),
+                "b shares no token secret with c. No command passes between them, not even halt");
     expect_part(compare(old, ANSWER("", ""), NULL), "these do not: b\n");
 }
 
@@ -194,6 +212,7 @@ int main(void)
         cmocka_unit_test(a_halt_is_named_and_nobody_is_blamed),
         cmocka_unit_test(a_halt_hides_no_other_fault),
         cmocka_unit_test(drained_members_are_named),
+        cmocka_unit_test(what_holds_the_chain_is_the_next_step),
         cmocka_unit_test(the_cause_comes_first),
         cmocka_unit_test(each_wait_outside_has_its_step),
         cmocka_unit_test(differing_settings_are_advice),

@@ -1,5 +1,5 @@
 /* Implements judge.h. */
-#include "rpcd/ctl/cluster/judge.h"
+#include "rpcd/ctl/judge.h"
 
 #include "rpcd/ctl/conductorctl.h"
 
@@ -83,6 +83,57 @@ bool judge_target(const cJSON *status, const char *name, bool needs_ready, char 
     return needs_ready ? judge_is_ready(status, member, ret_why) : is_heard(status, member, ret_why);
 }
 
+/* Such a leader hands leadership on at once. */
+static bool gives_way(const cJSON *member, const char *reason)
+{
+    return field_is(member, "drained") || strcmp(reason, "stopped") == 0 || strcmp(reason, "witness") == 0;
+}
+
+bool judge_is_kept_back(const cJSON *member, const char *reason)
+{
+    return !member_is_voter(member) || gives_way(member, reason) || strcmp(reason, "paused") == 0;
+}
+
+/* A sequencer that does not commit its blocks here, as before a cut-over, goes on whoever leads. */
+static bool does_chain_run(const cJSON *status)
+{
+    return field_is(status, "sequencer_active") && !cJSON_IsFalse(field_get(status, "conductor_enabled")) &&
+           cJSON_IsObject(field_get(status, "unsafe_head")) &&
+           strcmp(field_text(field_get(status, "halt"), "kind"), "ordered") != 0;
+}
+
+bool judge_transfer(const cJSON *status, char ret_why[JUDGE_WHY_SIZE])
+{
+    unsigned others = 0, can_lead = 0, can_sequence = 0;
+    const cJSON *member;
+    cJSON_ArrayForEach(member, field_get(status, "servers"))
+    {
+        const char *reason = member_reason(member);
+        if (member_is_self(status, member) || !member_is_voter(member))
+            continue;
+        others++;
+        if (!is_heard(status, member, ret_why) || gives_way(member, reason))
+            continue;
+        can_lead++;
+        /* Other faults may pass, or leave it able to build blocks. */
+        can_sequence += strcmp(reason, "paused") != 0 && strcmp(reason, "node_down") != 0 &&
+                        strcmp(reason, "conductor_disabled") != 0 && strcmp(reason, "other_chain") != 0;
+    }
+    if (others == 0)
+        snprintf(ret_why, JUDGE_WHY_SIZE, "%.128s is the only voter. Add one with conductorctl add-voter",
+                 judge_leader(status));
+    else if (can_lead == 0)
+        snprintf(ret_why, JUDGE_WHY_SIZE,
+                 "no other voter can lead: each is silent, stopped, drained or a witness (see conductorctl status)");
+    else if (can_sequence == 0 && does_chain_run(status))
+        snprintf(ret_why, JUDGE_WHY_SIZE,
+                 "the chain would stop: the other voters are paused or cannot sequence (see conductorctl status). "
+                 "Resume or repair one. To transfer anyway, add --force");
+    else
+        return true;
+    return false;
+}
+
 bool judge_is_removed(const cJSON *status, const char *name)
 {
     const char *node = field_text(status, "node");
@@ -99,6 +150,19 @@ const char *judge_find_sequencer(const cJSON *status)
     cJSON_ArrayForEach(member, field_get(status, "servers"))
     {
         if (field_is(find_record(member), "sequencing"))
+            return field_text(member, "id");
+    }
+    return NULL;
+}
+
+const char *judge_find_lost_sequencer(const cJSON *status)
+{
+    const cJSON *member;
+    cJSON_ArrayForEach(member, field_get(status, "servers"))
+    {
+        char why[JUDGE_WHY_SIZE];
+        const bool is_lost = !is_heard(status, member, why) || find_record(member) == NULL;
+        if (is_lost && field_is(field_get(member, "record"), "sequencing"))
             return field_text(member, "id");
     }
     return NULL;
