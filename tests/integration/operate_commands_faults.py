@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """conductorctl's commands for the whole cluster, while members hang or are down."""
+import concurrent.futures
 import json
 import signal
 import sys
@@ -26,14 +27,24 @@ def halting_while_the_leader_hangs(c):
 
 
 def resuming_right_after_a_restart(c):
-    _, asked, _ = roles(c)
-    asked.ctl("halt", "--yes")
-    for n in c.nodes:
+    """The member that is asked has missed the halt, so only a leader can tell it."""
+    lead, asked, third = roles(c)
+    asked.kill_tree()
+    cl.wait_for(lambda: not all(s["connected"] for s in lead.status()["servers"] if s["id"] == asked.name),
+                10, "its end")
+    assert f"not seen: {asked.name}" in lead.ctl("halt", "--yes")
+    for n in (lead, third):
         n.kill_tree()
-    for n in c.nodes:
-        n.start()
+    asked.start()
     asked.wait_rpc()
-    assert "the halt has ended" in asked.ctl("resume")
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        resumed = pool.submit(asked.ctl, "resume")
+        time.sleep(0.3)  # so that it begins without a leader
+        for n in (lead, third):
+            n.start()
+        assert "the halt has ended" in resumed.result()
+    for n in (lead, third):
+        n.wait_rpc()
     c.wait_blocks(2, 30)
 
 
