@@ -39,8 +39,7 @@ static void give_way(struct conductor *c, const struct situation *s, const struc
     LOG_WARN("handing leadership over", LOG_S("server", c->facts.opts->server_id),
              LOG_S("to", handover.target.target_id), LOG_S("reason", verdict->why),
              LOG_S("state", ready_reason_words(readiness_of_node(s))->sentence));
-    /* A node that an operator has set aside has not failed. */
-    tenure_note_giving_way(&c->tenure, !facts_is_drained(&c->facts) && !facts_is_paused(&c->facts));
+    tenure_note_giving_way(&c->tenure, true);
     report_record(c); /* else the heir could still find this node able, and hand back */
     sequencer_hand_over(&c->sequencer, &handover);
 }

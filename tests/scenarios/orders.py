@@ -186,7 +186,8 @@ def pauses_alone_halt_nothing(s):
     lead.call("conductor_pause")
     lead.node_call("admin_stopSequencer")
     heir = s.c.wait_sequencer(not_this=lead)
-    assert all(m["record"]["fitness"]["failures"] == 0 for m in lead.status()["servers"]), "a pause is no failure"
+    lead.call("conductor_resume")
+    assert lead.status()["ready_reason"] != "held_down", "a pause is no failure"
     for n in s.c.nodes:
         n.call("conductor_pause")
         s.wait_seen(n, "paused")

@@ -49,6 +49,7 @@ void tenure_note_resume(struct tenure *t, uint64_t now_ns)
     tenure_allow(t, now_ns);
     t->has_started = false;
     t->transfers = 0;
+    t->failures = 0; /* it has given way because it was told to, and the operator wants it again */
 }
 
 void tenure_note_rewind(struct tenure *t, uint64_t now_ns)
