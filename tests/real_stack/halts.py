@@ -96,7 +96,7 @@ def halt_cut(op):
         halted.holds("the end of conductorctl")
     op.settle()
     with op.may_stall(math.inf):
-        halted = cut(lambda: op.kill(op.leader), 0)
+        halted = cut(lambda: op.kill(op.leader), (0, 1))  # 1: it died before it had told that its sequencer has stopped
         op.bring_back()
         halted.holds("the leader's death")
         # The answer may have been on its way.
