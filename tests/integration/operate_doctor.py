@@ -23,7 +23,10 @@ def problems(found):
 def sees_all_ready(node):
     status = node.try_status()
     records = [m["record"] for m in status["servers"]] if status and status["health_reason"] == "ok" else []
-    return records and all(r and r["age_ms"] < 1000 and r["ready_reason"] == "ready" for r in records)
+    if not records or not all(r and r["age_ms"] < 1000 and r["ready_reason"] == "ready" for r in records):
+        return False
+    heads = [(r["unsafe_head"] or {"number": 0})["number"] for r in records]
+    return max(heads) - min(heads) <= 1  # a member that has restarted is ready before it has caught up
 
 
 def wait_ready(c):
