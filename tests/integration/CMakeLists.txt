@@ -30,6 +30,8 @@ file(GLOB operating CONFIGURE_DEPENDS operate_*.py)
 foreach(path ${operating})
   get_filename_component(name ${path} NAME_WE)
   oc_add_integration_test(${name} ${name} ${checked})
+  add_custom_target(integration.${name} DEPENDS op-conductor op-conductor-consensus op-conductor-healthd op-conductor-rpcd
+                    op-conductor-relay conductorctl op-node-sim) # for tests/mutants
 endforeach()
 # Only the release build has the whole sandbox.
 oc_add_integration_test(transports endpoints ${release} transports)
