@@ -64,6 +64,10 @@ def play(c, deb):
     for vm in (second, third):
         vm.shell(f"rm -r {STORAGE}/* && mv old/* {STORAGE}")
     everywhere(c, "systemctl start op-conductor")
+    wait_one_cluster([second, third], 60)
+    # A log with blocks is never set aside without an operator.
+    cl.wait_for(lambda: "It keeps its log" in (first.status() or {}).get("outside", ""), 30, "the third to stay outside")
+    first.shell(f"systemctl stop op-conductor && rm -r {STORAGE}/* && systemctl start op-conductor")
     wait_one_cluster(c.vms, 60)
     c.wait_ready(*c.vms)
     say(f"journals are sound: {c.check_journals()['acknowledged']} blocks acknowledged, no fork")
