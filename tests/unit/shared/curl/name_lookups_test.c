@@ -18,6 +18,8 @@
 #define PATIENCE_MS 10000
 
 static atomic_bool is_silent;
+/* Look-ups of other names fail at once. A thread of an earlier play may start late, and must not count for this one. */
+static const char *_Atomic played_name;
 static atomic_uint waiting_count, other_count;
 static uv_loop_t loop;
 static struct http_client *client;
@@ -30,7 +32,7 @@ int getaddrinfo(const char *name, const char *service, const struct addrinfo *re
     (void)service;
     (void)req;
     (void)pai;
-    if (!is_silent || strcmp(name, "other.invalid") == 0) {
+    if (!is_silent || strcmp(name, played_name) != 0) {
         other_count++;
         return EAI_NONAME;
     }
@@ -75,6 +77,7 @@ static void ask_as_healthd(const char *url, uint32_t timeout_ms)
 static void play(void (*ask)(const char *, uint32_t), const char *url)
 {
     const uint64_t end_ms = clock_mono_ms() + PATIENCE_MS;
+    played_name = strstr(url, "//") + 2;
     is_silent = true;
     for (int i = 0; i < 4 * NAME_LOOKUPS_BATCH; i++) {
         ask(url, 3);
