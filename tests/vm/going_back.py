@@ -15,6 +15,8 @@ OURS = "newer"  # the name under which steps.stage has copied it
 ENV_FILE = "/etc/op-conductor/op-conductor.env"
 SHARED, OWN = "op-conductor", "op-conductor-node"  # op-node's user, who also names its directory
 APT = "apt-get -q -y --allow-downgrades --reinstall -o APT::Sandbox::User=root -o Dpkg::Options::=--force-confold"
+# Else the way back closes with the upgrade (docs/upgrading.md). The releases ignore the variable.
+HOLD_LEVEL = "--set raft.max-level=1"
 WITHOUT_KEYS = (
     "--set consensus.tls.ca= --set consensus.tls.cert= --set consensus.tls.key= --set rpc.jwt-secret= "
     "--set consensus.tls.allow-plain=false"
@@ -87,6 +89,9 @@ def play_old_cluster(c, _deb):
     c.wait_ready(*c.vms)
     c.wait_moving()
 
+    for vm in c.vms:
+        vm.shell(f"echo OP_CONDUCTOR_RAFT_MAX_LEVEL=1 >> {ENV_FILE}")
+
     # Each machine takes another way.
     move_all(
         c,
@@ -123,10 +128,11 @@ def play_new_cluster(c, deb):
     stage(c)
     first = c.vms[0]
     first.shell(
-        f"stage/packaging/install --bootstrap --yes --deb stage/{deb.name} --node-command '{c.node_command(first)}'"
+        f"stage/packaging/install --bootstrap --yes --deb stage/{deb.name} {HOLD_LEVEL} "
+        f"--node-command '{c.node_command(first)}'"
     )
     for vm in c.vms[1:]:
-        steps.join(c, vm, f"--yes --deb {deb.name} --node-command '{c.node_command(vm)}'")
+        steps.join(c, vm, f"--yes --deb {deb.name} {HOLD_LEVEL} --node-command '{c.node_command(vm)}'")
     first.shell("conductorctl resume")
     c.wait_ready(*c.vms)
     move(c, first, f"goes back to {SECOND}", installer(SECOND), OWN)
