@@ -158,13 +158,6 @@ void order_drop_callers(struct node *n)
 
 /* ---- what the members report ---- */
 
-static enum pause_word word_of(const struct msg_self_record *r)
-{
-    if (r->pause_word != WORD_UNTOLD)
-        return (enum pause_word)r->pause_word;
-    return r->paused ? WORD_PAUSE : r->reason == READY_STOPPED || r->reason == READY_WITNESS ? WORD_ASIDE : WORD_RESUME;
-}
-
 static void take_reports(const struct node *n, struct pause_case *ret)
 {
     const struct membership *all = node_membership(n);
@@ -179,12 +172,12 @@ static void take_reports(const struct node *n, struct pause_case *ret)
         if (!peers_get_record(n->peers, all->members[i].id, clock_mono_ms(), &record, &age_ms))
             continue;
         m->is_heard = age_ms <= RECORD_MAX_AGE_MS;
-        m->word = word_of(&record);
+        m->word = record_pause_word(&record);
         m->lifts_halt = record.lifts_halt;
         if (all->members[i].id != n->raft_id)
             continue;
         ret->is_paused = m->word == WORD_PAUSE;
-        ret->sequences = record.sequencing != 0;
+        ret->sequences = record.sequencing != 0 || record.is_building != 0; /* op-node may only be silent */
         ret->saw_both_steps = record.asks_for_halt != 0;
     }
 }

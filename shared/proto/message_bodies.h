@@ -271,11 +271,20 @@ struct msg_self_record {
     uint64_t lifts_halt; /* the serial of a halt by pauses that a resume of this node has ended; 0: none */
     /* Not for peers: */
     uint64_t asks_for_halt;   /* see pause_watch.h */
+    uint64_t is_building;     /* see facts_is_building() */
     uint64_t goes_later;      /* in an election, better voters go first */
     uint64_t late_ms;         /* after this long without a block, a leader is late */
     uint64_t went_back_ns;    /* 0: op-node's L1 heads have broken or skipped since */
     uint64_t went_back_again; /* it had done the same on an earlier L1 head */
 };
+
+/* An earlier release does not say why it is active, so it may have been resumed. */
+static inline enum pause_word record_pause_word(const struct msg_self_record *r)
+{
+    if (r->pause_word != WORD_UNTOLD)
+        return (enum pause_word)r->pause_word;
+    return r->paused ? WORD_PAUSE : r->reason == READY_STOPPED || r->reason == READY_WITNESS ? WORD_ASIDE : WORD_RESUME;
+}
 
 /* ---- op-node ---- */
 

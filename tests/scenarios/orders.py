@@ -192,6 +192,8 @@ def pauses_alone_halt_nothing(s):
         n.call("conductor_pause")
         s.wait_seen(n, "paused")
     s.wait_moving(3)
+    heir.kill_child("healthd")  # until it is back, only the blocks show that the sequencer runs
+    s.wait_moving(3)
     assert all(n.status()["halt"] is None for n in s.c.nodes)
     lead.stop()
     s.start(lead)

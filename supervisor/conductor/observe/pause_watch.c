@@ -11,15 +11,10 @@ static const enum watched_sequencer next[][SEQUENCER_STATE_COUNT] = {
 
 static bool is_one_resumed(const struct known_cluster *k)
 {
-    for (const struct page_server *s = NULL; (s = cluster_next_other(k, s)) != NULL;) {
-        const struct msg_self_record *r = &s->record;
-        /* An earlier release does not say why it is active. */
-        const bool may_be_resumed =
-            r->pause_word == WORD_UNTOLD && !r->paused && r->reason != READY_STOPPED && r->reason != READY_WITNESS;
+    for (const struct page_server *s = NULL; (s = cluster_next_other(k, s)) != NULL;)
         if (s->suffrage == SUFFRAGE_VOTER && s->record_age_ms <= RECORD_MAX_AGE_MS &&
-            (r->pause_word == WORD_RESUME || may_be_resumed))
+            record_pause_word(&s->record) == WORD_RESUME)
             return true;
-    }
     return false;
 }
 
