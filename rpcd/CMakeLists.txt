@@ -8,10 +8,9 @@ add_custom_command(OUTPUT status_page_files.c
                    DEPENDS ${page_files} status_page/embed.cmake VERBATIM)
 
 file(GLOB OC_RPCD_SOURCES CONFIGURE_DEPENDS *.c access/*.c status/*.c rpc/*.c methods/*.c metrics/*.c status_page/*.c
-     findings/*.c)
+     fields/*.c findings/*.c)
 list(FILTER OC_RPCD_SOURCES EXCLUDE REGEX "/main\\.c$")
-add_library(oc_rpcd STATIC ${OC_RPCD_SOURCES} ctl/json_field.c ctl/member.c
-            ${CMAKE_CURRENT_BINARY_DIR}/status_page_files.c)
+add_library(oc_rpcd STATIC ${OC_RPCD_SOURCES} ${CMAKE_CURRENT_BINARY_DIR}/status_page_files.c)
 target_link_libraries(oc_rpcd PUBLIC oc_jwt oc_http oc_loop PkgConfig::CJSON PkgConfig::CRYPTO)
 
 add_executable(op-conductor-rpcd main.c)
@@ -25,7 +24,7 @@ install(TARGETS op-conductor-relay DESTINATION ${CMAKE_INSTALL_LIBEXECDIR}/op-co
 
 # conductorctl shares the method table and the tokens with rpcd.
 file(GLOB OC_CTL_SOURCES CONFIGURE_DEPENDS ctl/*.c ctl/doctor/*.c ctl/pki/*.c ctl/show/*.c ctl/cluster/*.c
-     findings/*.c)
+     ctl/repair/*.c fields/*.c findings/*.c)
 list(FILTER OC_CTL_SOURCES EXCLUDE REGEX "/conductorctl\\.c$")
 add_library(oc_ctl STATIC ${OC_CTL_SOURCES} access/token.c rpc/method_table.c)
 target_link_libraries(oc_ctl PUBLIC oc_jwt oc_websocket PkgConfig::CURL PkgConfig::CJSON PkgConfig::CRYPTO)

@@ -1,6 +1,6 @@
 /* conductorctl bootstrap: forms a cluster from a list of running conductors. */
 #include "rpcd/ctl/conductorctl.h"
-#include "rpcd/ctl/member.h"
+#include "rpcd/fields/member.h"
 #include "shared/base/clock.h"
 
 #include <inttypes.h>

@@ -2,7 +2,7 @@
 #include "rpcd/ctl/call.h"
 
 #include "rpcd/ctl/conductorctl.h"
-#include "rpcd/ctl/json_field.h"
+#include "rpcd/fields/json_field.h"
 #include "rpcd/rpc/jsonrpc.h"
 #include "rpcd/rpc/method_table.h"
 #include "shared/base/url.h"

@@ -1,6 +1,6 @@
 /* conductorctl: the operator's command line. */
 #include "rpcd/ctl/conductorctl.h"
-#include "rpcd/ctl/member.h"
+#include "rpcd/fields/member.h"
 
 #include <curl/curl.h>
 #include <stdio.h>

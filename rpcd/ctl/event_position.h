@@ -2,7 +2,7 @@
 #ifndef OC_RPCD_CTL_EVENT_POSITION_H
 #define OC_RPCD_CTL_EVENT_POSITION_H
 
-#include "rpcd/ctl/json_field.h"
+#include "rpcd/fields/json_field.h"
 
 /* rpcd's limit for one answer. */
 #define EVENT_PAGE_LIMIT "1000"

@@ -2,7 +2,7 @@
 #ifndef OC_RPCD_CTL_JUDGE_H
 #define OC_RPCD_CTL_JUDGE_H
 
-#include "rpcd/ctl/member.h"
+#include "rpcd/fields/member.h"
 
 #include <stddef.h>
 

@@ -1,6 +1,6 @@
 /* conductorctl wait-ready: waits until this node can take over, or leads. */
 #include "rpcd/ctl/conductorctl.h"
-#include "rpcd/ctl/member.h"
+#include "rpcd/fields/member.h"
 #include "shared/base/clock.h"
 #include "shared/proto/ready_reason.h"
 

@@ -1,5 +1,5 @@
 /* The checks of the node itself, and of its cluster as the node sees it. */
-#include "rpcd/ctl/member.h"
+#include "rpcd/fields/member.h"
 #include "rpcd/findings/doctor_orders.h"
 #include "rpcd/findings/findings.h"
 

@@ -1,6 +1,6 @@
 /* The checks of conductorctl doctor about the kind of client, and about what keeps it from taking blocks. */
-#include "rpcd/ctl/json_field.h"
-#include "rpcd/ctl/member.h"
+#include "rpcd/fields/json_field.h"
+#include "rpcd/fields/member.h"
 #include "rpcd/findings/findings.h"
 #include "shared/clients/client_kinds.h"
 

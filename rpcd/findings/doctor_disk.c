@@ -1,5 +1,5 @@
 /* conductorctl doctor: how long the members' disks take for a write, as consensus measures it. */
-#include "rpcd/ctl/json_field.h"
+#include "rpcd/fields/json_field.h"
 #include "rpcd/findings/findings.h"
 #include "shared/base/time_limits.h"
 

@@ -1,6 +1,6 @@
 /* The checks of conductorctl doctor that concern the members' evidence: whose op-node and whose L1 endpoint count, and
  * whether they are enough to prove a reorg of L1. */
-#include "rpcd/ctl/member.h"
+#include "rpcd/fields/member.h"
 #include "rpcd/findings/findings.h"
 #include "shared/payload/hex.h"
 #include "shared/payload/json.h"

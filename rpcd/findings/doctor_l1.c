@@ -1,6 +1,6 @@
 /* The checks of conductorctl doctor that concern L1: whether batches arrive there, and what the op-nodes see of it. */
-#include "rpcd/ctl/json_field.h"
-#include "rpcd/ctl/member.h"
+#include "rpcd/fields/json_field.h"
+#include "rpcd/fields/member.h"
 #include "rpcd/findings/findings.h"
 #include "shared/base/time_limits.h"
 

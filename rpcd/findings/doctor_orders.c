@@ -1,7 +1,7 @@
 /* The checks of what operators have ordered for the whole cluster: a halt, and drained members. */
 #include "rpcd/findings/doctor_orders.h"
 
-#include "rpcd/ctl/member.h"
+#include "rpcd/fields/member.h"
 #include "rpcd/findings/findings.h"
 
 #include <stdio.h>

@@ -1,5 +1,5 @@
 /* The check of a node that is not a member: for each reason, the step that ends the wait. */
-#include "rpcd/ctl/member.h"
+#include "rpcd/fields/member.h"
 #include "rpcd/findings/findings.h"
 #include "shared/proto/outside_text.h"
 

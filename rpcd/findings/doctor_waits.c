@@ -1,6 +1,6 @@
 /* The checks of conductorctl doctor that say why a node does not act: what it waits for, and whether it is held back.
  */
-#include "rpcd/ctl/member.h"
+#include "rpcd/fields/member.h"
 #include "rpcd/findings/doctor_orders.h"
 #include "rpcd/findings/findings.h"
 #include "shared/proto/wait_reason.h"

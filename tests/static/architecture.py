@@ -75,7 +75,7 @@ UPWARDS = {
     "consensus/requests": {"consensus/node.h", "consensus/dispatch_messages.h"},
     "consensus/formation": {"consensus/node.h", "consensus/dispatch_messages.h"},
     "consensus/kept": {"consensus/node.h"},
-    "rpcd/findings": {"rpcd/ctl/json_field.h", "rpcd/ctl/member.h"},
+    "rpcd/findings": {"rpcd/fields/json_field.h", "rpcd/ctl/member.h"},
     "rpcd/methods": {"rpcd/rpcd.h", "rpcd/channels.h"},
 }
 # These only look and judge: they send nothing, log nothing and read no clock.

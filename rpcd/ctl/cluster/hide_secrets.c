@@ -1,7 +1,7 @@
 /* Implements hide_secrets.h. */
 #include "rpcd/ctl/cluster/hide_secrets.h"
 
-#include "rpcd/ctl/json_field.h"
+#include "rpcd/fields/json_field.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 /* Implements merge_events.h. */
 #include "rpcd/ctl/cluster/merge_events.h"
 
-#include "rpcd/ctl/json_field.h"
+#include "rpcd/fields/json_field.h"
 
 /* Returns `count` if all are empty. */
 static unsigned find_earliest(cJSON *const *lists, unsigned count)

@@ -3,7 +3,7 @@
 
 #include "rpcd/ctl/conductorctl.h"
 #include "rpcd/ctl/doctor/bench_disk.h"
-#include "rpcd/ctl/member.h"
+#include "rpcd/fields/member.h"
 #include "shared/proto/message_bodies.h"
 
 #include <inttypes.h>

@@ -1,6 +1,6 @@
 /* conductorctl doctor URL: what another conductor says of itself. */
 #include "rpcd/ctl/doctor/doctor.h"
-#include "rpcd/ctl/json_field.h"
+#include "rpcd/fields/json_field.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -3,7 +3,7 @@
  * All of this is advice. A cluster whose members differ can be sound, and scripts count on the exit code 0 from it.
  * Where a difference does harm, another check finds the harm. */
 #include "rpcd/ctl/doctor/doctor.h"
-#include "rpcd/ctl/json_field.h"
+#include "rpcd/fields/json_field.h"
 
 #include <stdarg.h>
 #include <stdio.h>

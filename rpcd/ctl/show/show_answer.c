@@ -1,6 +1,6 @@
 /* Prints results. */
 #include "rpcd/ctl/conductorctl.h"
-#include "rpcd/ctl/member.h"
+#include "rpcd/fields/member.h"
 
 #include <errno.h>
 #include <inttypes.h>

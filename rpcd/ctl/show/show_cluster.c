@@ -1,7 +1,7 @@
 /* Prints the cluster as a table, as one node sees it. */
 #include "rpcd/ctl/conductorctl.h"
 #include "rpcd/ctl/judge.h"
-#include "rpcd/ctl/member.h"
+#include "rpcd/fields/member.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,6 +1,6 @@
 /* conductorctl flashblocks: shows the state of the relay, or what its clients receive. */
 #include "rpcd/ctl/conductorctl.h"
-#include "rpcd/ctl/json_field.h"
+#include "rpcd/fields/json_field.h"
 #include "shared/base/clock.h"
 #include "shared/base/url.h"
 #include "shared/payload/size_limits.h"

@@ -1,6 +1,6 @@
 /* conductorctl node logs: prints the newest output of the managed op-node. */
 #include "rpcd/ctl/conductorctl.h"
-#include "rpcd/ctl/json_field.h"
+#include "rpcd/fields/json_field.h"
 
 #include <inttypes.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 /* conductorctl status --watch: the status and the newest events on the whole screen, four times a second. */
 #include "rpcd/ctl/conductorctl.h"
-#include "rpcd/ctl/json_field.h"
+#include "rpcd/fields/json_field.h"
 
 #include <poll.h>
 #include <signal.h>

@@ -1,6 +1,6 @@
 /* Reads fields of JSON objects. A missing field or one of another type gives a default value. */
-#ifndef OC_RPCD_CTL_JSON_FIELD_H
-#define OC_RPCD_CTL_JSON_FIELD_H
+#ifndef OC_RPCD_FIELDS_JSON_FIELD_H
+#define OC_RPCD_FIELDS_JSON_FIELD_H
 
 #include <cjson/cJSON.h>
 #include <stdbool.h>

@@ -1,5 +1,5 @@
 /* Implements json_field.h. */
-#include "rpcd/ctl/json_field.h"
+#include "rpcd/fields/json_field.h"
 
 const cJSON *field_get(const cJSON *object, const char *key)
 {

@@ -1,5 +1,5 @@
 /* Implements member.h. */
-#include "rpcd/ctl/member.h"
+#include "rpcd/fields/member.h"
 
 #include <string.h>
 

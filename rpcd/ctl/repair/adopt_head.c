@@ -1,7 +1,7 @@
 /* Checks whether adopt-head would discard acknowledged blocks. Consensus does not know the ancestors of a block that
  * was never committed. The execution client does, and a leader's rpcd forwards calls to it. */
 #include "rpcd/ctl/conductorctl.h"
-#include "rpcd/ctl/json_field.h"
+#include "rpcd/fields/json_field.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

@@ -1,6 +1,6 @@
 /* Explains what a dangerous command does to sequencing, before the operator confirms it. */
 #include "rpcd/ctl/conductorctl.h"
-#include "rpcd/ctl/member.h"
+#include "rpcd/fields/member.h"
 
 #include <inttypes.h>
 #include <stdarg.h>

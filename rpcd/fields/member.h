@@ -1,8 +1,8 @@
 /* Reads the members in the result of conductor_status. */
-#ifndef OC_RPCD_CTL_MEMBER_H
-#define OC_RPCD_CTL_MEMBER_H
+#ifndef OC_RPCD_FIELDS_MEMBER_H
+#define OC_RPCD_FIELDS_MEMBER_H
 
-#include "rpcd/ctl/json_field.h"
+#include "rpcd/fields/json_field.h"
 
 /* Why the status of a node names no leader, to follow the node's name: "knows no leader". NULL: it names one.
  * While consensus is down, the status has no members, whatever the cluster has. */
