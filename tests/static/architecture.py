@@ -60,22 +60,23 @@ MAY_KNOW = {
     "rpcd/access": set(),
     "rpcd/rpc": {"rpcd/access", "rpcd/status"},
     "rpcd/metrics": {"rpcd/access", "rpcd/status", "rpcd/rpc"},
-    "rpcd/findings": set(),
+    "rpcd/fields": set(),
+    "rpcd/findings": {"rpcd/fields"},
     "rpcd/status_page": {"rpcd/status", "rpcd/findings"},
     "rpcd/methods": {"rpcd/access", "rpcd/status", "rpcd/rpc", "rpcd/metrics"},
     "rpcd/relay": {"rpcd/status"},
-    "rpcd/ctl": {"rpcd/access", "rpcd/rpc"},
-    "rpcd/ctl/cluster": {"rpcd/ctl", "rpcd/ctl/doctor", "rpcd/findings", "rpcd/rpc"},
-    "rpcd/ctl/doctor": {"rpcd/ctl", "rpcd/findings"},
+    "rpcd/ctl": {"rpcd/access", "rpcd/fields", "rpcd/rpc"},
+    "rpcd/ctl/cluster": {"rpcd/ctl", "rpcd/ctl/doctor", "rpcd/fields", "rpcd/findings", "rpcd/rpc"},
+    "rpcd/ctl/doctor": {"rpcd/ctl", "rpcd/fields", "rpcd/findings"},
     "rpcd/ctl/pki": {"rpcd/ctl"},
-    "rpcd/ctl/show": {"rpcd/ctl"},
+    "rpcd/ctl/repair": {"rpcd/ctl", "rpcd/fields"},
+    "rpcd/ctl/show": {"rpcd/ctl", "rpcd/fields"},
 }
 # The circles. A request's handler works on its worker's state, and answers through its channels.
 UPWARDS = {
     "consensus/requests": {"consensus/node.h", "consensus/dispatch_messages.h"},
     "consensus/formation": {"consensus/node.h", "consensus/dispatch_messages.h"},
     "consensus/kept": {"consensus/node.h"},
-    "rpcd/findings": {"rpcd/fields/json_field.h", "rpcd/ctl/member.h"},
     "rpcd/methods": {"rpcd/rpcd.h", "rpcd/channels.h"},
 }
 # These only look and judge: they send nothing, log nothing and read no clock.
