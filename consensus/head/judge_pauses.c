@@ -4,13 +4,13 @@
 #define BLOCKS_THAT_SHOW_IT 2
 
 /* Returns how many voters are paused, or 0 if that is not all of them. A member that is down cannot be paused, so it
- * does not count. But if nobody sequences, it may be the last leader, which has only been restarted. */
-static unsigned count_paused(const struct pause_case *c)
+ * does not count. But unless this leader has sequenced, it may be the last leader, which has only been restarted. */
+static unsigned count_paused(const struct pause_case *c, bool has_sequenced)
 {
     unsigned voters = 0, paused = 0;
     for (const struct pause_report *m = c->members; m < c->members + c->count; m++) {
         const bool is_aside = m->word == WORD_PAUSE || m->word == WORD_ASIDE;
-        if (m->is_voter && !is_aside && (m->is_heard || !c->sequences))
+        if (m->is_voter && !is_aside && (m->is_heard || !has_sequenced))
             return 0;
         voters += m->is_voter;
         paused += m->is_voter && m->word == WORD_PAUSE;
@@ -33,7 +33,8 @@ static struct pause_verdict judge_prepared(const struct pause_case *c, struct pa
 
 struct pause_verdict judge_pauses(const struct pause_case *c, const struct halt *halt, struct pause_memory *memory)
 {
-    const unsigned paused = count_paused(c);
+    memory->has_sequenced |= c->sequences;
+    const unsigned paused = count_paused(c, memory->has_sequenced);
     memory->are_all_paused = paused > 0;
     if (halt->kind != HALT_PREPARED)
         memory->ends_at_number = 0;

@@ -32,9 +32,9 @@ struct pause_case {
     uint64_t head_number;
 };
 
-/* What the leader remembers. */
+/* What the leader remembers of its term. */
 struct pause_memory {
-    bool are_all_paused;
+    bool has_sequenced, are_all_paused;
     uint64_t ends_at_number; /* this block will show that the chain has gone on; 0: none */
 };
 

@@ -179,6 +179,17 @@ def a_halt_with_one_member_down(s):
 
 
 @scenario()
+def a_halt_by_pauses_just_after_a_member_has_died(s):
+    """Its last report is still fresh when the sequencer stops, and says that it is active."""
+    wait_level(s)
+    away = s.others(s.c.wait_sequencer())[0]
+    away.kill_tree()
+    check = halt(s, "paused")
+    s.start(away)
+    check(3)
+
+
+@scenario()
 def pauses_alone_halt_nothing(s):
     """One pause ends at a restart. So do the pauses of all, if the chain goes on."""
     wait_level(s)

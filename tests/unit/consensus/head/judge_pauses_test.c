@@ -70,9 +70,22 @@ static void test_a_restart_ends_the_pauses_if_blocks_go_on(void **state)
     }
 }
 
+static void test_a_member_is_missed_only_after_the_stop(void **state)
+{
+    const struct pause_case before = describe("ppa", true), stopped = describe("ppa", false),
+                            missed = describe("ppA", false);
+    const struct halt none = {0};
+    struct pause_memory memory = {0};
+    (void)state;
+    assert_int_equal(judge_pauses(&before, &none, &memory).verb, VERB_OPEN);
+    assert_int_equal(judge_pauses(&stopped, &none, &memory).verb, VERB_OPEN);
+    assert_int_equal(judge_pauses(&missed, &none, &memory).verb, VERB_PREPARE);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_the_table),
+                                       cmocka_unit_test(test_a_member_is_missed_only_after_the_stop),
                                        cmocka_unit_test(test_a_restart_ends_the_pauses_if_blocks_go_on)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
