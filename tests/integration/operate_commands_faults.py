@@ -26,6 +26,19 @@ def halting_while_the_leader_hangs(c):
     c.wait_blocks(2, 20)
 
 
+def halting_while_the_sequencer_hangs(c):
+    lead, asked, _ = roles(c)
+    pid = lead.child_pid("op-node")
+    freeze(pid)
+    try:
+        text = asked.ctl("halt", "--yes", "--timeout=5", code=1)  # longer than the conductor waits for op-node
+        assert "the chain is halted" in text and f"of {lead.name}" in text and "has stopped\n" not in text, text
+    finally:
+        cl.send_signal(pid, signal.SIGCONT)
+    asked.ctl("resume")
+    c.wait_blocks(2, 20)
+
+
 def resuming_right_after_a_restart(c):
     """The member that is asked has missed the halt, so only a leader can tell it."""
     lead, asked, third = roles(c)
@@ -92,8 +105,8 @@ def one_hangs_then_two_are_down(c):
 
 
 def faults(bin_dir):
-    run_steps(bin_dir, halting_while_the_leader_hangs, resuming_right_after_a_restart, resuming_in_vain,
-              one_hangs_then_two_are_down)
+    run_steps(bin_dir, halting_while_the_leader_hangs, halting_while_the_sequencer_hangs,
+              resuming_right_after_a_restart, resuming_in_vain, one_hangs_then_two_are_down)
 
 
 if __name__ == "__main__":

@@ -1,5 +1,6 @@
 /* conductorctl halt: stops the chain, and sees that it has stopped. */
 #include "rpcd/ctl/cluster/cluster.h"
+#include "shared/base/clock.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -73,8 +74,8 @@ static void explain_failure(const cJSON *status, const struct call *last, bool i
         fprintf(stderr, "conductorctl: %s\n", step);
 }
 
-/* `self` is the node that was asked. */
-static bool record(const struct ctl_request *req, const char *self, const char *params)
+/* `self` is the node that was asked. ret_leader gets the member that led. */
+static bool record(const struct ctl_request *req, const char *self, const char *params, char ret_leader[CTL_NAME_SIZE])
 {
     struct call call = {.rpc = req->rpc, .params = params, .timeout_ms = CALL_TIMEOUT_LONG_MS};
     bool is_pending = false;
@@ -83,6 +84,7 @@ static bool record(const struct ctl_request *req, const char *self, const char *
         bool is_recorded = is_ordered(status) && can_be_asked(status);
         const bool was_halted = is_recorded && !is_pending;
         const bool can_try = can_be_asked(status) && !is_final(&call) && tries < TRIES;
+        snprintf(ret_leader, CTL_NAME_SIZE, "%s", judge_leader(status));
         if (can_try) {
             call.member = strcmp(field_text(status, "node"), self) != 0 ? field_text(status, "node") : NULL;
             call.method = "conductor_halt";
@@ -103,6 +105,22 @@ static bool record(const struct ctl_request *req, const char *self, const char *
     }
 }
 
+/* Only a member's own status tells an op-node that has stopped from one that does not answer. */
+static bool is_in_doubt(const struct ctl_request *req, const char *self, const char *name, uint64_t end_ms)
+{
+    struct ctl_request aimed = *req;
+    aimed.node = strcmp(name, self) != 0 ? name : NULL;
+    for (;;) {
+        cJSON *own = NULL;
+        (void)ctl_ask_within(NULL, &aimed, "conductor_status", "[]", CALL_TIMEOUT_SHORT_MS, &own);
+        const bool is_unknown = cJSON_IsNull(field_get(own, "sequencer_active"));
+        cJSON_Delete(own);
+        if (!is_unknown || clock_mono_ms() >= end_ms)
+            return is_unknown;
+        ctl_pause_ms(CLUSTER_POLL_MS);
+    }
+}
+
 /* Returns how many there are. */
 static unsigned name_unseen(const struct ctl_request *req, const cJSON *status)
 {
@@ -119,7 +137,7 @@ static unsigned name_unseen(const struct ctl_request *req, const cJSON *status)
     return count;
 }
 
-static void print_outcome(const struct ctl_request *req, const cJSON *status)
+static void print_outcome(const struct ctl_request *req, const cJSON *status, bool has_doubt)
 {
     const cJSON *head = field_get(status, "unsafe_head");
     if (req->is_json) {
@@ -136,7 +154,7 @@ static void print_outcome(const struct ctl_request *req, const cJSON *status)
     ctl_describe_halt(field_get(status, "halt"), halt, sizeof halt);
     printf("the chain is halted: %s\n", halt);
     const unsigned unseen = name_unseen(req, status);
-    if (judge_find_sequencer(status) == NULL && judge_find_lost_sequencer(status) == NULL)
+    if (judge_find_sequencer(status) == NULL && judge_find_lost_sequencer(status) == NULL && !has_doubt)
         printf("the sequencer has stopped%s\n", unseen > 0 ? " on the members that were seen" : "");
     if (cJSON_IsObject(head))
         printf("the last block is %" PRIu64 " %s\n", field_number(head, "number"), field_text(head, "hash"));
@@ -145,6 +163,7 @@ static void print_outcome(const struct ctl_request *req, const cJSON *status)
 
 int ctl_halt(const struct ctl_request *req)
 {
+    char self[CTL_NAME_SIZE], leader[CTL_NAME_SIZE];
     cJSON *status = NULL;
     int code = ctl_call(stderr, req->rpc, "conductor_status", "[]", &status);
     if (code != CTL_OK) {
@@ -152,14 +171,18 @@ int ctl_halt(const struct ctl_request *req)
         return code;
     }
     char *params = cluster_make_params(req->reason != NULL ? req->reason : "", NULL, false);
-    const bool is_recorded = record(req, field_text(status, "node"), params);
+    snprintf(self, sizeof self, "%s", field_text(status, "node"));
+    const bool is_recorded = record(req, self, params, leader);
     free(params);
     cJSON_Delete(status);
     if (!is_recorded)
         return CTL_REFUSED;
-    status = cluster_wait(req, has_stopped, NULL, cluster_read_seconds_ms(req->timeout, STOP_TIMEOUT_S));
+    const uint64_t timeout_ms = cluster_read_seconds_ms(req->timeout, STOP_TIMEOUT_S);
+    const uint64_t end_ms = clock_mono_ms() + timeout_ms;
+    status = cluster_wait(req, has_stopped, NULL, timeout_ms);
+    const bool has_doubt = has_stopped(status, NULL) && is_in_doubt(req, self, leader, end_ms);
     if (is_ordered(status))
-        print_outcome(req, status);
+        print_outcome(req, status, has_doubt);
     const char *sequencer = judge_find_sequencer(status), *lost = judge_find_lost_sequencer(status);
     (void)fflush(stdout);
     if (!is_ordered(status))
@@ -174,7 +197,13 @@ int ctl_halt(const struct ctl_request *req)
                 "conductorctl: no block is committed any more, but the sequencer of %s has not stopped: call "
                 "admin_stopSequencer on its op-node, or stop that\n",
                 sequencer);
-    code = has_stopped(status, NULL) && lost == NULL ? CTL_OK : CTL_REFUSED;
+    if (has_doubt)
+        fprintf(
+            stderr,
+            "conductorctl: no block is committed any more, but the op-node of %s does not answer. Make sure that it "
+            "has stopped: conductorctl node stop --node %s, if it is managed\n",
+            leader, leader);
+    code = has_stopped(status, NULL) && lost == NULL && !has_doubt ? CTL_OK : CTL_REFUSED;
     cJSON_Delete(status);
     return code;
 }
