@@ -142,6 +142,23 @@ bool judge_is_removed(const cJSON *status, const char *name)
     return node[0] != '\0' && strcmp(node, judge_leader(status)) == 0 && member_find(status, name) == NULL;
 }
 
+/* A new leader may show a change that no majority has yet. */
+static const cJSON *find_confirmed(const cJSON *status, const char *name)
+{
+    const bool is_leaders = strcmp(field_text(status, "node"), judge_leader(status)) == 0;
+    return is_leaders && field_is(status, "leader_ready") ? member_find(status, name) : NULL;
+}
+
+bool judge_is_voter(const cJSON *status, const char *name)
+{
+    return member_is_voter(find_confirmed(status, name));
+}
+
+bool judge_is_standby(const cJSON *status, const char *name)
+{
+    return find_confirmed(status, name) != NULL && !judge_is_voter(status, name);
+}
+
 const char *judge_find_sequencer(const cJSON *status)
 {
     const cJSON *member;

@@ -28,6 +28,9 @@ bool judge_is_kept_back(const cJSON *member, const char *reason);
 bool judge_transfer(const cJSON *status, char ret_why[JUDGE_WHY_SIZE]);
 /* Whether the leader has no such member, or the node asked is that member and was told that it is removed. */
 bool judge_is_removed(const cJSON *status, const char *name);
+/* Whether a leader has such a member, and has applied its log. */
+bool judge_is_voter(const cJSON *status, const char *name);
+bool judge_is_standby(const cJSON *status, const char *name);
 /* A member that is heard and sequences; NULL if there is none. */
 const char *judge_find_sequencer(const cJSON *status);
 /* A member that reports no more, and sequenced when it last did; NULL if there is none. */

@@ -55,6 +55,18 @@ def the_new_leader_fails(c):
     assert f"left to restart: {lead.name}\n" in text and c.wait_sequencer() is lead and pids(lead) == before, text
 
 
+def the_untouched_op_node_refuses_the_blocks(c):
+    lead, asked, _ = roles(c)
+    before = pids(lead)
+    with in_grace_period(c, asked) as (process, heir):
+        # A majority takes these blocks, as it would if it shared the new version's mistake.
+        for n in (*[n for n in c.nodes if n not in (lead, heir)], heir):
+            n.node_call("sim_set", {"build_invalid": 1})
+        text = process.communicate(timeout=45)[0]
+    assert process.returncode == 1 and f"{heir.name} failed in the grace period: {lead.name}" in text, text
+    assert f"left to restart: {lead.name}\n" in text and pids(lead) == before, text
+
+
 def interrupted(c):
     lead, asked, third = roles(c)
     before = pids(lead)
@@ -108,7 +120,8 @@ def halted_and_one_down(c):
 
 def rolling(bin_dir):
     with running_cluster(bin_dir, block_time_ms=300, payload_bytes=2000) as c:
-        for step in (all_goes_well, interrupted, an_op_node_stays_away, halted_and_one_down, the_new_leader_fails):
+        for step in (all_goes_well, interrupted, an_op_node_stays_away, halted_and_one_down, the_new_leader_fails,
+                     the_untouched_op_node_refuses_the_blocks):
             begin = time.monotonic()
             step(c)
             print(f"{step.__name__}: {time.monotonic() - begin:.1f} s", flush=True)

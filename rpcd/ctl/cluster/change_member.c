@@ -43,52 +43,60 @@ static char *add_address(const struct ctl_request *req, const cJSON *members)
     return params;
 }
 
-/* If one end of a call is removed, the connection closes before the answer. So look whether it has worked. */
-static int remove_through_other(const struct ctl_request *req)
+/* NULL: a status cannot show that this change has worked, because it showed the same before. */
+static cluster_goal_fn find_goal(const struct ctl_request *req, const cJSON *before)
+{
+    const cJSON *member = member_find(before, req->words[0]);
+    if (strcmp(req->command, "remove") == 0)
+        return member != NULL ? judge_is_removed : NULL;
+    if (strcmp(req->command, "add-voter") == 0)
+        return !member_is_voter(member) ? judge_is_voter : NULL;
+    return (strcmp(req->command, "demote") == 0 ? member_is_voter(member) : member == NULL) ? judge_is_standby : NULL;
+}
+
+/* The answer gets lost if leadership moves, or if one end of the call is removed. So look whether it has worked. */
+static int change(const struct ctl_request *req, const char *params, const cJSON *before)
 {
     struct call call = {.rpc = req->rpc,
                         .member = req->node,
                         .method = req->method,
-                        .params = req->params,
+                        .params = params,
                         .timeout_ms = CALL_TIMEOUT_LONG_MS};
+    const cluster_goal_fn has_worked = find_goal(req, before);
     call_all(&call, 1);
     cJSON_Delete(call.result);
+    const bool is_open = call.failure == CALL_NOT_REACHED || strstr(call.problem, "leadership lost") != NULL;
     bool is_done = call.failure == CALL_FINE;
-    if (call.failure == CALL_NOT_REACHED) {
-        cJSON *status = cluster_wait(req, judge_is_removed, req->words[0], CLUSTER_SETTLE_MS);
-        is_done = judge_is_removed(status, req->words[0]);
+    if (is_open && has_worked != NULL) {
+        cJSON *status = cluster_wait(req, has_worked, req->words[0], CLUSTER_SETTLE_MS);
+        is_done = has_worked(status, req->words[0]);
         cJSON_Delete(status);
     }
-    if (is_done)
+    if (is_done && (is_open || !explain_no_effect(req, before) || req->is_json))
         cluster_print_done(req);
-    else
-        fprintf(stderr, "conductorctl: %s\n", call.problem);
+    if (is_done)
+        return CTL_OK;
+    fprintf(stderr, "conductorctl: %s%s\n", call.problem,
+            is_open ? ". The change may still take effect: see conductorctl members" : "");
+    if (call.needs_token)
+        ctl_hint_secret(stderr);
     if (way_was_wrong(&call))
         ctl_hint_leader(req);
-    return is_done ? CTL_OK : call.failure == CALL_NOT_REACHED ? CTL_REFUSED : call_exit_code(&call);
+    return is_open ? CTL_REFUSED : call_exit_code(&call);
 }
 
 int ctl_change_member(const struct ctl_request *req)
 {
-    cJSON *before = NULL, *result = NULL;
+    cJSON *before = NULL;
     char *params = NULL;
     int code = ctl_ask(stderr, req, "conductor_clusterMembership", "[]", &before);
     if (code != CTL_OK)
         return code;
-    if (req->word_count == 1 && strncmp(req->command, "add-", 4) == 0 && (params = add_address(req, before)) == NULL) {
+    if (req->word_count == 1 && strncmp(req->command, "add-", 4) == 0 && (params = add_address(req, before)) == NULL)
         code = CTL_USAGE;
-        goto out;
-    }
-    if (req->node != NULL && strcmp(req->command, "remove") == 0 && member_find(before, req->words[0]) != NULL) {
-        code = remove_through_other(req);
-        goto out;
-    }
-    code = ctl_ask(stderr, req, req->method, params != NULL ? params : req->params, &result);
-    if (code == CTL_OK && (!explain_no_effect(req, before) || req->is_json))
-        ctl_print(req, result);
-out:
+    else
+        code = change(req, params != NULL ? params : req->params, before);
     free(params);
     cJSON_Delete(before);
-    cJSON_Delete(result);
     return code;
 }

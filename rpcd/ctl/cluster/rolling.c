@@ -176,7 +176,10 @@ static void give_back(const struct rolling *r, const char *name)
 static bool prove(struct rolling *r, const struct rolling_step *step, const cJSON *before)
 {
     const char *name = r->plan.members[step->member].name;
-    struct rolling_proof proof = {.leader = name, .grace_ms = r->grace_ms, .stall_ms = STALL_MS};
+    struct rolling_proof proof = {.leader = name,
+                                  .untouched = r->plan.members[step->untouched].name,
+                                  .grace_ms = r->grace_ms,
+                                  .stall_ms = STALL_MS};
     enum rolling_verdict verdict = ROLLING_NOT_YET;
     char why[JUDGE_WHY_SIZE] = "";
     const uint64_t begin_ms = clock_mono_ms();
@@ -193,7 +196,7 @@ static bool prove(struct rolling *r, const struct rolling_step *step, const cJSO
         r->plan.proven = name;
     if (verdict == ROLLING_BAD) {
         fprintf(stderr, "conductorctl: %s failed in the grace period: %s\n", name, why);
-        give_back(r, r->plan.members[step->untouched].name);
+        give_back(r, proof.untouched);
     }
     return verdict == ROLLING_GOOD;
 }

@@ -206,6 +206,21 @@ struct rolling_step rolling_choose(const struct rolling_plan *plan, const cJSON 
 
 /* ---- the grace period ---- */
 
+/* The new version may accept its own mistakes. So the op-node that was not restarted must take its blocks, too. */
+static enum rolling_verdict ask_untouched(const struct rolling_proof *p, const cJSON *status, uint64_t now_ms,
+                                          char why[JUDGE_WHY_SIZE])
+{
+    const cJSON *member = member_find(status, p->untouched);
+    if (strcmp(member_reason(member), "refuses_block") == 0)
+        return tell(ROLLING_BAD, why, "%s, whose op-node was not restarted, refuses a block", p->untouched);
+    const uint64_t head = read_head(field_get(member, "record"), "unsafe_head");
+    if (head >= p->goal || member == NULL)
+        return ROLLING_GOOD;
+    if (now_ms < p->grace_ms + p->stall_ms)
+        return ROLLING_NOT_YET;
+    return tell(ROLLING_BAD, why, "%s, whose op-node was not restarted, does not follow it", p->untouched);
+}
+
 enum rolling_verdict rolling_judge_proof(struct rolling_proof *p, const cJSON *status, uint64_t now_ms,
                                          char ret_why[JUDGE_WHY_SIZE])
 {
@@ -229,8 +244,12 @@ enum rolling_verdict rolling_judge_proof(struct rolling_proof *p, const cJSON *s
         p->head = read_head(status, "unsafe_head");
         p->progress_ms = now_ms;
     }
-    if (does_well && now_ms >= p->grace_ms)
-        return ROLLING_GOOD;
+    if (does_well && !is_halted && (p->goal == 0 || now_ms < p->grace_ms))
+        p->goal = p->head;
+    const enum rolling_verdict second =
+        is_seen && !is_halted ? ask_untouched(p, status, now_ms, ret_why) : ROLLING_GOOD;
+    if (second == ROLLING_BAD || (second == ROLLING_GOOD && does_well && now_ms >= p->grace_ms))
+        return second;
     if (now_ms - p->progress_ms >= p->stall_ms)
         return tell(ROLLING_BAD, ret_why, "it has %s for %" PRIu64 " s",
                     is_halted ? "not been ready" : "committed no block", (now_ms - p->progress_ms) / 1000);

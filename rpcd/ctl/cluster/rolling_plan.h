@@ -64,10 +64,11 @@ enum rolling_verdict rolling_judge_return(const cJSON *own, uint64_t incarnation
 
 /* The grace period of a new leader. */
 struct rolling_proof {
-    const char *leader;
+    const char *leader, *untouched;
     uint64_t grace_ms, stall_ms;
     /* Start these at zero. */
     uint64_t term, incarnation, head;
+    uint64_t goal;        /* the last block of the grace period */
     uint64_t progress_ms; /* when the head last rose */
 };
 

@@ -248,6 +248,29 @@ static void a_removal_is_seen(void **state)
     }
 }
 
+static void other_changes_of_members_are_seen(void **state)
+{
+#define MEMBERS(head) CLUSTER(head, READY("a"), READY("b"), SERVER("c", "'suffrage':1,", "10", "'paused':false"))
+    static const struct {
+        const char *status, *name;
+        bool is_voter, is_standby;
+    } rows[] = {
+        {MEMBERS(LED_BY("a") ",'leader_ready':true"), "b", true, false},
+        {MEMBERS(LED_BY("a") ",'leader_ready':true"), "c", false, true},
+        {MEMBERS(LED_BY("a") ",'leader_ready':true"), "x", false, false},
+        {MEMBERS(LED_BY("a")), "b", false, false},
+        {MEMBERS("'node':'b','leader':{'id':'a'},'leader_ready':true"), "c", false, false},
+        {NULL, "b", false, false},
+    };
+    (void)state;
+    for (size_t i = 0; i < COUNT(rows); i++) {
+        cJSON *status = parse(rows[i].status);
+        assert_int_equal(judge_is_voter(status, rows[i].name), rows[i].is_voter);
+        assert_int_equal(judge_is_standby(status, rows[i].name), rows[i].is_standby);
+        cJSON_Delete(status);
+    }
+}
+
 static void clocks_are_compared_at_one_moment(void **state)
 {
     cJSON *status = parse(CLUSTER(LED_BY("a"), SERVER("a", "", "100", "'wall_ms':50000"),
@@ -449,6 +472,8 @@ static void the_next_step(void **state)
 }
 
 #define AT(head, more) OWN(more LED_BY("b") ",'term':4,'unsafe_head':{'number':" head "},", "ready")
+#define UNTOUCHED(reason, head)                                                                                        \
+    "'servers':[" SERVER("a", "", "10", "'ready_reason':'" reason "','unsafe_head':{'number':" head "}") "],"
 
 static void the_grace_period(void **state)
 {
@@ -468,12 +493,17 @@ static void the_grace_period(void **state)
         {AT("71", LED_BY("c") ","), 10, ROLLING_BAD, "lost leadership to c"},
         {AT("71", "'term':6,"), 10, ROLLING_BAD, "lost leadership"},
         {AT("71", OP_NODE("running", "3") ","), 10, ROLLING_BAD, "has exited"},
+        {AT("71", UNTOUCHED("ready", "71")), 5000, ROLLING_GOOD, NULL},
+        {AT("71", UNTOUCHED("ready", "70")), 12999, ROLLING_NOT_YET, NULL},
+        {AT("71", UNTOUCHED("ready", "70")), 13000, ROLLING_BAD, "a, whose op-node was not restarted, does not follow"},
+        {AT("71", UNTOUCHED("refuses_block", "70")), 10, ROLLING_BAD, "refuses a block"},
+        {AT("70", UNTOUCHED("ready", "60") "'halt':{},"), 5000, ROLLING_GOOD, NULL},
         {NULL, 5000, ROLLING_NOT_YET, NULL},
         {NULL, 8000, ROLLING_BAD, "no block"},
     };
     (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
-        struct rolling_proof proof = {.leader = "b", .grace_ms = 5000, .stall_ms = 8000};
+        struct rolling_proof proof = {.leader = "b", .untouched = "a", .grace_ms = 5000, .stall_ms = 8000};
         char why[JUDGE_WHY_SIZE] = "";
         cJSON *first = parse(AT("70", "")), *status = parse(rows[i].status);
         assert_int_equal(rolling_judge_proof(&proof, first, 0, why), ROLLING_NOT_YET);
@@ -495,6 +525,7 @@ int main(void)
         cmocka_unit_test(status_says_what_a_halt_means),
         cmocka_unit_test(a_rolling_restart_that_cannot_finish),
         cmocka_unit_test(a_removal_is_seen),
+        cmocka_unit_test(other_changes_of_members_are_seen),
         cmocka_unit_test(clocks_are_compared_at_one_moment),
         cmocka_unit_test(status_shows_orders),
         cmocka_unit_test(events_are_merged_by_time),
