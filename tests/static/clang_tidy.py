@@ -1,0 +1,98 @@
+#!/usr/bin/env python3
+"""clang-tidy over the product's sources, or with "all" over the tests' as well: clang_tidy.py BUILD_DIR [all]
+(tests/run has time for the former only).
+
+The analyzer takes a third of the processor time of tests/run. So BUILD_DIR/clang-tidy/ remembers what has passed.
+A file is checked again when it changes, or one of its headers, its flags, the checks or clang-tidy.
+"""
+import concurrent.futures
+import hashlib
+import json
+import os
+import pathlib
+import re
+import shlex
+import shutil
+import subprocess
+import sys
+import time
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+PRODUCT = ("supervisor", "consensus", "healthd", "rpcd", "shared")
+# The analyzer walks through a large heap. It is a fifth faster if malloc takes that in large steps and huge pages.
+TUNABLES = "glibc.malloc.hugetlb=1:glibc.malloc.top_pad=67108864:glibc.malloc.mmap_threshold=33554432"
+
+
+def list_units(root, build, folders):
+    """Some tests compile a file once more. Only other macros make it other code."""
+    first = {}
+    for entry in json.loads((build / "compile_commands.json").read_text(encoding="utf-8")):
+        if entry["file"].startswith(tuple(f"{root / folder}/" for folder in folders)):
+            first.setdefault((entry["file"], *sorted(re.findall(r" -[DU]\S+", entry["command"]))), entry)
+    return list(first.values())
+
+
+def flags_of(unit):
+    words = shlex.split(unit["command"])[1:]
+    output = words.index("-o")
+    return [word for word in words[:output] + words[output + 2:] if word not in ("-c", unit["file"])]
+
+
+def fingerprint(paths):
+    return {str(path): hashlib.sha256(path.read_bytes()).hexdigest() if path.exists() else None
+            for path in map(pathlib.Path, paths)}
+
+
+def has_passed(record):
+    try:
+        known = json.loads(record.read_text(encoding="utf-8"))
+    except (OSError, ValueError):
+        return False
+    return known == fingerprint(known)
+
+
+def check_unit(root, build, unit):
+    """Returns the findings, or None if it has passed before."""
+    program, checks = shutil.which("clang-tidy"), root / ".clang-tidy"
+    record = build / "clang-tidy" / hashlib.sha256(unit["command"].encode()).hexdigest()
+    if has_passed(record):
+        return None
+    headers, begin = record.with_suffix(".d"), time.time()
+    done = subprocess.run([program, "-quiet", f"--config-file={checks}", unit["file"], "--", *flags_of(unit),
+                           f"-Wp,-MD,{headers}"], cwd=unit["directory"], check=False, capture_output=True, text=True,
+                          env={**os.environ, "GLIBC_TUNABLES": TUNABLES})
+    if done.returncode != 0:
+        return f"{done.stdout}{done.stderr}{unit['file']}: clang-tidy ended with {done.returncode}\n"
+    names = shlex.split(headers.read_text(encoding="utf-8").replace("\\\n", " "))[1:]
+    inputs = fingerprint([program, checks, __file__, *[pathlib.Path(unit["directory"], name) for name in names]])
+    if all(os.stat(path).st_mtime < begin for path in inputs):  # else one was edited meanwhile
+        record.write_text(json.dumps(inputs), encoding="utf-8")
+    return ""
+
+
+def check(root, build, folders):
+    """Returns the findings, and how many files were checked anew."""
+    (build / "clang-tidy").mkdir(exist_ok=True)
+    with concurrent.futures.ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
+        results = pool.map(lambda unit: check_unit(root, build, unit), list_units(root, build, folders))
+        anew = [result for result in results if result is not None]
+    return "".join(anew), len(anew)
+
+
+def main():
+    if len(sys.argv) < 2 or sys.argv[2:] not in ([], ["all"]):
+        sys.exit(__doc__)
+    if not shutil.which("clang-tidy"):
+        sys.exit("clang-tidy is missing: packaging/install-deps --tests")
+    build, folders = pathlib.Path(sys.argv[1]).resolve(), PRODUCT + (("tests",) if sys.argv[2:] else ())
+    count = len(list_units(ROOT, build, folders))
+    if count == 0:
+        sys.exit(f"{build} compiles no file of {ROOT}")
+    os.nice(12)
+    findings, anew = check(ROOT, build, folders)
+    print(findings or f"clang-tidy: no finding in {count} files, of which {count - anew} had passed before")
+    return 1 if findings else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
