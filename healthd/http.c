@@ -341,8 +341,10 @@ static void finish(struct http_call *c, CURLcode code)
     c->done(c->ctx, &reply);
 }
 
-static void dispatch(struct http *h)
+/* Returns whether a call has ended. */
+static bool dispatch(struct http *h)
 {
+    bool has_ended = false;
     CURLMsg *msg;
     int left;
     while ((msg = curl_multi_info_read(h->multi, &left)) != NULL) {
@@ -353,7 +355,9 @@ static void dispatch(struct http *h)
         curl_easy_getinfo(msg->easy_handle, CURLINFO_PRIVATE, (char **)&c);
         finish(c, code);
         http_cancel(c);
+        has_ended = true;
     }
+    return has_ended;
 }
 
 /* Without a call, curl has nothing to do, and most turns of the loop have none. */
@@ -371,13 +375,14 @@ static void wait_without_curl(struct curl_waitfd *fds, unsigned count, int timeo
             fds[i].revents = fds[i].events;
 }
 
-static void advance_calls(struct http *h)
+/* Returns whether a call has ended. */
+static bool advance_calls(struct http *h)
 {
     int running = 0;
     if (h->easy_count == 0)
-        return;
+        return false;
     curl_multi_perform(h->multi, &running);
-    dispatch(h);
+    return dispatch(h);
 }
 
 /* Returns the number of descriptors that it has added. */
@@ -400,7 +405,8 @@ void http_step(struct http *h, int fd, short events, int timeout_ms)
         fds[0].events |= CURL_WAIT_POLLIN;
     if ((events & POLLOUT) != 0)
         fds[0].events |= CURL_WAIT_POLLOUT;
-    advance_calls(h);
+    if (advance_calls(h))
+        timeout_ms = 0; /* the caller chose it before that callback, which may have planned something sooner */
     own += watch_pool(h, fds + own, &timeout_ms);
     unsigned kept = watch_idle(h, fds + own);
     if (h->easy_count > 0)
@@ -408,7 +414,7 @@ void http_step(struct http *h, int fd, short events, int timeout_ms)
     else
         wait_without_curl(fds, own + kept, timeout_ms);
     bool is_lost = has_lost_one(h, fds + own, kept);
-    advance_calls(h);
+    (void)advance_calls(h);
     if (h->pool != NULL)
         is_lost |= socket_pool_step(h->pool);
     if (is_lost && h->lost != NULL)

@@ -46,8 +46,8 @@ void http_watch(struct http *h, http_lost_fn lost, void *ctx);
 /* Ends a call without calling its callback. */
 void http_cancel(struct http_call *c);
 
-/* Waits up to timeout_ms for the network, or for poll `events` on `fd` (-1: none). Then runs the callbacks of finished
- * calls. */
+/* Waits up to timeout_ms for the network, or for poll `events` on `fd` (-1: none). Runs the callbacks of finished
+ * calls, and never waits after one. */
 void http_step(struct http *h, int fd, short events, int timeout_ms);
 
 #endif

@@ -1,6 +1,7 @@
 if(TARGET oc_healthd)
   oc_add_unit_test(health_check SOURCES check_test.c LIBS oc_healthd)
   oc_add_unit_test(health_catch_up SOURCES catch_up_test.c fake_blocks.c LIBS oc_healthd)
+  oc_add_unit_test(health_http SOURCES http_test.c LIBS oc_healthd)
   oc_add_unit_test(health_client_kinds SOURCES client_kinds_test.c LIBS oc_healthd)
   oc_add_unit_test(health_client_watch SOURCES client_watch_test.c LIBS oc_healthd)
   oc_add_unit_test(health_node_facts SOURCES node_facts_test.c LIBS oc_healthd)
