@@ -10,6 +10,8 @@ from containers import NETWORK, STATE_DIR, SUBNET, Container
 from local import cl
 
 OLD_IMAGE, UPGRADED_IMAGE, POD = "op-conductor-first-release", "op-conductor-upgraded", "op-conductor-0"
+# Else the way back closes with the upgrade (docs/upgrading.md).
+HOLD_LEVEL = "--env=OP_CONDUCTOR_RAFT_MAX_LEVEL=1"
 # The arguments of "run", and the RPC port and working directory that must come of them.
 STARTS = (
     ([drop_in.IMAGE, *drop_in.FLAGS], 8547, STATE_DIR),
@@ -121,7 +123,7 @@ def check_pod(engine):
     print("   the pod of its StatefulSet", flush=True)
 
 
-def up(engine, services, nodes, image):
+def up(engine, services, nodes, image, *more_options):
     """Does what docker-compose up does with this image, and waits for the health checks and for blocks."""
     addresses = {name: f"{SUBNET}.{i + 11}" for i, name in enumerate(services)}
 
@@ -147,6 +149,7 @@ def up(engine, services, nodes, image):
             *options(n.name),
             *(f"--env={k}={v}" for k, v in service["environment"].items()),
             *(f"--volume={v}" for v in service["volumes"]),
+            *more_options,
             image,
             *service["command"],
         )
@@ -173,13 +176,13 @@ def check_compose(engine):
     services = read("compose.yaml")[0]["services"]
     names = [name for name in services if name != "form"]
     nodes = [Container(engine, name, name) for name in names]
-    # A new cluster. Then the volumes of the old image, and the way back.
-    for images in (["op-conductor-sim"], [OLD_IMAGE, UPGRADED_IMAGE, OLD_IMAGE]):
+    # A new cluster. Then the volumes of the old image: an upgrade on trial, the way back, and an upgrade for good.
+    for steps in ([["op-conductor-sim"]], [[OLD_IMAGE], [UPGRADED_IMAGE, HOLD_LEVEL], [OLD_IMAGE], [UPGRADED_IMAGE]]):
         engine.remove(services, names, NETWORK)
         engine.run("network", "create", "--internal", *engine.isolation, "--subnet", f"{SUBNET}.0/24", NETWORK)
         try:
-            for image in images:
-                up(engine, services, nodes, image)
+            for step in steps:
+                up(engine, services, nodes, *step)
                 down(engine, nodes)
         except (RuntimeError, TimeoutError, AssertionError):
             for n in nodes:
