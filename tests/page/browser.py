@@ -90,13 +90,12 @@ class Page:
         return answer["result"].get("value")
 
     def wait(self, expression, timeout, what):
-        """Waits until the expression is true. Returns how many seconds that took."""
+        """Waits until the expression is true."""
         start = time.monotonic()
-        while not (value := self.run(expression)):
+        while not self.run(expression):
             if time.monotonic() - start > timeout:
                 raise TimeoutError(f"{what}: not within {timeout} s")
             time.sleep(0.02)
-        return value and time.monotonic() - start
 
     def look_like(self, width, height, scheme="light", scale=1, mobile=False):
         self.call("Emulation.setDeviceMetricsOverride", width=width, height=height, deviceScaleFactor=scale, mobile=mobile)

@@ -113,19 +113,39 @@ VERDICT = "document.getElementById('verdict').textContent"
 LEADS = "(document.querySelector('#picture .leader .name')?.textContent ?? '')"  # nobody for a moment
 
 
+# A busy machine holds the browser up for seconds. So we count the page's looks and the pauses it asks for, not the time.
+# A look begins with a request, and ends when its answer is drawn: before the page's next request.
+NOTE_LOOKS = f"""(() => {{
+    const {{ fetch, setTimeout }} = window;
+    window.shown = [];
+    window.pauses = [];
+    window.fetch = (...all) => {{ shown.push([{LEADS}, {VERDICT}]); return fetch(...all); }};
+    window.setTimeout = (then, ms) => {{ pauses.push(ms); return setTimeout(then, ms); }}; }})()"""
+
+
+def check_next_look(page, watched, leader):
+    """The node knows the leader within a second. The first look after that shows it, and comes within half a second."""
+    words = f"{leader.name} leads"
+    cl.wait_for(lambda: json.loads(get(watched, "/status.json", None)[2])["verdict"].startswith(words), 1, f"'{words}'")
+    look = page.run("shown.length")
+    page.wait(f"shown.length > {look + 1}", 20, "the next look")
+    picture, verdict = page.run(f"shown[{look + 1}]")
+    assert picture.startswith(leader.name) and verdict.startswith(words), (picture, verdict)
+    assert 0 < page.run("Math.max(0, ...pauses)") <= 500, page.run("pauses")
+
+
 def follow_a_transfer(c, page, watched):
     page.load(f"http://127.0.0.1:{watched.rpc_port}/")
     page.wait("document.querySelectorAll('#picture .node').length === 3", 10, "the picture")
     page.wait("document.querySelectorAll('#latency .dot, #latency text').length > 0", 10, "the plot")
     page.wait("document.getElementById('live').classList.contains('on')", 5, "an answer")
+    page.run(NOTE_LOOKS)
     for _ in range(3):
         old = c.leader()
         new = next(n for n in c.nodes if n not in (old, watched)) if old is watched else watched
         page.wait(f"{LEADS}.startsWith({old.name!r})", 5, f"{old.name} as the leader")
         old.call("conductor_transferLeaderToServer", new.name, new.consensus_addr)
-        took = page.wait(f"{LEADS}.startsWith({new.name!r}) && {VERDICT}.startsWith({(new.name + ' leads')!r})", 1,
-                         f"{new.name} as the leader on the page")
-        print(f"transfer to {new.name}: on the page {1000 * took:.0f} ms after the answer")
+        check_next_look(page, watched, new)
         c.wait_blocks(2, 20)
     page.wait("/flashblocks(forwarding|standing by)/.test(document.getElementById('facts').textContent)", 5, "the relay")
     assert page.run("document.querySelectorAll('#events li').length") > 5
