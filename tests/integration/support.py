@@ -7,6 +7,7 @@ import signal
 import sys
 import tempfile
 import time
+import traceback
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "tests/devnet"))
@@ -71,6 +72,9 @@ def check_logs(c):
 
 
 def show_logs(c, lines=60):
+    """The failure comes first: the logs are long, and a report of CI may keep only the beginning."""
+    if sys.exc_info()[0] is not None:
+        traceback.print_exc(file=sys.stdout)
     for n in c.nodes:
         print(f"--- last lines of {n.log_path}")
         print("\n".join(n.log_text().splitlines()[-lines:]))
