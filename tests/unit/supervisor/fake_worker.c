@@ -19,6 +19,8 @@
 #include <unistd.h>
 
 #define BEHAVIOUR_SIZE 64
+#define FLOOD_PIECES 100
+#define FLOOD_PIECE_LINES 400 /* more than a pipe holds */
 
 struct fake {
     struct worker worker;
@@ -33,6 +35,7 @@ struct fake {
         struct config_healthd healthd;
         struct config_rpcd rpcd;
     } config;
+    int flood_pieces_left;
     int exit_code; /* -1: goes on */
 };
 
@@ -93,16 +96,19 @@ static int say_wrong_hello(void)
     return WORKER_EXIT_OK;
 }
 
-static void flood(void)
+/* One piece in each turn of the loop. A worker that only writes looks hung, and is rightly killed. */
+static void flood(struct fake *f)
 {
     char line[512];
     memset(line, 'f', sizeof line);
     line[sizeof line - 1] = '\n';
     (void)fcntl(STDOUT_FILENO, F_SETFL, 0); /* blocking: the supervisor has to read */
-    for (int i = 0; i < 40000; i++) {
+    for (int i = 0; i < FLOOD_PIECE_LINES; i++) {
         if (write(STDOUT_FILENO, line, sizeof line) != (ssize_t)sizeof line)
             abort();
     }
+    if (--f->flood_pieces_left == 0)
+        note(f, "flooded");
 }
 
 static void after_ready(struct fake *f)
@@ -113,10 +119,8 @@ static void after_ready(struct fake *f)
     }
     if (behaves(f, "violate") && send(WORKER_FD_CONTROL, "nonsense", 8, 0) != 8)
         abort();
-    if (behaves(f, "flood")) {
-        flood();
-        note(f, "flooded");
-    }
+    if (behaves(f, "flood"))
+        f->flood_pieces_left = FLOOD_PIECES;
 }
 
 static int on_message(void *ctx, struct chan_msg *msg)
@@ -168,7 +172,9 @@ static int serve(struct fake *f)
         struct pollfd p = {.fd = chan_fd(f->worker.sup), .events = chan_want(f->worker.sup)};
 
         page_beat(f->worker.page, clock_mono_ns());
-        if (poll(&p, 1, 50) < 0)
+        if (f->flood_pieces_left > 0)
+            flood(f);
+        if (poll(&p, 1, f->flood_pieces_left > 0 ? 0 : 50) < 0)
             return WORKER_EXIT_INTERNAL;
         int rc = chan_step(f->worker.sup, on_message, f);
         if (rc < 0) {
