@@ -153,6 +153,11 @@ static void test_plain_allowed(void **state)
     expect_connected();
 }
 
+static bool are_connected(void)
+{
+    return peers_is_connected(a.peers, b.self.raft_id) && peers_is_connected(b.peers, a.self.raft_id);
+}
+
 static void trust(struct side *s, const struct test_certificate *signer, const char *name, const char *more)
 {
     struct test_certificate c;
@@ -160,7 +165,10 @@ static void trust(struct side *s, const struct test_certificate *signer, const c
     strncat(c.ca, more, sizeof c.ca - strlen(c.ca) - 1);
     peers_set_certificates(s->peers, load_certificate(&c, name), false);
     run_for(300);
-    assert_true(peers_is_connected(a.peers, b.self.raft_id) && peers_is_connected(b.peers, a.self.raft_id));
+    for (unsigned waited_ms = 0; !are_connected() && waited_ms < WAIT_MS; waited_ms += 10)
+        run_for(10);
+    assert_true(are_connected());
+    assert_int_equal(peers_tls_refused_total(a.peers) + peers_tls_refused_total(b.peers), 0);
 }
 
 /* As docs/access.md changes a running cluster. Nobody counts as gone. */
