@@ -15,6 +15,9 @@
 #include <string.h>
 
 #define LATER_MS 60
+#define NEVER_MS 600000
+
+enum haste { NO_HASTE, HASTY_READS, HASTY_WRITES, HASTY_HANDSHAKES };
 
 struct http_fixture http_fixture;
 
@@ -89,7 +92,7 @@ static void *run(void *arg)
     return NULL;
 }
 
-int http_fixture_setup(void **state)
+static int start(SSL_CTX *tls, enum haste haste)
 {
     struct http_server_options o;
     (void)signal(SIGPIPE, SIG_IGN); /* as every worker does */
@@ -99,25 +102,45 @@ int http_fixture_setup(void **state)
     o.max_header_bytes = 4096;
     o.max_header_count = 20;
     o.max_connections = 8;
-    o.header_timeout_ms = 300;
-    o.body_timeout_ms = 300;
-    o.idle_timeout_ms = 2000;
-    o.write_timeout_ms = 500;
+    o.header_timeout_ms = haste == HASTY_READS ? 300 : NEVER_MS;
+    o.body_timeout_ms = haste == HASTY_READS ? 300 : NEVER_MS;
+    o.idle_timeout_ms = haste == HASTY_READS ? 2000 : NEVER_MS;
+    o.write_timeout_ms = haste == HASTY_WRITES ? 500 : NEVER_MS;
     o.write_queue_bytes = 65536;
     o.unsent_total_bytes = 4u << 20;
-    o.handshake_timeout_ms = 1000;
+    o.handshake_timeout_ms = haste == HASTY_HANDSHAKES ? 1000 : NEVER_MS;
     o.max_handshakes = 3;
     o.handler = handle;
     o.on_tls_failure = on_tls_failure;
     assert_int_equal(uv_loop_init(&http_fixture.loop), 0);
     http_fixture.server = http_server_new(&http_fixture.loop, &o);
     assert_true(http_fixture.server != NULL);
-    http_server_set_tls(http_fixture.server, *state);
+    http_server_set_tls(http_fixture.server, tls);
     int fd = listen_on_ipv4("127.0.0.1", 0, &http_fixture.port);
     assert_true(fd >= 0);
     assert_int_equal(http_server_add_listener(http_fixture.server, fd, NULL), 0);
     uv_async_init(&http_fixture.loop, &http_fixture.stop, on_stop);
     return pthread_create(&http_fixture.thread, NULL, run, NULL);
+}
+
+int http_fixture_setup(void **state)
+{
+    return start(*state, NO_HASTE);
+}
+
+int http_fixture_setup_hasty_reads(void **state)
+{
+    return start(*state, HASTY_READS);
+}
+
+int http_fixture_setup_hasty_writes(void **state)
+{
+    return start(*state, HASTY_WRITES);
+}
+
+int http_fixture_setup_hasty_handshakes(void **state)
+{
+    return start(*state, HASTY_HANDSHAKES);
 }
 
 int http_fixture_teardown(void **state)

@@ -204,7 +204,18 @@ static void test_damaged_record_ends_the_connection(void **state)
     hang_up(ssl);
 }
 
-static void test_handshakes_have_a_cap_and_a_deadline(void **state)
+static void test_handshakes_have_a_deadline(void **state)
+{
+    char byte;
+    int fd = helper_connect(http_fixture.port);
+    (void)state;
+    helper_send(fd, half_greeting, sizeof half_greeting);
+    assert_int_equal(recv(fd, &byte, 1, 0), 0);
+    wait_failures(1);
+    close(fd);
+}
+
+static void test_handshakes_have_a_cap(void **state)
 {
     int fds[3];
     char byte;
@@ -219,7 +230,7 @@ static void test_handshakes_have_a_cap_and_a_deadline(void **state)
     expect_text(ssl, "hello");
     assert_int_equal(recv(fds[0], &byte, 1, MSG_DONTWAIT), 0); /* it has made room */
     assert_int_equal(recv(fds[2], &byte, 1, MSG_DONTWAIT), -1);
-    wait_failures(3);
+    wait_failures(1);
     for (size_t i = 0; i < 3; i++)
         close(fds[i]);
     hang_up(ssl);
@@ -303,6 +314,7 @@ static void test_unusable_files(void **state)
 }
 
 #define SERVED(test) cmocka_unit_test_setup_teardown(test, http_fixture_setup, http_fixture_teardown)
+#define HASTY(what, test) cmocka_unit_test_setup_teardown(test, http_fixture_setup_hasty_##what, http_fixture_teardown)
 
 int main(void)
 {
@@ -311,9 +323,10 @@ int main(void)
         SERVED(test_large_body),
         SERVED(test_pipelined_answers_keep_their_order),
         SERVED(test_client_that_has_said_goodbye_gets_its_answer),
-        SERVED(test_client_that_does_not_read_is_closed),
+        HASTY(writes, test_client_that_does_not_read_is_closed),
         SERVED(test_damaged_record_ends_the_connection),
-        SERVED(test_handshakes_have_a_cap_and_a_deadline),
+        HASTY(handshakes, test_handshakes_have_a_deadline),
+        SERVED(test_handshakes_have_a_cap),
         SERVED(test_close_during_handshakes),
         cmocka_unit_test(test_who_is_on_this_machine),
         cmocka_unit_test(test_unusable_files),
