@@ -64,16 +64,17 @@ def without_majority(t):
     """A leader that wakes up cannot know whether it still leads. It forwards nothing until a majority answers."""
     with support.running_cluster(t.cluster.bin_dir, flashblocks=True) as c:
         leader = c.wait_sequencer()
-        pids = [n.child_pid("consensus") for n in sorted(c.nodes, key=lambda n: n is not leader)]
-        for pid in pids:
-            cl.send_signal(pid, signal.SIGSTOP)
+        others = [n for n in c.nodes if n is not leader]
+        pid = leader.kill_child("consensus", signal.SIGSTOP)
+        for node in others:
+            node.kill_tree(signal.SIGSTOP)  # a supervisor would replace its hung worker, and bring the majority back
         time.sleep(0.8)
-        cl.send_signal(pids[0], signal.SIGCONT)
+        cl.send_signal(pid, signal.SIGCONT)
         for _ in range(30):
             assert leader.status()["flashblocks"]["state"] == "standby"
             time.sleep(0.01)
-        for pid in pids:
-            cl.send_signal(pid, signal.SIGCONT)
+        for node in others:
+            node.kill_tree(signal.SIGCONT)
         cl.wait_for(lambda: c.wait_sequencer().status()["flashblocks"]["state"] == "forwarding", 20, "flashblocks")
 
 
