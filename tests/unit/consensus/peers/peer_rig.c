@@ -139,24 +139,30 @@ struct membership both(void)
     return m;
 }
 
+static void take_turn(void)
+{
+    if (a.peers != NULL)
+        peers_tick(a.peers, clock_mono_ms());
+    if (b.peers != NULL)
+        peers_tick(b.peers, clock_mono_ms());
+    uv_run(&loop, UV_RUN_NOWAIT);
+    usleep(200);
+}
+
 bool run_until(const unsigned *counter, unsigned wanted, unsigned timeout_ms)
 {
     uint64_t end = clock_mono_ms() + timeout_ms;
-    while (*counter < wanted && clock_mono_ms() < end) {
-        if (a.peers != NULL)
-            peers_tick(a.peers, clock_mono_ms());
-        if (b.peers != NULL)
-            peers_tick(b.peers, clock_mono_ms());
-        uv_run(&loop, UV_RUN_NOWAIT);
-        usleep(200);
-    }
+    while (*counter < wanted && clock_mono_ms() < end)
+        take_turn();
     return *counter >= wanted;
 }
 
 void run_for(unsigned ms)
 {
-    unsigned never = 0;
-    (void)run_until(&never, 1, ms);
+    enum { TURNS_MIN = 20 }; /* enough to connect, shake hands and greet */
+    const uint64_t end = clock_mono_ms() + ms;
+    for (unsigned turns = 0; clock_mono_ms() < end || (turns < TURNS_MIN && turns < ms); turns++)
+        take_turn();
 }
 
 int rig_setup(void **state)

@@ -41,6 +41,7 @@ struct membership both(void);
 void connect_both(void);
 /* Runs the loop until *counter >= wanted; false after timeout_ms. */
 bool run_until(const unsigned *counter, unsigned wanted, unsigned timeout_ms);
+/* Takes longer on a busy machine, where the loop could else get no turn in that time. */
 void run_for(unsigned ms);
 
 #endif
