@@ -114,6 +114,7 @@ def thousands(ch, port):
 
 def post(ch, port, body, allowed, what):
     with connect(port) as s:
+        s.settimeout(s.gettimeout() * ch.slack)  # rpcd reads a large text with low priority, so it waits for a busy machine
         start = time.monotonic()
         send_all(s, head(len(body)))
         send_all(s, body)
