@@ -352,6 +352,10 @@ def every_verb(bin_dir):
         for step in (forming, waiting, looking, judging, lambda c: asking(c.nodes[0]),
                      without_consensus, guarding, another_process_keeps_off, changing, replacing):
             begin = time.monotonic()
+            # A busy machine can cost the first node its leadership. These steps count on it.
+            if step not in (forming, waiting, replacing) and (lead := c.wait_leader()) is not c.nodes[0]:
+                transfer(lead, c.nodes[0])
+                c.wait_sequencer(not_this=lead)
             step(c)
             print(f"{step.__name__}: {time.monotonic() - begin:.1f} s", flush=True)
         c.wait_blocks(2, 20)
