@@ -74,6 +74,10 @@ struct driver {
     void *token;            /* given to the core in place of the payload's memory, because it frees that */
     uint64_t covered_index; /* if not 0: answer this append, which is below our log, with success up to here */
 
+    struct { /* the highest entry that this follower has acknowledged, and to the leader of which term */
+        uint64_t term, index;
+    } acknowledged;
+
     /* A vote that the core does not know of, because it would not have given it (votes.c). */
     struct {
         uint64_t term, candidate;

@@ -145,6 +145,17 @@ static void send_vote_request(struct driver *d, uint64_t to, const struct raft_r
     send(d, to, &m);
 }
 
+/* An answer may be lost with its connection. The leader's heartbeats then refer to an older entry, and the core would
+ * confirm only that one. So each answer says all that this leader was told before. */
+static uint64_t acknowledge(struct driver *d, uint64_t term, uint64_t index)
+{
+    if (d->acknowledged.term != term || d->acknowledged.index < index) {
+        d->acknowledged.term = term;
+        d->acknowledged.index = index;
+    }
+    return d->acknowledged.index;
+}
+
 static void send_append_result(struct driver *d, uint64_t to, const struct raft_append_entries_result *r)
 {
     struct wire_msg m = {.kind = WIRE_APPEND_RESULT, .term = r->term, .version = r->version};
@@ -157,6 +168,8 @@ static void send_append_result(struct driver *d, uint64_t to, const struct raft_
         m.append_result.rejected = 0;
         m.append_result.last_log_index = d->covered_index;
     }
+    if (m.append_result.rejected == 0)
+        m.append_result.last_log_index = acknowledge(d, m.term, m.append_result.last_log_index);
     send(d, to, &m);
 }
 

@@ -225,6 +225,29 @@ static void follows_and_waits_while_bytes_arrive(void **state)
     end(w);
 }
 
+static uint64_t answer_to_heartbeat(struct world *w, uint64_t from, uint64_t term)
+{
+    w->sent_count = 0;
+    assert_int_equal(receive(w, from, append(term, 1, 1, NULL)), 0);
+    assert_int_equal(count_sent(w, WIRE_APPEND_RESULT, from), 1);
+    assert_int_equal(w->sent[0].msg.append_result.rejected, 0);
+    return w->sent[0].msg.append_result.last_log_index;
+}
+
+/* Until the leader hears that an entry has arrived, its heartbeats refer to the entry before. */
+static void a_lost_answer_is_repeated_with_the_next_heartbeat(void **state)
+{
+    (void)state;
+    struct world *w = start(3, 0);
+    assert_int_equal(receive(w, 2, append(2, 1, 1, command(2))), 0);
+    assert_int_equal(answer_to_heartbeat(w, 2, 2), 1); /* not on the disk yet */
+    settle(w);
+    assert_int_equal(answer_to_heartbeat(w, 2, 2), 2);
+    assert_int_equal(answer_to_heartbeat(w, 3, 3), 1); /* the next leader may have another entry there */
+    assert_int_equal(answer_to_heartbeat(w, 3, 3), 1);
+    end(w);
+}
+
 /* What is sent is always ours to tell, not what lay on the stack. */
 static void an_append_of_an_old_term_gets_a_whole_answer(void **state)
 {
@@ -355,13 +378,14 @@ static void a_snapshot_is_installed(void **state)
     assert_int_equal(driver_view(w->driver).applied_index, 50);
     assert_int_equal(driver_view(w->driver).snapshot_index, 50);
     assert_int_equal(receive(w, 2, append(3, 50, 2, command(3))), 0);
-    settle(w);
     assert_int_equal(driver_view(w->driver).last_index, 51);
     /* An entry below the log: it is covered, and the answer says so. */
     w->sent_count = 0;
     assert_int_equal(receive(w, 2, append(3, 0, 0, change_entry(1, 3))), 0);
     assert_int_equal(w->sent[0].msg.append_result.rejected, 0);
     assert_int_equal(w->sent[0].msg.append_result.last_log_index, 50);
+    settle(w);
+    assert_int_equal(w->sent[1].msg.append_result.last_log_index, 51);
     assert_int_equal(driver_view(w->driver).last_index, 51);
     end(w);
 }
@@ -531,6 +555,7 @@ int main(void)
         cmocka_unit_test(its_own_disk_may_not_fall_behind_for_ever),
         cmocka_unit_test(a_leader_is_told_for_its_own_term_only),
         cmocka_unit_test(follows_and_waits_while_bytes_arrive),
+        cmocka_unit_test(a_lost_answer_is_repeated_with_the_next_heartbeat),
         cmocka_unit_test(an_append_of_an_old_term_gets_a_whole_answer),
         cmocka_unit_test(a_gone_leader_is_replaced_early),
         cmocka_unit_test(a_silent_leader_is_replaced_at_a_fixed_time),
