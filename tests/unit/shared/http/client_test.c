@@ -57,7 +57,7 @@ static void test_client(void **state)
     assert_int_equal(got_status, 404);
     assert_int_equal(ask("/big?0", http_fixture.port, 10000), 0);
     assert_int_equal(ask("/big?1001", http_fixture.port, 10000), OC_ERANGE);
-    assert_int_equal(ask("/later", http_fixture.port, 10), OC_EDEADLINE);
+    assert_int_equal(ask("/held", http_fixture.port, 10), OC_EDEADLINE);
     assert_int_equal(ask("/never", http_fixture.port, 10000), OC_ECLOSED);
     close(listen_on_ipv4("127.0.0.1", 0, &free_port));
     assert_int_equal(ask("/", free_port, 10000), OC_ECLOSED);

@@ -24,6 +24,7 @@ struct http_fixture http_fixture;
 struct later {
     uv_timer_t timer;
     struct http_request *req;
+    bool is_held;
 };
 
 static void on_later_closed(uv_handle_t *handle)
@@ -36,17 +37,20 @@ static void on_later(uv_timer_t *timer)
     struct later *l = timer->data;
     if (http_request_client_closed(l->req))
         atomic_fetch_add(&http_fixture.gone, 1);
+    else if (l->is_held)
+        return;
     http_respond(l->req, 200, "text/plain", "later", 5);
     uv_close((uv_handle_t *)timer, on_later_closed);
 }
 
-static void answer_later(struct http_request *req)
+static void answer_later(struct http_request *req, bool is_held)
 {
     struct later *l = calloc(1, sizeof *l);
     l->req = req;
+    l->is_held = is_held;
     uv_timer_init(&http_fixture.loop, &l->timer);
     l->timer.data = l;
-    uv_timer_start(&l->timer, on_later, LATER_MS, 0);
+    uv_timer_start(&l->timer, on_later, LATER_MS, LATER_MS);
 }
 
 static void handle(void *ctx, struct http_request *req)
@@ -63,8 +67,8 @@ static void handle(void *ctx, struct http_request *req)
         char *body = malloc(len + 1);
         memset(body, 'b', len);
         http_respond_take(req, 200, "text/plain", body, len);
-    } else if (strcmp(path, "/later") == 0) {
-        answer_later(req);
+    } else if (strcmp(path, "/later") == 0 || strcmp(path, "/held") == 0) {
+        answer_later(req, strcmp(path, "/held") == 0);
     } else if (strcmp(path, "/never") == 0) {
         http_respond_abort(req);
     } else {

@@ -1,6 +1,6 @@
 /* The HTTP server under test in a thread of its own, with small limits. Paths: /echo answers the
- * request's body, /big?N has N bytes, /later takes a moment, /never ends the connection
- * without an answer; any other is a 404 with the path as its body. */
+ * request's body, /big?N has N bytes, /later takes a moment, /held waits until the client has gone,
+ * /never ends the connection without an answer; any other is a 404 with the path as its body. */
 #ifndef OC_TESTS_HTTP_FIXTURE_H
 #define OC_TESTS_HTTP_FIXTURE_H
 

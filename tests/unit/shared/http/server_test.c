@@ -323,7 +323,7 @@ static void test_disconnect_before_answer(void **state)
     for (int i = 0; i < 20; i++) {
         int fd = helper_connect(http_fixture.port);
         const struct linger hard = {.l_onoff = 1};
-        helper_send_text(fd, "GET /later HTTP/1.1\r\nHost: a\r\n\r\n");
+        helper_send_text(fd, "GET /held HTTP/1.1\r\nHost: a\r\n\r\n");
         if (i % 2 == 0)
             setsockopt(fd, SOL_SOCKET, SO_LINGER, &hard, sizeof hard);
         while (atomic_load(&http_fixture.handled) <= before + (unsigned)i)
