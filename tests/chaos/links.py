@@ -43,17 +43,26 @@ class ProxyLinks(Links):
         super().__init__(cluster)
         for node, port in zip(cluster.nodes, ports):
             node.advertised_port = port
+        # In a session of its own, like the nodes: a network does not wait for the test's processor time.
         self.process = subprocess.Popen(
             [sys.executable, PROXY, *(f"{n.name}={n.advertised_port}={n.consensus_port}" for n in cluster.nodes)],
-            stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
+            stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, start_new_session=True)
         if self.process.stdout.readline() != "ready\n":
             raise RuntimeError("the proxy between the nodes did not start")
 
     def set(self, source, target, **rule):
-        self.process.stdin.write(json.dumps({"from": source, "to": target, **rule}) + "\n")
+        self.tell({"from": source, "to": target, **rule})
+
+    def reset(self, name):
+        """Ends all connections that were dialed to this node."""
+        self.tell({"reset": name})
+
+    def tell(self, order):
+        self.process.stdin.write(json.dumps(order) + "\n")
         self.process.stdin.flush()
-        if self.process.stdout.readline() != "ok\n":
-            raise RuntimeError("the proxy between the nodes has ended")
+        answer = self.process.stdout.readline()
+        if answer != "ok\n":
+            raise RuntimeError(f"the proxy between the nodes: {answer.strip() or 'it has ended'}")
 
     def close(self):
         self.process.stdin.close()

@@ -9,6 +9,8 @@ Each line of JSON on stdin sets the rule of one link. The proxy ends when stdin 
 
     {"from": NAME, "to": NAME, "blocked": bool, "delay_ms": N, "loss": 0…1, "bytes_per_s": N, "loses_large": bool}
 
+{"reset": NAME} instead ends all connections that were dialed to that conductor. What is on its way in them is lost.
+
 A blocked link keeps its data until it is open again, as TCP does. Nothing arrives meanwhile, not even the end of a
 connection. Lost data is sent again, as TCP does, and delays what follows; if the last segment was lost, that takes 200 ms,
 and twice as long each further time. A link that loses large packets lets small data pass. The first full segment of a
@@ -47,6 +49,11 @@ class Links:
     def __init__(self):
         self.rules = collections.defaultdict(Rule)
         self.changed = asyncio.Event()
+        self.writers = collections.defaultdict(set)  # for each conductor, a task of each connection that was dialed to it
+
+    def reset(self, target):
+        """Returns whether there was a connection."""
+        return any([task.cancel() for task in self.writers.pop(target, ())])
 
     def set(self, source, target, **rule):
         self.rules[source, target] = Rule(**rule)
@@ -151,6 +158,8 @@ async def serve(links, names, target, port, reader, writer):
         back = Direction(links, target, source, up_reader, writer)
         there.put(hello)
         tasks = [asyncio.ensure_future(f) for f in (there.read(), there.write(), back.read(), back.write())]
+        links.writers[target].add(tasks[1])
+        tasks[1].add_done_callback(links.writers[target].discard)
         await asyncio.wait({tasks[1], tasks[3]}, return_when=asyncio.FIRST_COMPLETED)
     except (OSError, ValueError, EOFError, asyncio.TimeoutError):
         pass  # as good as refused
@@ -177,6 +186,9 @@ async def main(specs):
     print("ready", flush=True)
     while line := await stdin.readline():
         rule = json.loads(line)
+        if "reset" in rule:
+            print("ok" if links.reset(rule["reset"]) else "no connection to reset", flush=True)
+            continue
         links.set(rule.pop("from"), rule.pop("to"), **rule)
         print("ok", flush=True)
     for server in servers:

@@ -421,6 +421,8 @@ class Cluster:
         first.wait_leading(30)
         for n in self.nodes[1:]:
             n.wait_rpc(30)
+            if n.advertised_port:  # the leader would wait for a closed port, but a proxy's is open
+                wait_for(lambda n=n: n.status()["role"] != "unknown", 30, f"the consensus worker of {n.name}")
             step(f"adding {n.name} as a voter")
             first.call("conductor_addServerAsVoter", n.name, n.consensus_addr, 0)
         for n in self.nodes:

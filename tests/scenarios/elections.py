@@ -1,9 +1,7 @@
 """Elections and transfers on slow disks and long links, and leaders that no longer reach the others."""
 import contextlib
 import signal
-import socket
 import sys
-import threading
 import time
 
 from scene import ROOT, cl, scenario
@@ -130,58 +128,17 @@ def leader_answer_after_a_freeze(s):
         s.c.stop()
 
 
-class Firewall:
-    """Stands in front of a node's advertised port, and can end all connections to it."""
-
-    def __init__(self, node):
-        self.behind = ("127.0.0.1", node.advertised_port)
-        self.listener = socket.create_server(("127.0.0.1", 0))
-        self.sockets = []
-        node.advertised_port = self.listener.getsockname()[1]
-        threading.Thread(target=self.serve, daemon=True).start()
-
-    def serve(self):
-        with contextlib.suppress(OSError):
-            while True:
-                pair = [self.listener.accept()[0], socket.create_connection(self.behind)]
-                self.sockets += pair
-                for source, target in (pair, pair[::-1]):
-                    target.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-                    threading.Thread(target=self.copy, args=(source, target), daemon=True).start()
-
-    @staticmethod
-    def copy(source, target):
-        with contextlib.suppress(OSError):
-            while data := source.recv(1 << 16):
-                target.sendall(data)
-            target.shutdown(socket.SHUT_RDWR)
-
-    def reset(self):
-        old, self.sockets = self.sockets, []
-        for one in old:
-            with one, contextlib.suppress(OSError):
-                one.shutdown(socket.SHUT_RDWR)
-        return len(old)
-
-    def close(self):
-        with self.listener:
-            self.listener.shutdown(socket.SHUT_RDWR)
-        self.reset()
-
-
 @scenario(form=False)
 def reset_connections_on_a_long_link(s):
     """A firewall resets the connections to the leader, at a round trip of 30 ms. Nobody stands for election."""
-    with contextlib.ExitStack() as stack:
-        net = stack.enter_context(contextlib.closing(links.ProxyLinks(s.c, cl.free_ports(3))))
-        firewalls = {n: stack.enter_context(contextlib.closing(Firewall(n))) for n in s.c.nodes}
+    with contextlib.closing(links.ProxyLinks(s.c, cl.free_ports(3))) as net:
         s.begin()
         lead = s.c.wait_sequencer()
         before = term(lead)
         for n in s.c.nodes:
             net.set_outgoing(n.name, delay_ms=15)
         for _ in range(3):
-            assert firewalls[lead].reset() > 0
+            net.reset(lead.name)
             s.leads_for(lead, 1)
         assert term(lead) == before
         s.c.stop()
