@@ -256,6 +256,20 @@ static void expect_commit(int fd, uint64_t number, const char *error)
     helper_free(&a);
 }
 
+/* Returns when rpcd has read what was sent to it before. The first answer may come from the same turn of its loop. */
+static void let_rpcd_read(void)
+{
+    for (int i = 0; i < 2; i++)
+        free(fixture_call(&f, "{\"jsonrpc\":\"2.0\",\"id\":1,\"method\":\"conductor_leader\"}"));
+}
+
+static void wait_for_commits(unsigned count)
+{
+    for (int i = 0; i < 2000 && f.commits_seen < count; i++)
+        usleep(5000);
+    assert_true(f.commits_seen >= count);
+}
+
 static void commit(uint64_t number, size_t tx_bytes, const char *error)
 {
     int fd = helper_connect(f.rpc_port);
@@ -364,13 +378,12 @@ static void consensus_restart(bool tell_rpcd)
     pthread_mutex_unlock(&f.lock);
     int fd = helper_connect(f.rpc_port);
     send_commit(fd, 7, 5000);
-    for (int i = 0; i < 300 && f.commits_seen == 0; i++)
-        usleep(5000);
+    wait_for_commits(1);
     fixture_consensus_down(&f, tell_rpcd);
     expect_call("{\"jsonrpc\":\"2.0\",\"id\":1,\"method\":\"conductor_clusterMembership\"}",
                 "{\"jsonrpc\":\"2.0\",\"id\":1,\"result\":{\"servers\":[{\"id\":\"seq-0\",\"addr\":\"10.0.0.1:50050\","
                 "\"suffrage\":0},{\"id\":\"seq-1\",\"addr\":\"10.0.0.2:50050\",\"suffrage\":1}],\"version\":7}}");
-    usleep(100 * 1000);
+    let_rpcd_read();
     expect_call("{\"jsonrpc\":\"2.0\",\"id\":1,\"method\":\"conductor_leader\"}",
                 "{\"jsonrpc\":\"2.0\",\"id\":1,\"result\":false}");
     f.commit_mute = false;
@@ -399,7 +412,7 @@ static void test_members_are_unknown_without_consensus(void **state)
     pthread_mutex_lock(&f.lock);
     assert_int_equal(chan_send(f.sup, MSG_PAGE, 0, &msg, page_fd(page)), 0);
     pthread_mutex_unlock(&f.lock);
-    usleep(100 * 1000);
+    let_rpcd_read();
     expect_call(
         "{\"jsonrpc\":\"2.0\",\"id\":1,\"method\":\"conductor_clusterMembership\"}",
         "{\"jsonrpc\":\"2.0\",\"id\":1,\"error\":{\"code\":-32000,\"message\":\"the consensus process is down, so "
@@ -413,9 +426,9 @@ static void test_caller_gone_is_not_proposed(void **state)
     fixture_set_raft(&f, RAFT_ROLE_FOLLOWER, false, "");
     int fd = helper_connect(f.rpc_port);
     send_commit(fd, 1, 5000);
-    usleep(100 * 1000);
+    let_rpcd_read();
     close(fd);
-    usleep(100 * 1000);
+    let_rpcd_read();
     fixture_set_raft(&f, RAFT_ROLE_LEADER, true, "seq-0");
     commit(2, 5000, NULL);
     assert_int_equal(f.commits_seen, 1);
@@ -428,11 +441,10 @@ static void test_lost_leadership_is_tried_again(void **state)
     f.commit_rc = OC_ELOST;
     int fd = helper_connect(f.rpc_port);
     send_commit(fd, 1, 5000);
-    usleep(100 * 1000);
+    wait_for_commits(2);
     fixture_set_raft(&f, RAFT_ROLE_FOLLOWER, false, "seq-1");
     expect_commit(fd, 1, "leadership lost while committing log");
     close(fd);
-    assert_true(f.commits_seen > 1);
 }
 
 static void test_drain_answers_first(void **state)
@@ -441,7 +453,7 @@ static void test_drain_answers_first(void **state)
     fixture_set_raft(&f, RAFT_ROLE_FOLLOWER, false, "");
     int fd = helper_connect(f.rpc_port);
     send_commit(fd, 1, 5000);
-    usleep(100 * 1000);
+    let_rpcd_read();
     const struct msg_drain drain = {clock_mono_ns() + UINT64_C(20000000000)};
     pthread_mutex_lock(&f.lock);
     assert_int_equal(chan_send(f.sup, MSG_DRAIN, 0, &drain, -1), 0);

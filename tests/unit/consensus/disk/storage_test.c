@@ -230,6 +230,16 @@ static void an_installed_snapshot_drops_the_log(void **state)
     fixture_append(f, 2001, 5, 10);
 }
 
+static void queue_entries(struct fixture *f, uint64_t first, uint64_t last, size_t len)
+{
+    for (uint64_t index = first; index <= last; index++) {
+        struct entry *e = entry_new(ENTRY_COMMAND, 1, len);
+        entry_fill(e, index);
+        storage_append(f->storage, index, e);
+        entry_unref(e);
+    }
+}
+
 static void the_log_goes_before_a_snapshot(void **state)
 {
     struct fixture *f = *state;
@@ -238,18 +248,22 @@ static void the_log_goes_before_a_snapshot(void **state)
         fixture_append(f, i, 1, 100);
     struct snapshot *s = fixture_snapshot(4, 1, 16 << 20);
     storage_save_snapshot(f->storage, s, 3, false);
-    for (uint64_t i = 5; i <= 20; i++)
-        fixture_append(f, i, 1, 5000); /* answered while the snapshot is being written */
+    queue_entries(f, 5, 20, 5000);
     storage_truncate(f->storage, 18);
-    fixture_append(f, 18, 1, 7);
-    struct storage_event event = fixture_wait(f);
+    queue_entries(f, 18, 21, 7);
+    struct storage_event event;
+    do { /* all are answered while the snapshot is being written */
+        event = fixture_wait(f);
+        assert_int_equal(event.kind, STORAGE_ENTRIES_DURABLE);
+    } while (event.index < 21);
+    event = fixture_wait(f);
     assert_int_equal(event.kind, STORAGE_SNAPSHOT_DURABLE);
     snapshot_unref(event.snapshot);
     fixture_close(f);
     assert_int_equal(fixture_recover(f), 0);
     assert_int_equal(f->recovered.snapshot->index, 4);
     assert_int_equal(f->recovered.snapshot->data_len, 16 << 20);
-    assert_true(fixture_has(f, 17, 5000) && fixture_has(f, 18, 7) && !fixture_has(f, 19, 5000));
+    assert_true(fixture_has(f, 17, 5000) && fixture_has(f, 18, 7) && fixture_has(f, 21, 7));
     fixture_close(f);
     /* One of the leader's overtakes it. */
     fixture_run(f);
