@@ -2,9 +2,10 @@ if(BUILD_TESTING)
   pkg_check_modules(CMOCKA REQUIRED IMPORTED_TARGET cmocka)
 endif()
 
-# tests/run starts four tests for each processor, because most tests mostly wait. Tests that compute for long run with low
-# priority (nice), and have an hour, in case other programs take the processors.
+# tests/run starts four tests for each processor, because most tests mostly wait. Tests that compute for long run in the
+# background, and have an hour, in case other programs take the processors.
 # COST is about the seconds that a test takes: ctest starts the longest ones first.
+set(in_background ${CMAKE_CURRENT_SOURCE_DIR}/in-background)
 
 # A unit test: oc_add_unit_test(name SOURCES … LIBS … [TIMEOUT seconds]); nothing without BUILD_TESTING.
 function(oc_add_unit_test name)

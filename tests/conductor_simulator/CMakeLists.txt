@@ -7,10 +7,10 @@ target_link_libraries(conductor_sim PRIVATE oc_consensus_node oc_consensus_peers
                                             oc_healthd oc_shared)
 set_target_properties(conductor_sim PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
 # Some seeds as a test, any number by hand (docs/architecture.md, "Tests").
-add_test(NAME unit.conductor_sim COMMAND nice -n 15 $<TARGET_FILE:conductor_sim> --seeds 86 --from 201)
+add_test(NAME unit.conductor_sim COMMAND ${in_background} $<TARGET_FILE:conductor_sim> --seeds 86 --from 201)
 set_tests_properties(unit.conductor_sim PROPERTIES TIMEOUT 3600 COST 100)
 function(oc_conductor_sim_like kind seeds)
-  add_test(NAME unit.conductor_sim.${kind} COMMAND nice -n 15 $<TARGET_FILE:conductor_sim> --like ${kind} --seeds ${seeds})
+  add_test(NAME unit.conductor_sim.${kind} COMMAND ${in_background} $<TARGET_FILE:conductor_sim> --like ${kind} --seeds ${seeds})
   set_tests_properties(unit.conductor_sim.${kind} PROPERTIES TIMEOUT 3600)
 endfunction()
 oc_conductor_sim_like(follow 4)

@@ -5,16 +5,17 @@ target_link_libraries(oc_simulation PUBLIC oc_consensus_core)
 # The Raft driver in a simulated cluster: some hundreds of seeds as a test, any number by hand.
 set(world recovery.c check.c faults.c members.c world.c ${CMAKE_SOURCE_DIR}/tests/unit/consensus/head/make_record.c)
 add_executable(raft_sim main.c ${world})
-add_test(NAME unit.raft_sim COMMAND nice -n 15 $<TARGET_FILE:raft_sim> --seeds 150 --from 1)
+add_test(NAME unit.raft_sim COMMAND ${in_background} $<TARGET_FILE:raft_sim> --seeds 150 --from 1)
 set_tests_properties(unit.raft_sim PROPERTIES TIMEOUT 3600 COST 50)
 
 # Logs that lost their ends, in the same simulator.
 add_executable(lost_log_end lost_log_end.c ${world})
-add_test(NAME unit.raft_sim_lost_end COMMAND lost_log_end 50)
+add_test(NAME unit.raft_sim_lost_end COMMAND ${in_background} $<TARGET_FILE:lost_log_end> 50)
 
 # Faults that last: slow disks, long round trips, and a leader whose entries are lost.
 add_executable(lasting_faults lasting_faults.c ${world})
-add_test(NAME unit.raft_sim_lasting_faults COMMAND lasting_faults 10)
+add_test(NAME unit.raft_sim_lasting_faults COMMAND ${in_background} $<TARGET_FILE:lasting_faults> 10)
+set_tests_properties(unit.raft_sim_lost_end unit.raft_sim_lasting_faults PROPERTIES TIMEOUT 3600)
 
 foreach(name raft_sim lost_log_end lasting_faults)
   target_link_libraries(${name} PRIVATE oc_simulation)

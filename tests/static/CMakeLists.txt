@@ -1,9 +1,9 @@
 # Static checks, and a test of the architecture on the release build that tests/run makes first.
 set(here ${CMAKE_CURRENT_SOURCE_DIR})
 add_test(NAME static.clang_format COMMAND sh ${here}/clang_format.sh)
-add_test(NAME static.clang_tidy COMMAND python3 ${here}/clang_tidy.py ${CMAKE_BINARY_DIR})
+add_test(NAME static.clang_tidy COMMAND ${in_background} python3 ${here}/clang_tidy.py ${CMAKE_BINARY_DIR})
 add_test(NAME static.clang_tidy_test COMMAND python3 -B ${here}/clang_tidy_test.py)
-add_test(NAME static.cppcheck COMMAND sh ${here}/cppcheck.sh)
+add_test(NAME static.cppcheck COMMAND ${in_background} sh ${here}/cppcheck.sh)
 add_test(NAME static.shellcheck COMMAND sh ${here}/shellcheck.sh)
 add_test(NAME static.dialect COMMAND python3 ${here}/dialect.py)
 add_test(NAME static.python COMMAND python3 ${here}/python_files.py)

@@ -88,7 +88,6 @@ def main():
     count = len(list_units(ROOT, build, folders))
     if count == 0:
         sys.exit(f"{build} compiles no file of {ROOT}")
-    os.nice(12)
     findings, anew = check(ROOT, build, folders)
     print(findings or f"clang-tidy: no finding in {count} files, of which {count - anew} had passed before")
     return 1 if findings else 0
