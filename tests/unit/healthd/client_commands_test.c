@@ -212,8 +212,10 @@ static void leave_a_stop_unanswered(struct bench *b, enum client_kind kind)
 {
     b->kind = kind;
     fake_node_set_mood(b->node, FAKE_STOP, FAKE_HANGS, NULL);
-    assert_int_equal(stop(b, 50), NODE_TIMEOUT);
+    submit(b, 1, NODE_CMD_STOP, NULL, -1, 0, 20000);
     RUN_UNTIL(b, fake_node_calls(b->node, FAKE_STOP) == 1);
+    (void)commands_tick(b->commands, clock_mono_ns() + 20000 * MS_NS);
+    assert_int_equal(last(b)->rc, NODE_TIMEOUT);
     assert_false(commands_is_wedged(b->commands));
 }
 
