@@ -140,6 +140,7 @@ void fixture_consensus_down(struct fixture *f, bool tell_rpcd)
 {
     const struct msg_peer peer = {ROLE_CONSENSUS, f->cons_incarnation};
     pthread_mutex_lock(&f->lock);
+    shutdown(chan_fd(f->cons), SHUT_RDWR); /* a close alone waits until the other thread's poll has ended */
     chan_close(f->cons);
     f->cons = NULL;
     page_free(f->page_cons);

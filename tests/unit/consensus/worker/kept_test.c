@@ -20,6 +20,7 @@
 
 static struct block chain[BLOCKS_MAX];
 static unsigned count;
+static unsigned got_snapshot; /* the member that did */
 
 static void grow(unsigned blocks, size_t bytes)
 {
@@ -104,7 +105,7 @@ static void every_member_gives_all_blocks_in_batches(void **state)
 
 static void a_member_that_got_a_snapshot_fetches_what_it_missed(void **state)
 {
-    unsigned i = find_follower();
+    unsigned i = got_snapshot = find_follower();
     (void)state;
     node_kill(&cluster, i);
     grow(110, 1000);
@@ -115,7 +116,7 @@ static void a_member_that_got_a_snapshot_fetches_what_it_missed(void **state)
 
 static void a_damaged_block_is_fetched_again(void **state)
 {
-    unsigned i = find_follower();
+    unsigned i = got_snapshot;
     char pattern[300];
     glob_t files;
     (void)state;
