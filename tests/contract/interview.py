@@ -105,9 +105,13 @@ class Interview:
         block = self.call("eth_getBlockByNumber", hex(number_of(envelope)), False, n=n, what="el")
         return block is not None and block["hash"] == hash_of(envelope)
 
-    def first_commit(self, index):
-        network.need("a commit", lambda: len(self.conductor.commits) > index, PATIENCE_S, 0.005)
-        return self.conductor.commits[index]
+    def first_commit(self, index, head):
+        """The index of the first one from there on above the head. A try that the client gave up may arrive late."""
+        def find():
+            return [k for k, block in enumerate(self.conductor.commits) if k >= index and number_of(block) > head]
+
+        network.need("a commit", find, PATIENCE_S, 0.005)
+        return find()[0]
 
     def restart(self, wipe=False):
         self.stage.kill(SUBJECT)

@@ -138,9 +138,10 @@ def start_and_stop(i):
 
 
 def hanging_conductor(i):
-    index = i.conductor.set("hangs")
+    index, head = i.conductor.set("hangs"), int(i.latest()["number"], 16)
     start(i)
-    block = i.first_commit(index)
+    index = i.first_commit(index, head)
+    block = i.conductor.commits[index]
     i.note("commit hangs: the block is inserted", i.has(block, SUBJECT))
     time.sleep(RETRY_S)
     i.see("commit hangs: it tries again", lambda: len(i.conductor.commits) > index + 1)
