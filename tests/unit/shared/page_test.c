@@ -1,6 +1,7 @@
 /* Status pages: what a reader accepts, what it sees beside a busy writer, and after one that died. */
 #include "testing.h"
 
+#include "shared/base/clock.h"
 #include "shared/base/err.h"
 #include "shared/base/fd.h"
 #include "shared/shm/page.h"
@@ -182,7 +183,7 @@ static void readers_never_see_a_mixture(void **state)
     struct page_reader *r = page_open(page_fd(race.w), ROLE_CONSENSUS, RACE_WORDS * 8);
     assert_non_null(r);
     assert_int_equal(pthread_create(&thread, NULL, publish_until_stopped, &race), 0);
-    for (unsigned tries = 0; tries < 2000000 && (good < 5000 || changes < 100); tries++) {
+    for (uint64_t end_ms = clock_mono_ms() + 60000; clock_mono_ms() < end_ms && (good < 5000 || changes < 100);) {
         if (page_read(r, body, sizeof body) != 0)
             continue;
         good++;
