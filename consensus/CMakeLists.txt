@@ -17,6 +17,6 @@ target_link_libraries(oc_consensus_node PUBLIC oc_consensus_core PkgConfig::UV)
 file(GLOB OC_CONSENSUS_OFFLINE_SOURCES CONFIGURE_DEPENDS offline/*.c)
 file(GLOB OC_CONSENSUS_FORMATION_SOURCES CONFIGURE_DEPENDS formation/*.c)
 add_executable(op-conductor-consensus ${OC_CONSENSUS_OFFLINE_SOURCES} ${OC_CONSENSUS_FORMATION_SOURCES}
-               dispatch_messages.c load_certificates.c main.c node.c pass_calls.c)
+               check_settings.c dispatch_messages.c load_certificates.c main.c node.c pass_calls.c)
 target_link_libraries(op-conductor-consensus PRIVATE oc_consensus_node oc_consensus_peers oc_loop oc_sandbox)
 install(TARGETS op-conductor-consensus DESTINATION ${CMAKE_INSTALL_LIBEXECDIR}/op-conductor)

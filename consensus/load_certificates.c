@@ -39,7 +39,10 @@ static bool load(struct node *n, const struct config_tls *tls, char error[CERTIF
     else if (days < SOON_DAYS)
         LOG_WARN("The certificate expires soon: renew it", LOG_I("days", days));
     n->certificate_expires_s = certificates_expire_s(certificates);
-    peers_set_certificates(n->peers, certificates, tls->allow_plain != 0);
+    if (n->peers != NULL)
+        peers_set_certificates(n->peers, certificates, tls->allow_plain != 0);
+    else /* op-conductor --check */
+        certificates_free(certificates);
     return true;
 }
 

@@ -1,4 +1,5 @@
 /* op-conductor-consensus: Raft membership, log and the window of unsafe payloads. */
+#include "consensus/check_settings.h"
 #include "consensus/node.h"
 #include "consensus/offline/backup.h"
 #include "consensus/offline/force_new_cluster.h"
@@ -28,5 +29,7 @@ int main(int argc, char **argv)
 {
     /* Give large payloads their own mappings: on the heap they would leave holes, and memory would grow. */
     (void)mallopt(M_MMAP_THRESHOLD, 64 << 10);
+    if (argc == 2 && strcmp(argv[1], WORKER_CHECK_ARGUMENT) == 0)
+        return check_settings_run();
     return argc > 1 ? run_offline(argc, argv) : node_run();
 }

@@ -14,6 +14,8 @@
 #include "shared/sandbox/sandbox.h"
 #include "shared/shm/page_contents.h"
 
+#include <string.h>
+
 #define PROXY_ANSWER_MAX_BYTES (UINT64_C(64) << 20)
 
 static void enter_sandbox(const struct config_rpcd *config)
@@ -51,10 +53,18 @@ static int build(struct rpcd *app)
     return app->channels == NULL ? -1 : 0;
 }
 
-int main(void)
+static int check(struct rpcd *app)
+{
+    int code = worker_open_for_check(ROLE_RPCD, &app->config, sizeof app->config);
+    return code == 0 && rpc_tls_load_first(app) < 0 ? WORKER_EXIT_CONFIG : code;
+}
+
+int main(int argc, char **argv)
 {
     static struct rpcd app;
     const struct msg_empty page = {0};
+    if (argc == 2 && strcmp(argv[1], WORKER_CHECK_ARGUMENT) == 0)
+        return check(&app);
     int code = worker_open(&app.worker, ROLE_RPCD, &app.config, sizeof app.config, sizeof page);
     if (code != 0)
         return code;

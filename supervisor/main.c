@@ -2,6 +2,7 @@
 #include "shared/base/fd.h"
 #include "shared/base/log.h"
 #include "shared/worker/memory.h"
+#include "supervisor/check/check.h"
 #include "supervisor/config/config_file.h"
 #include "supervisor/output/standard_output.h"
 #include "supervisor/runtime.h"
@@ -30,6 +31,8 @@ static bool fill_standard_fds(void)
 static int run(struct options *opts, const struct config_file *config, const struct options_report *report,
                struct output *out)
 {
+    if (report->is_check && report->outcome != OPTIONS_PRINT)
+        return check_run(opts, config, report);
     const struct log_options log = {
         .level = opts->log_level,
         .format = opts->log_format,

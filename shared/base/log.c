@@ -15,6 +15,7 @@
 
 static struct log_options current = {.level = LOG_INFO, .format = LOG_FMT_TEXT};
 static _Atomic int current_level = LOG_INFO;
+static bool is_plain;
 static log_sink_fn current_sink;
 static void *current_sink_ctx;
 
@@ -38,7 +39,14 @@ void log_init(const struct log_options *options)
 {
     tzset();
     current = *options;
+    is_plain = false;
     log_set_level(options->level);
+}
+
+void log_init_plain(void)
+{
+    is_plain = true;
+    log_set_level(LOG_WARN);
 }
 
 void log_set_sink(log_sink_fn sink, void *ctx)
@@ -96,7 +104,9 @@ void log_emit(enum log_level level, const char *msg, const struct log_attr *attr
 {
     char line[LOG_LINE_MAX_BYTES];
     int saved = errno;
-    if (log_enabled(level)) {
+    if (log_enabled(level) && is_plain) {
+        (void)!write(STDERR_FILENO, line, log_format_plain(line, sizeof line, level, msg, attrs, n_attrs));
+    } else if (log_enabled(level)) {
         size_t len = log_format_line(line, sizeof line, &current, clock_wall_ns(), level, msg, attrs, n_attrs);
         (current_sink != NULL ? current_sink : default_sink)(current_sink_ctx, line, len);
     }

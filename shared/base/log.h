@@ -59,6 +59,8 @@ struct log_options {
 typedef void (*log_sink_fn)(void *ctx, const char *line, size_t len);
 
 void log_init(const struct log_options *options);
+/* For a person who waits for a command: only warnings and worse, as plain sentences on fd 2. May block. */
+void log_init_plain(void);
 void log_set_sink(log_sink_fn sink, void *ctx); /* NULL: the default sink */
 void log_set_level(enum log_level level);
 bool log_enabled(enum log_level level);
@@ -76,6 +78,10 @@ void log_emit(enum log_level level, const char *msg, const struct log_attr *attr
  * text, but stays well-formed if the buffer has at least 256 bytes. */
 size_t log_format_line(char *buf, size_t buf_size, const struct log_options *options, uint64_t wall_ns,
                        enum log_level level, const char *msg, const struct log_attr *attrs, size_t n_attrs);
+
+/* The same for log_init_plain. Only LOG_CRIT is a failure. */
+size_t log_format_plain(char *buf, size_t buf_size, enum log_level level, const char *msg, const struct log_attr *attrs,
+                        size_t n_attrs);
 
 #define LOG_AT(level, msg, ...)                                                                                        \
     do {                                                                                                               \

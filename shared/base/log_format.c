@@ -237,3 +237,24 @@ size_t log_format_line(char *buf, size_t buf_size, const struct log_options *opt
     buf[l.out.len++] = '\n';
     return l.out.len;
 }
+
+size_t log_format_plain(char *buf, size_t buf_size, enum log_level level, const char *msg, const struct log_attr *attrs,
+                        size_t n_attrs)
+{
+    struct line l = {.out = {.data = buf, .cap = buf_size - 1}, .style = STYLE_LOGFMT};
+    log_puts(&l.out, level == LOG_CRIT ? "op-conductor: " : "op-conductor: warning: ");
+    log_puts(&l.out, msg);
+    for (size_t i = 0; i < n_attrs; i++) {
+        if (attrs[i].kind == LOG_KIND_STR && strcmp(attrs[i].key, "reason") == 0) {
+            log_puts(&l.out, ": ");
+            log_puts(&l.out, attrs[i].value.str);
+        } else {
+            (void)fit_attr(&l, &attrs[i]);
+        }
+    }
+    for (size_t i = 0; i < l.out.len; i++)
+        if ((unsigned char)buf[i] < ' ')
+            buf[i] = ' ';
+    buf[l.out.len++] = '\n';
+    return l.out.len;
+}

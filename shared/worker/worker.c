@@ -149,6 +149,13 @@ int worker_open(struct worker *w, enum proc_role role, void *ret_config, size_t 
     return 0;
 }
 
+int worker_open_for_check(enum proc_role role, void *ret_config, size_t config_bytes)
+{
+    memory_hide();
+    log_init_plain();
+    return read_config(role, ret_config, config_bytes);
+}
+
 void worker_close(struct worker *w)
 {
     chan_close(w->sup);

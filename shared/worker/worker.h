@@ -46,6 +46,11 @@ const char *build_id(void);
 int worker_open(struct worker *w, enum proc_role role, void *ret_config, size_t config_bytes, size_t page_body_bytes);
 void worker_close(struct worker *w);
 
+/* For op-conductor --check, which starts a worker with this argument and without a channel. The worker only judges its
+ * configuration, logs what it finds, and exits. Returns like worker_open. */
+#define WORKER_CHECK_ARGUMENT "--check"
+int worker_open_for_check(enum proc_role role, void *ret_config, size_t config_bytes);
+
 /* Must be called first for each message from the supervisor. Returns 1 if it has handled the message (PING, DRAIN,
  * SETTINGS), 0 if the worker must handle it (START, among others), or a negative code to end the channel. */
 int worker_handle(struct worker *w, const struct chan_msg *msg);

@@ -50,6 +50,7 @@ struct line {
     struct given given;
     bool help;
     bool version;
+    bool check;
     char err[512];
 };
 
@@ -70,6 +71,10 @@ static int line_take_flag(struct line *line, int rest, char *const argv[])
     }
     if ((len == 7 && memcmp(name, "version", 7) == 0) || (len == 1 && *name == 'v')) {
         line->version = true;
+        return 1;
+    }
+    if (strcmp(name, "check") == 0) {
+        line->check = true;
         return 1;
     }
     index = flag_find(name, len);
@@ -236,6 +241,7 @@ enum options_outcome options_parse(int argc, char *const argv[], char *const env
     memset(ret_report, 0, sizeof *ret_report);
     opts->log_color = stdout_is_tty;
     int rc = line_read(&line, argc, argv);
+    ret_report->is_check = line.check;
     env_read(&line.given, envp);
     memcpy(opts->given, line.given.text, sizeof opts->given);
     if (values_store(opts, &line.given, ret_report, err, sizeof err) != 0 && rc == 0 && !line.help && !line.version)
@@ -254,6 +260,12 @@ enum options_outcome options_parse(int argc, char *const argv[], char *const env
         return ret_report->outcome = OPTIONS_CONFIG_ERROR;
     }
     return ret_report->outcome = OPTIONS_RUN;
+}
+
+const char *options_error_cause(const struct options_report *report)
+{
+    const size_t len = strlen(CONFIG_ERROR_PREFIX);
+    return report->error + (strncmp(report->error, CONFIG_ERROR_PREFIX, len) == 0 ? len : 0);
 }
 
 void options_free(struct options *opts)

@@ -65,10 +65,43 @@ static const char *why_unreadable(int rc)
     }
 }
 
+/* The line of the first flag that a message names. 0: its value is not from the file. */
+static unsigned find_line(const struct env_file *file, const struct options *opts, const char *flag_name,
+                          const char *message)
+{
+    const char *dashes = strstr(message, "--");
+    char name[ENV_NAME_SIZE];
+    if (flag_name == NULL)
+        flag_name = dashes != NULL ? dashes + 2 : "";
+    const int flag = flag_find(flag_name, strspn(flag_name, "abcdefghijklmnopqrstuvwxyz0123456789.-"));
+    if (flag < 0)
+        return 0;
+    env_name_from_flag(flag_table[flag].name, name);
+    const int index = env_file_find(file, name);
+    return index >= 0 && opts->given[flag] == file->entries[index] + strlen(name) + 1 ? file->lines[index] : 0;
+}
+
+void config_file_add_line(const struct config_file *c, const struct options *opts, const char *flag_name, char *message,
+                          size_t size)
+{
+    const unsigned line = find_line(&c->at_start.file, opts, flag_name, message);
+    const size_t len = strlen(message);
+    if (line != 0)
+        snprintf(message + len, size - len, " (line %u of %.200s)", line, c->path);
+}
+
+static enum options_outcome add_cause(struct options_report *report, bool is_only_cause, const char *cause)
+{
+    const size_t len = is_only_cause ? 0 : strnlen(report->error, sizeof report->error / 2);
+    snprintf(report->error + len, sizeof report->error - len, "%s%s", len > 0 ? "; " : "", cause);
+    return report->outcome = OPTIONS_CONFIG_ERROR;
+}
+
 enum options_outcome config_file_start(struct config_file *c, int argc, char *const argv[], char *const envp[],
                                        bool stdout_is_tty, struct options *ret_opts, struct options_report *ret_report)
 {
     const struct env_file *file = &c->at_start.file;
+    char cause[sizeof ret_report->error / 2 - 8];
     bool is_flag;
     *c = (struct config_file){.argc = argc, .argv = argv, .stdout_is_tty = stdout_is_tty};
     c->path = options_find_config(argc, argv, envp, &is_flag);
@@ -77,21 +110,24 @@ enum options_outcome config_file_start(struct config_file *c, int argc, char *co
     c->own_envp = pick_own_variables(file, envp);
     const bool is_joined = c->own_envp != NULL && join(c->own_envp, &c->at_start) == 0;
     options_parse(argc, argv, is_joined ? c->at_start.envp : envp, stdout_is_tty, ret_opts, ret_report);
-    /* The service names its file in the variable, and has its values in any case. */
-    if (!is_joined || (c->start_rc < 0 && (is_flag || ret_report->outcome == OPTIONS_CONFIG_ERROR))) {
-        char before[sizeof ret_report->error];
-        memcpy(before, ret_report->error, sizeof before);
-        snprintf(ret_report->error, sizeof ret_report->error, "%.600s%scannot read %.200s of --config: %s",
-                 is_flag ? "" : before, is_flag ? "" : "; ", c->path != NULL ? c->path : "the file",
+    const bool has_failed = ret_report->outcome == OPTIONS_CONFIG_ERROR;
+    if (!is_joined || c->start_rc < 0) {
+        snprintf(cause, sizeof cause, "cannot read %.200s of --config: %s", c->path != NULL ? c->path : "the file",
                  why_unreadable(is_joined ? c->start_rc : -ENOMEM));
-        return ret_report->outcome = OPTIONS_CONFIG_ERROR;
+        /* The service names its file in the variable, and has its values in any case. */
+        if (!is_joined || is_flag || has_failed || ret_report->is_check)
+            return add_cause(ret_report, is_flag, cause);
+        options_warn(ret_opts, "", "No reload will work: %s", cause);
     }
-    if (c->start_rc < 0)
-        options_warn(ret_opts, "", "No reload will work: cannot read %.200s of --config: %s", c->path,
-                     why_unreadable(c->start_rc));
-    if (file->bad_line != 0)
-        options_warn(ret_opts, "", "Mend line %u of %.200s before a reload: %s", file->bad_line, c->path,
-                     file->problem);
+    if (ret_report->outcome != OPTIONS_RUN)
+        config_file_add_line(c, ret_opts, ret_report->bad_flag, ret_report->error, sizeof ret_report->error);
+    if (file->bad_line == 0)
+        return ret_report->outcome;
+    /* What is missing may stand in that line. */
+    snprintf(cause, sizeof cause, "line %u of %.200s: %s", file->bad_line, c->path, file->problem);
+    if (has_failed || ret_report->is_check)
+        return add_cause(ret_report, ret_report->is_check, cause);
+    options_warn(ret_opts, "", "Mend line %u of %.200s before a reload: %s", file->bad_line, c->path, file->problem);
     return ret_report->outcome;
 }
 
@@ -137,8 +173,7 @@ static void describe_error(const struct config_file *c, const struct env_file *f
         snprintf(error, error_size, "line %u of %s: --%s: %s", file->lines[index], c->path, report->bad_flag,
                  report->want);
     else
-        options_hide_values(report->error + (report->outcome == OPTIONS_CONFIG_ERROR ? strlen(CONFIG_ERROR_PREFIX) : 0),
-                            error, error_size);
+        options_hide_values(options_error_cause(report), error, error_size);
 }
 
 int config_file_read_again(const struct config_file *c, struct config_reading *ret, struct options *ret_opts,

@@ -30,6 +30,10 @@ enum options_outcome config_file_start(struct config_file *c, int argc, char *co
                                        bool stdout_is_tty, struct options *ret_opts, struct options_report *ret_report);
 void config_file_free(struct config_file *c);
 
+/* Adds to a message of the start where the file sets a flag. `flag_name` NULL: the first that the message names. */
+void config_file_add_line(const struct config_file *c, const struct options *opts, const char *flag_name, char *message,
+                          size_t size);
+
 /* Reads the file, if there is one, and the secrets again. The options borrow from *ret. Returns 0, or a negative code
  * with a message in `error`, which shows no value. The caller frees *ret and *ret_opts in both cases. */
 int config_file_read_again(const struct config_file *c, struct config_reading *ret, struct options *ret_opts,

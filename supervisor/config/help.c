@@ -55,8 +55,9 @@ static void print_all(FILE *out)
                 print_flag(out, &flag_table[i]);
         }
     }
-    fprintf(out,
-            "\nOTHER:\n  --help, -h\n      Show this and exit.\n  --version, -v\n      Show the version and exit.\n");
+    fprintf(out, "\nOTHER:\n  --check\n      Check the settings and their files, start nothing, and exit with 0 if "
+                 "they are valid.\n"
+                 "  --help, -h\n      Show this and exit.\n  --version, -v\n      Show the version and exit.\n");
 }
 
 char *help_render(const char *first_line)

@@ -131,6 +131,7 @@ enum options_outcome {
 
 struct options_report {
     enum options_outcome outcome;
+    bool is_check;               /* --check: judge the options, but start nothing. It has no variable */
     char *out;                   /* text for stdout; owned; NULL: none */
     char error[1024];            /* why the start failed */
     const char *bad_flag, *want; /* if a value was refused: whose, and which values are valid; literals */
@@ -140,6 +141,9 @@ struct options_report {
  * format that the operator chose. `stdout_is_tty` is the default of --log.color. */
 enum options_outcome options_parse(int argc, char *const argv[], char *const envp[], bool stdout_is_tty,
                                    struct options *opts, struct options_report *ret_report);
+
+/* The error without the words that the Go op-conductor puts before it. */
+const char *options_error_cause(const struct options_report *report);
 
 void options_log_warnings(const struct options *opts);
 

@@ -113,6 +113,11 @@ int role_users_find_hook(struct role_user *ret, char *error, size_t error_size)
     return -ENOENT;
 }
 
+bool role_users_is_for_op_node(const char *name)
+{
+    return strcmp(name, OP_NODE_USER) == 0 || strcmp(name, CONSENSUS_USER) == 0;
+}
+
 const struct user *role_users_of_worker(const struct role_users *users, enum proc_role role)
 {
     const struct role_user *u = role == ROLE_CONSENSUS ? &users->consensus

@@ -25,6 +25,9 @@ void role_users_find(const struct options *opts, struct role_users *ret);
  * message in `error`. */
 int role_users_find_hook(struct role_user *ret, char *error, size_t error_size);
 
+/* Whether the package creates this user for op-node. */
+bool role_users_is_for_op_node(const char *name);
+
 /* NULL: the supervisor's user. */
 const struct user *role_users_of_worker(const struct role_users *users, enum proc_role role);
 

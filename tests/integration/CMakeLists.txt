@@ -17,6 +17,11 @@ oc_add_integration_test(watchdog watchdog ${checked})
 oc_add_integration_test(ctl ctl ${checked})
 oc_add_integration_test(ctl_repair ctl_repair ${checked})
 oc_add_integration_test(invitation invitation ${checked})
+foreach(name settings_check)
+  oc_add_integration_test(${name} ${name} ${checked})
+  add_custom_target(integration.${name} DEPENDS op-conductor op-conductor-consensus op-conductor-healthd op-conductor-rpcd
+                    op-conductor-relay conductorctl) # for tests/mutants
+endforeach()
 foreach(case op_node_kill node_kill worker_kill transfer all_kill two_kill)
   oc_add_integration_test(${case} faults ${checked} ${case})
 endforeach()

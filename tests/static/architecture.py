@@ -48,6 +48,7 @@ MAY_KNOW = {
     "consensus/offline": {"consensus/entries", "consensus/head", "consensus/disk"},
     "supervisor/config": set(),
     "supervisor/output": set(),
+    "supervisor/check": {"supervisor/config", "supervisor/process"},
     "supervisor/process": {"supervisor/config", "supervisor/output"},
     # The conductor's data flows one way: observe, fence, decide, sequencer.
     "supervisor/conductor": {"supervisor/config", "supervisor/conductor/observe", "supervisor/conductor/fence",
@@ -74,6 +75,7 @@ MAY_KNOW = {
 }
 # The circles. A request's handler works on its worker's state, and answers through its channels.
 UPWARDS = {
+    "supervisor/check": {"supervisor/certificate_files.h"},
     "consensus/requests": {"consensus/node.h", "consensus/dispatch_messages.h"},
     "consensus/formation": {"consensus/node.h", "consensus/dispatch_messages.h"},
     "consensus/kept": {"consensus/node.h"},

@@ -1,0 +1,62 @@
+#include "supervisor/check/check.h"
+
+#include "shared/base/log.h"
+#include "supervisor/certificate_files.h"
+#include "supervisor/process/op_node.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+static int check_op_node(struct options *opts, char *const envp[], char *error, size_t error_size)
+{
+    static struct op_node op_node;
+    const struct role_user unchanged = {.is_own = false};
+    if (role_users_is_for_op_node(opts->node_user)) /* before the first installation, it does not exist */
+        opts->node_user[0] = '\0';
+    int rc = op_node_init(&op_node, opts, &unchanged, envp, "", error, error_size);
+    op_node_free(&op_node);
+    return rc;
+}
+
+/* In the order of a start. Users are left out: they depend on who starts op-conductor, not on the settings. */
+static int check_setup(struct options *opts, char *const envp[], char *error, size_t error_size)
+{
+    static const struct role_users unchanged;
+    static struct certificate_files certificates;
+    static struct workers workers;
+    int rc = workers_init(&workers, opts, &unchanged, envp, error, error_size);
+    if (rc == 0)
+        rc = certificate_files_init(&certificates, opts, error, error_size);
+    if (rc == 0)
+        rc = certificate_files_read_rpc(opts, &workers.rpc_tls, error, error_size);
+    workers.tls = &certificates.in_use;
+    if (rc == 0)
+        rc = check_places(opts, error, error_size);
+    if (rc == 0)
+        rc = check_op_node(opts, envp, error, error_size);
+    if (rc == 0)
+        rc = check_ask_worker(&workers, ROLE_CONSENSUS, error, error_size);
+    if (rc == 0)
+        rc = check_ask_worker(&workers, ROLE_RPCD, error, error_size);
+    workers_free(&workers);
+    return rc;
+}
+
+int check_run(struct options *opts, const struct config_file *config, const struct options_report *report)
+{
+    char error[2 * CONFIG_PATH_SIZE] = "";
+    log_init_plain();
+    options_log_warnings(opts); /* also before an error: a misspelt variable may be its cause */
+    if (report->outcome != OPTIONS_RUN) {
+        LOG_CRIT(options_error_cause(report));
+        return EXIT_FAILURE;
+    }
+    if (check_setup(opts, config->at_start.envp, error, sizeof error) == 0)
+        return dprintf(STDOUT_FILENO, "The settings of %s are valid.\n", opts->server_id) > 0 ? 0 : EXIT_FAILURE;
+    config_file_add_line(config, opts, NULL, error, sizeof error);
+    if (*error != '\0')
+        LOG_CRIT(error);
+    return EXIT_FAILURE;
+}

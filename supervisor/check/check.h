@@ -1,0 +1,20 @@
+/* op-conductor --check: finds what would end a start at once. It starts nothing, and does not disturb a conductor that
+ * runs with the same settings. So it cannot know whether a port is free or the storage is sound. */
+#ifndef OC_SUPERVISOR_CHECK_CHECK_H
+#define OC_SUPERVISOR_CHECK_CHECK_H
+
+#include "supervisor/config/config_file.h"
+#include "supervisor/process/worker_start.h"
+
+/* Prints the result, and returns the exit code. */
+int check_run(struct options *opts, const struct config_file *config, const struct options_report *report);
+
+/* The steps return 0, or a negative code with a message in `error`. */
+
+/* check_places.c: the addresses and paths that a start would take. */
+int check_places(const struct options *opts, char *error, size_t error_size);
+
+/* ask_worker.c: lets a worker judge its configuration. `error` is empty if the worker has printed the cause. */
+int check_ask_worker(struct workers *workers, enum proc_role role, char *error, size_t error_size);
+
+#endif

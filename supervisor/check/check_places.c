@@ -1,0 +1,113 @@
+/* Looks at the addresses and paths that a start would take, without taking them. */
+#include "supervisor/check/check.h"
+
+#include "shared/base/err.h"
+#include "shared/base/log.h"
+#include "shared/base/own_address.h"
+
+#include <arpa/inet.h>
+#include <errno.h>
+#include <libgen.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#define FIRST_FREE_PORT 1024
+
+struct listener {
+    const char *host_flag, *port_flag, *host;
+    uint32_t port;
+    bool is_used;
+    bool may_be_name; /* its worker checks the host */
+};
+
+static const char *numeric(const char *host)
+{
+    return strcmp(host, "localhost") == 0 ? "127.0.0.1" : *host == '\0' ? "0.0.0.0" : host;
+}
+
+static int check_host(const struct listener *l, char *error, size_t error_size)
+{
+    struct sockaddr_in v4 = {.sin_family = AF_INET};
+    struct sockaddr_in6 v6 = {.sin6_family = AF_INET6};
+    int rc = OC_ESYNTAX;
+    if (inet_pton(AF_INET, numeric(l->host), &v4.sin_addr) == 1)
+        rc = own_address_check((const struct sockaddr *)&v4, sizeof v4);
+    else if (inet_pton(AF_INET6, l->host, &v6.sin6_addr) == 1)
+        rc = own_address_check((const struct sockaddr *)&v6, sizeof v6);
+    if (rc < 0)
+        snprintf(error, error_size, "cannot listen on %s of --%s: %s", l->host, l->host_flag,
+                 rc == OC_ESYNTAX       ? "give a numeric address or \"localhost\""
+                 : rc == -EADDRNOTAVAIL ? "this machine does not have that address"
+                                        : err_text(rc));
+    return rc;
+}
+
+static bool is_any(const char *host)
+{
+    return strcmp(numeric(host), "0.0.0.0") == 0 || strcmp(host, "::") == 0;
+}
+
+static bool collide(const struct listener *a, const struct listener *b)
+{
+    return a->is_used && b->is_used && a->port != 0 && a->port == b->port &&
+           (is_any(a->host) || is_any(b->host) || strcmp(numeric(a->host), numeric(b->host)) == 0);
+}
+
+static int check_listeners(const struct options *o, char *error, size_t error_size)
+{
+    const struct listener all[] = {
+        {"consensus.addr", "consensus.port", o->consensus_host, o->consensus_port, true, true},
+        {"rpc.addr", "rpc.port", o->rpc_host, o->rpc_port, true, false},
+        {"metrics.addr", "metrics.port", o->metrics_host, o->metrics_port, o->metrics_enabled, false},
+        {"websocket.server-addr", "websocket.server-port", o->relay_host, o->relay_port, *o->relay_source != '\0',
+         false},
+    };
+    for (const struct listener *l = all; l < all + sizeof all / sizeof all[0]; l++) {
+        if (l->is_used && !l->may_be_name && check_host(l, error, error_size) < 0)
+            return -EADDRNOTAVAIL;
+        if (l->is_used && l->port != 0 && l->port < FIRST_FREE_PORT)
+            LOG_WARN("Ports below 1024 need CAP_NET_BIND_SERVICE", LOG_U(l->port_flag, l->port));
+        for (const struct listener *other = all; other < l; other++) {
+            if (!collide(l, other))
+                continue;
+            snprintf(error, error_size, "--%s and --%s are both %u: give one of them another port", l->port_flag,
+                     other->port_flag, l->port);
+            return -EADDRINUSE;
+        }
+    }
+    return 0;
+}
+
+/* A directory that is missing is no mistake: a start or the service manager creates it. */
+static int check_type(const char *flag, const char *path, mode_t type, char *error, size_t error_size)
+{
+    struct stat st;
+    if (stat(path, &st) == 0 ? (st.st_mode & S_IFMT) == type : errno != ENOTDIR)
+        return 0;
+    snprintf(error, error_size, "%.900s of --%s is not a %s: remove what is there, or choose another path", path, flag,
+             type == S_IFDIR ? "directory" : "socket");
+    return -ENOTDIR;
+}
+
+static int check_admin_socket(const struct options *o, char *error, size_t error_size)
+{
+    char copy[sizeof o->admin_socket];
+    struct stat st;
+    if (*o->admin_socket == '\0')
+        return 0;
+    memcpy(copy, o->admin_socket, sizeof copy);
+    if (stat(dirname(copy), &st) < 0 && errno == ENOENT)
+        LOG_WARN("The directory of --rpc.admin-socket must exist before the start", LOG_S("path", o->admin_socket));
+    return check_type("rpc.admin-socket", o->admin_socket, S_IFSOCK, error, error_size);
+}
+
+int check_places(const struct options *opts, char *error, size_t error_size)
+{
+    char storage[CONFIG_PATH_SIZE + SERVER_ID_SIZE];
+    snprintf(storage, sizeof storage, "%s/%s", opts->storage_dir, opts->server_id);
+    int rc = check_listeners(opts, error, error_size);
+    if (rc == 0)
+        rc = check_admin_socket(opts, error, error_size);
+    return rc == 0 ? check_type("raft.storage.dir", storage, S_IFDIR, error, error_size) : rc;
+}
