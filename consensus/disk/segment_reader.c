@@ -4,6 +4,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/mman.h> /* glibc 2.34 lacks MADV_POPULATE_WRITE */
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>

@@ -1,6 +1,7 @@
 #include "consensus/entries/entry.h"
 #include "shared/base/crc32c.h"
 
+#include <linux/mman.h> /* glibc 2.34 lacks MADV_POPULATE_WRITE */
 #include <pthread.h>
 #include <stdbool.h>
 #include <stdlib.h>

@@ -7,13 +7,13 @@
 #include "shared/base/log.h"
 #include "shared/worker/worker.h"
 #include "supervisor/output/last_words.h"
+#include "supervisor/process/pid_fd.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/pidfd.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -49,7 +49,7 @@ static void send_signal(struct child *c, int sig)
     if (sig == SIGKILL && c->kind == LIFE_KIND_NODE && c->pid > 0)
         (void)kill(-c->pid, SIGKILL);
     if (c->pidfd >= 0)
-        (void)pidfd_send_signal(c->pidfd, sig, NULL, 0);
+        (void)pid_fd_send_signal(c->pidfd, sig);
 }
 
 /* ---- starting ---- */
@@ -294,13 +294,12 @@ void child_check_exit(struct child *c, uint64_t now_ns)
     pid_t pid = c->pid;
     if (c->pidfd < 0)
         return;
-    memset(&info, 0, sizeof info);
-    if (waitid(P_PIDFD, (id_t)c->pidfd, &info, WEXITED | WNOHANG | WNOWAIT) < 0 || info.si_pid == 0)
+    if (pid_fd_collect(c->pidfd, WNOWAIT, &info) < 0 || info.si_pid == 0)
         return;
     /* Kill what is left of its group now: while op-node is a zombie, the number cannot be reused. */
     if (c->kind == LIFE_KIND_NODE)
         (void)kill(-pid, SIGKILL);
-    (void)waitid(P_PIDFD, (id_t)c->pidfd, &info, WEXITED | WNOHANG);
+    (void)pid_fd_collect(c->pidfd, 0, &info);
     c->exit_code = info.si_code == CLD_EXITED ? info.si_status : 0;
     c->exit_signal = info.si_code == CLD_EXITED ? 0 : info.si_status;
     release_process(c);

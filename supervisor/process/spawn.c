@@ -2,7 +2,9 @@
 #include "supervisor/process/spawn.h"
 
 #include "shared/base/fd.h"
+#include "supervisor/process/pid_fd.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <grp.h>
@@ -11,12 +13,46 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/pidfd.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 /* ---- in the child, which may only make system calls ---- */
+
+/* Returns -1 for "." and "..". */
+static int parse_fd(const char *name)
+{
+    int fd = 0;
+    for (; *name >= '0' && *name <= '9'; name++)
+        fd = fd * 10 + (*name - '0');
+    return *name == '\0' ? fd : -1;
+}
+
+/* To try each number instead could take minutes: a container may allow a billion fds. */
+static int mark_listed_fds(int first)
+{
+    _Alignas(struct dirent64) char entries[4096];
+    ssize_t bytes;
+    const int dir = open("/proc/self/fd", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (dir < 0)
+        return -1;
+    while ((bytes = getdents64(dir, entries, sizeof entries)) > 0) {
+        for (ssize_t at = 0; at < bytes;) {
+            const struct dirent64 *entry = (const void *)(entries + at);
+            const int fd = parse_fd(entry->d_name);
+            if (fd >= first && fcntl(fd, F_SETFD, FD_CLOEXEC) < 0)
+                return -1;
+            at += entry->d_reclen;
+        }
+    }
+    return bytes < 0 ? -1 : 0;
+}
+
+/* Makes all fds from `first` on close-on-exec. The short way needs Linux 5.11. */
+static int mark_fds(unsigned first)
+{
+    return close_range(first, ~0U, CLOSE_RANGE_CLOEXEC) == 0 ? 0 : mark_listed_fds((int)first);
+}
 
 /* Copies all fds above the target numbers first. Otherwise a dup2 could overwrite the source of a later one, and a dup2
  * of an fd onto itself would leave close-on-exec set. */
@@ -37,7 +73,7 @@ static int place_fds(const struct spawn_spec *spec, int *status_fd)
             return -1;
     }
     /* Leave the closing to exec: the status pipe is still needed. */
-    return close_range(spec->fd_count, ~0U, CLOSE_RANGE_CLOEXEC);
+    return mark_fds(spec->fd_count);
 }
 
 static int become_user(const struct user *user)
@@ -118,9 +154,10 @@ int spawn_process(const struct spawn_spec *spec, struct spawned *ret)
     if (rc < 0)
         goto out;
     /* The pid cannot have been reused: we have not reaped the child. */
-    ret->pidfd = pidfd_open(pid, 0);
+    ret->pidfd = pid_fd_open(pid);
     if (ret->pidfd < 0) {
-        rc = -errno;
+        rc = ret->pidfd;
+        ret->pidfd = -1;
         (void)kill(pid, SIGKILL);
         goto out;
     }

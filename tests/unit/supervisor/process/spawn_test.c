@@ -1,5 +1,6 @@
 /* A spawned process: its fds, signals and group; and how a failure is reported. */
 #include "shared/base/fd.h"
+#include "supervisor/process/pid_fd.h"
 #include "supervisor/process/spawn.h"
 #include "tests/unit/testing.h"
 
@@ -30,9 +31,9 @@ static siginfo_t collect(struct spawned *s)
 {
     siginfo_t info;
     struct pollfd p = {.fd = s->pidfd, .events = POLLIN};
-    memset(&info, 0, sizeof info);
     assert_int_equal(poll(&p, 1, 20000), 1);
-    assert_int_equal(waitid(P_PIDFD, (id_t)s->pidfd, &info, WEXITED), 0);
+    assert_int_equal(pid_fd_collect(s->pidfd, 0, &info), 0);
+    assert_int_equal(info.si_pid, s->pid);
     fd_close(&s->pidfd);
     return info;
 }
