@@ -3,6 +3,7 @@
 #include "shared/base/fd.h"
 #include "shared/base/log.h"
 #include "supervisor/config/env.h"
+#include "supervisor/process/pid_fd.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -118,7 +119,7 @@ static void log_failure(const struct leader_hook *h, const siginfo_t *end, bool 
 static void watch(struct leader_hook *h, bool is_late)
 {
     siginfo_t end = {0};
-    (void)waitid(P_PIDFD, (id_t)h->process.pidfd, &end, WEXITED | WNOHANG | WNOWAIT);
+    (void)pid_fd_collect(h->process.pidfd, WNOWAIT, &end);
     if (end.si_pid == 0 && !is_late)
         return;
     /* What it left in the background could overtake the next run. The number is still its own: it is not reaped. */
@@ -126,7 +127,7 @@ static void watch(struct leader_hook *h, bool is_late)
     (void)kill(h->process.pid, SIGKILL); /* it may have left its group */
     if (end.si_pid == 0)
         return;
-    (void)waitid(P_PIDFD, (id_t)h->process.pidfd, &end, WEXITED | WNOHANG);
+    (void)pid_fd_collect(h->process.pidfd, 0, &end);
     close_log(h);
     log_failure(h, &end, is_late);
     fd_close(&h->process.pidfd);
