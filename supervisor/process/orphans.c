@@ -19,7 +19,12 @@
 
 int orphans_adopt(void)
 {
-    return prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0) < 0 ? -errno : 0;
+    const int rc = prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0) < 0 ? -errno : 0;
+    if (rc != -EINVAL)
+        return rc;
+    /* Every kernel has it, but qemu-user 7.2 does not. */
+    LOG_WARN("Processes that leave op-node's process group may outlive it, because this system cannot adopt them");
+    return 0;
 }
 
 void orphans_collect(orphans_is_own_fn is_own, void *ctx)
