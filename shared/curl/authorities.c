@@ -4,6 +4,7 @@
 
 #include "shared/base/fd.h"
 #include "shared/base/log.h"
+#include "shared/base/system_authorities.h"
 #include "shared/base/url.h"
 
 #include <dirent.h>
@@ -143,6 +144,13 @@ static int add_directory(const char *directory)
     return count > 0 ? count : error;
 }
 
+static void forget_seen(void)
+{
+    free(trusted.seen);
+    trusted.seen = NULL;
+    trusted.seen_len = 0;
+}
+
 static void check_count(const char *variable, const char *path, int count)
 {
     if (count <= 0)
@@ -170,8 +178,7 @@ const char *authorities_load(void)
             check_count("SSL_CERT_DIR", directory, add_directory(directory));
             list += len;
         }
-        free(trusted.seen);
-        trusted.seen = NULL;
+        forget_seen();
     }
     return trusted.problem[0] != '\0' ? trusted.problem : NULL;
 }
@@ -186,17 +193,22 @@ void authorities_load_for(const char *const *urls, size_t count)
         LOG_ERROR("Some certificate authorities are missing, so TLS connections may fail", LOG_S("err", problem));
 }
 
-/* At the first connection, so that a worker starts sooner. OpenSSL reads from the directory only what it needs. */
+/* At the first connection, so that a worker starts sooner. libcurl knows only the places of the system that it was
+ * built on. */
 static void add_system(void)
 {
-    const curl_version_info_data *built_in = curl_version_info(CURLVERSION_NOW);
+    static const char *const files[] = {SYSTEM_AUTHORITY_FILES}, *const directories[] = {SYSTEM_AUTHORITY_DIRECTORIES};
     if (find_store() == NULL)
         return;
     (void)X509_STORE_set_flags(trusted.store, X509_V_FLAG_PARTIAL_CHAIN); /* an authority need not be a root */
-    if (!trusted.has_file && built_in->cainfo != NULL)
-        (void)X509_STORE_load_file(trusted.store, built_in->cainfo);
-    if (!trusted.has_directories && built_in->capath != NULL)
-        (void)X509_STORE_load_path(trusted.store, built_in->capath);
+    for (size_t i = 0; !trusted.has_file && i < sizeof files / sizeof *files; i++)
+        if (add_file(files[i]) > 0)
+            break;
+    for (size_t i = 0; !trusted.has_directories && i < sizeof directories / sizeof *directories; i++) {
+        (void)add_directory(directories[i]);
+        (void)X509_STORE_load_path(trusted.store, directories[i]); /* finds those that are installed later */
+    }
+    forget_seen();
     ERR_clear_error();
 }
 

@@ -1,6 +1,8 @@
 /* Limits the files that this process may open, and the ports and Unix sockets that it may connect to, with Landlock. */
 #include "shared/base/fd.h"
+#include "shared/base/system_authorities.h"
 #include "shared/sandbox/sandbox_internal.h"
+#include "shared/worker/kernel_support.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -14,10 +16,6 @@
 #include <unistd.h>
 
 /* Features of newer Landlock versions. The system's headers may be older than its kernel. */
-#define ABI_TRUNCATE 3
-#define ABI_PORTS 4
-#define ABI_SCOPES 6
-#define ABI_UNIX_SOCKETS 9
 #define ACCESS_TRUNCATE (UINT64_C(1) << 14)
 #define ACCESS_UNIX_SOCKET (UINT64_C(1) << 16)
 #define ACCESS_CONNECT (UINT64_C(1) << 1)
@@ -38,11 +36,11 @@ struct port_rule {
     uint64_t access, port;
 };
 
-/* A directory that does not exist needs no rule. */
-static int allow_directory(int ruleset, const char *path, uint64_t access)
+/* What does not exist needs no rule. */
+static int allow_path(int ruleset, const char *path, int open_flags, uint64_t access)
 {
     struct landlock_path_beneath_attr rule = {.allowed_access = access};
-    rule.parent_fd = open(path, O_PATH | O_DIRECTORY | O_CLOEXEC);
+    rule.parent_fd = open(path, O_PATH | O_CLOEXEC | open_flags);
     if (rule.parent_fd < 0)
         return 0;
     int rc = (int)syscall(SYS_landlock_add_rule, ruleset, LANDLOCK_RULE_PATH_BENEATH, &rule, 0);
@@ -51,29 +49,34 @@ static int allow_directory(int ruleset, const char *path, uint64_t access)
     return rc;
 }
 
-/* The directory of a file, and that of the file which it links to. */
-static int allow_directories_of(int ruleset, const char *file)
+static int allow_directory(int ruleset, const char *path, uint64_t access)
 {
-    char path[PATH_MAX], target[PATH_MAX];
-    if (snprintf(path, sizeof path, "%s", file) >= (int)sizeof path)
+    return allow_path(ruleset, path, O_DIRECTORY, access);
+}
+
+/* The directory of the file which this one links to. If that is the root, only the file. */
+static int allow_link_target(int ruleset, const char *file)
+{
+    char target[PATH_MAX];
+    if (realpath(file, target) == NULL)
         return 0;
-    int rc = allow_directory(ruleset, dirname(path), READ);
-    if (rc == 0 && realpath(file, target) != NULL)
-        rc = allow_directory(ruleset, dirname(target), READ);
-    return rc;
+    if (strrchr(target, '/') == target)
+        return allow_path(ruleset, target, 0, LANDLOCK_ACCESS_FS_READ_FILE);
+    return allow_directory(ruleset, dirname(target), READ);
 }
 
 /* Whole directories, because an edited file is usually a new one. What is secret there belongs to other users.
- * /etc/resolv.conf may link to a file below /run that does not exist yet. */
+ * /etc/resolv.conf may link to a file below /run that does not exist yet. SUSE links its authorities to /var/lib. */
 static int allow_system_files(int ruleset)
 {
-    const char *const directories[] = {"/etc", "/usr", "/lib", "/lib64", "/run"};
-    const char *const files[] = {"/etc/resolv.conf", "/etc/hosts"};
+    const char *const directories[] = {"/etc", "/usr", "/lib", "/lib64", "/run", SYSTEM_AUTHORITY_DIRECTORIES};
+    const char *const files[] = {"/etc/resolv.conf", "/etc/hosts",    "/etc/nsswitch.conf",
+                                 "/etc/host.conf",   "/etc/gai.conf", SYSTEM_AUTHORITY_FILES};
     int rc = 0;
     for (size_t i = 0; rc == 0 && i < sizeof directories / sizeof directories[0]; i++)
         rc = allow_directory(ruleset, directories[i], READ);
     for (size_t i = 0; rc == 0 && i < sizeof files / sizeof files[0]; i++)
-        rc = allow_directories_of(ruleset, files[i]);
+        rc = allow_link_target(ruleset, files[i]);
     return rc;
 }
 
@@ -112,28 +115,28 @@ static int allow_port(int ruleset, uint16_t port)
 }
 
 /* What is handled here and has no rule is denied. */
-static struct ruleset find_handled(long abi, const struct sandbox_limits *limits)
+static struct ruleset find_handled(int abi, const struct sandbox_limits *limits)
 {
     struct ruleset handled = {
         .files = KEEP_FILES | LANDLOCK_ACCESS_FS_EXECUTE | LANDLOCK_ACCESS_FS_MAKE_CHAR | LANDLOCK_ACCESS_FS_MAKE_SOCK |
                  LANDLOCK_ACCESS_FS_MAKE_FIFO | LANDLOCK_ACCESS_FS_MAKE_BLOCK | LANDLOCK_ACCESS_FS_MAKE_SYM,
     };
-    if (abi >= ABI_TRUNCATE)
+    if (abi >= KERNEL_LANDLOCK_TRUNCATE)
         handled.files |= ACCESS_TRUNCATE;
-    if (abi >= ABI_UNIX_SOCKETS && limits->socket_count > 0) /* otherwise, seccomp allows none */
+    if (abi >= KERNEL_LANDLOCK_UNIX_SOCKETS && limits->socket_count > 0) /* otherwise, seccomp allows none */
         handled.files |= ACCESS_UNIX_SOCKET;
-    if (abi >= ABI_PORTS && limits->port_count > 0)
+    if (abi >= KERNEL_LANDLOCK_PORTS && limits->port_count > 0)
         handled.network = ACCESS_CONNECT;
-    if (abi >= ABI_SCOPES)
+    if (abi >= KERNEL_LANDLOCK_SCOPES)
         handled.scopes = SCOPE_ABSTRACT_SOCKETS | SCOPE_SIGNALS;
     return handled;
 }
 
 int sandbox_limit_files_and_ports(const struct sandbox_limits *limits)
 {
-    const long abi = syscall(SYS_landlock_create_ruleset, NULL, 0, LANDLOCK_CREATE_RULESET_VERSION);
+    const int abi = kernel_find_landlock();
     if (abi < 0)
-        return -errno;
+        return abi;
     const struct ruleset handled = find_handled(abi, limits);
     /* An older kernel accepts the longer struct, because its new fields are zero. */
     int fd = (int)syscall(SYS_landlock_create_ruleset, &handled, sizeof handled, 0);

@@ -4,6 +4,7 @@
 #include "shared/base/log.h"
 #include "shared/base/url.h"
 #include "shared/sandbox/sandbox_internal.h"
+#include "shared/worker/kernel_support.h"
 #include "shared/worker/worker.h"
 
 #include <errno.h>
@@ -48,13 +49,13 @@ void sandbox_enter(const struct sandbox_needs *needs)
     const struct sandbox_limits limits = find_limits(needs);
     (void)prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0); /* the kernel demands it for the rest */
     int rc = sandbox_limit_files_and_ports(&limits);
-    if (rc < 0)
+    if (rc < 0 && kernel_find_landlock() > 0)
         LOG_WARN("This process can open all files of its user, because Landlock does not work here", LOG_E(rc));
     rc = sandbox_limit_system_calls(&limits);
     if (rc == -ENOMEM) {
         LOG_CRIT("Cannot set up the sandbox", LOG_E(rc));
         _Exit(WORKER_EXIT_TRY_LATER);
     }
-    if (rc < 0)
+    if (rc < 0 && kernel_find_seccomp() == 0)
         LOG_WARN("This process can make all system calls, because seccomp does not work here", LOG_E(rc));
 }

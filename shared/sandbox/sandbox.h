@@ -16,7 +16,8 @@ struct sandbox_needs {
 };
 
 /* From now on, this process can do only what it needs. It cannot start programs or processes. Must be called before
- * there are threads. If the kernel lacks a part, logs that and goes on without it. Exits if out of memory. */
+ * there are threads. Goes on without a part that fails, and logs that, unless the kernel lacks it: the supervisor has
+ * said so. Exits if out of memory. */
 void sandbox_enter(const struct sandbox_needs *needs);
 
 #endif
