@@ -5,6 +5,7 @@
 #include "shared/base/fd.h"
 #include "shared/base/log.h"
 #include "shared/events/event_ring.h"
+#include "supervisor/check_kernel.h"
 #include "supervisor/open_port.h"
 #include "supervisor/process/orphans.h"
 
@@ -97,7 +98,9 @@ int setup_make(struct runtime *rt, char *const envp[], char *error, size_t error
 {
     struct conductor_io io;
     role_users_find(rt->opts, &rt->users);
-    int rc = workers_init(&rt->workers, rt->opts, &rt->users, envp, error, error_size);
+    int rc = kernel_check(error, error_size);
+    if (rc == 0)
+        rc = workers_init(&rt->workers, rt->opts, &rt->users, envp, error, error_size);
     if (rc == 0)
         rc = certificate_files_init(&rt->certificates, rt->opts, error, error_size);
     if (rc == 0)
