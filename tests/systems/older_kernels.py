@@ -1,0 +1,75 @@
+"""A conductor on kernels that lack system calls: older_kernels.py BIN_DIR OLDER_KERNEL"""
+import ctypes
+import errno
+import os
+import re
+import subprocess
+import sys
+
+from surroundings import SKIPPED, cl, skip, support, unstarted_cluster
+
+LAUNCHER = sys.argv[2]
+ABOUT_SANDBOX = re.compile("Landlock|seccomp|sandbox")
+PARTS = {3: "truncating files (Linux 6.2)", 4: "TCP ports (Linux 6.7)",
+         6: "signals and abstract sockets (Linux 6.12)", 9: "Unix sockets (Linux 7.1)"}
+
+
+def landlock_version():
+    create_ruleset, get_version = 444, 1
+    return ctypes.CDLL(None).syscall(create_ruleset, None, ctypes.c_size_t(0), get_version)
+
+
+def run_on(lacks):
+    """Starts a conductor, and replaces a worker. Returns the lines of the log that are about the sandbox."""
+    with unstarted_cluster() as c:
+        n = c.nodes[0]
+        n.enter = ["sh", "-c", 'exec "$@" 9<"$0"', __file__, LAUNCHER, lacks]  # no child may get fd 9
+        n.start(bootstrap=True, extra=["--log.format=logfmt"])
+        n.wait_leading()
+        old = n.kill_child("healthd")
+        cl.wait_for(lambda: any(x["name"] == "healthd" and x["state"] == "running" and x["pid"] != old
+                                for x in n.status()["children"]), 20, "a new healthd")
+        fds = f"/proc/{cl.wait_for(lambda: n.child_pid('op-node'), 20, 'op-node')}/fd"
+        cl.wait_for(lambda: os.readlink(f"{fds}/../exe").endswith("op-node-sim"), 20, "op-node to run")
+        assert not os.path.exists(f"{fds}/9") or not os.path.samefile(f"{fds}/9", __file__), "op-node has got an fd"
+        assert n.stop() == 0
+        return [line for line in n.log_text().splitlines() if ABOUT_SANDBOX.search(line)]
+
+
+def expect(lines, *wanted):
+    """`wanted`: for each line, the texts in it."""
+    assert len(lines) == len(wanted), lines
+    for line, texts in zip(lines, wanted):
+        assert all(text in line for text in texts), (line, texts)
+
+
+def without_pidfds():
+    """Linux 5.3 has pidfd_open, but cannot wait for a pidfd."""
+    for lack in ("pidfd_open", f"pidfd_send_signal={errno.EPERM}", f"waitid={errno.EINVAL}"):
+        with unstarted_cluster() as c:
+            n = c.nodes[0]
+            n.enter = [LAUNCHER, lack]
+            n.start(bootstrap=True)
+            assert n.process.wait(20) == 1
+            support.wait_logged(n, "needs Linux 5.4")
+
+
+def main():
+    if subprocess.run([LAUNCHER, "landlock=1", "true"], check=False).returncode == SKIPPED:
+        skip("this kernel cannot pretend to be an older one")
+    without_pidfds()
+    expect(run_on(f"close_range={errno.EINVAL},landlock_create_ruleset,seccomp,subreaper"),  # as in qemu-user
+           ("lvl=warn", "all files", "Linux 5.13"), ("lvl=warn", "all system calls", "CONFIG_SECCOMP_FILTER"))
+    expect(run_on(f"close_range,landlock_create_ruleset={errno.EOPNOTSUPP}"), ("lvl=warn", "all files", "lsm="))
+    for version in (v for v in (1, 4, 9) if v <= landlock_version()):
+        lines = run_on(f"landlock={version}")
+        missing = [text for since, text in PARTS.items() if since > version]
+        expect(lines, *([("lvl=info", *missing)] if missing else []))
+        assert "".join(lines).count("(Linux") == len(missing), lines
+    if landlock_version() >= max(PARTS):  # what the supervisor cannot foresee, each worker says
+        lines = run_on(f"landlock_restrict_self={errno.EPERM}")
+        expect(lines, *[("lvl=warn", "This process can open all files")] * 4)
+
+
+if __name__ == "__main__":
+    main()
