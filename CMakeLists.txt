@@ -41,7 +41,7 @@ pkg_check_modules(CURL REQUIRED IMPORTED_TARGET libcurl>=7.88)
 pkg_check_modules(CJSON REQUIRED IMPORTED_TARGET libcjson>=1.7.15)
 pkg_check_modules(OPENSSL REQUIRED IMPORTED_TARGET openssl>=3.0)
 pkg_check_modules(CRYPTO REQUIRED IMPORTED_TARGET libcrypto>=3.0)
-pkg_check_modules(RAFT REQUIRED IMPORTED_TARGET raft>=0.22)
+pkg_check_modules(RAFT REQUIRED IMPORTED_TARGET GLOBAL raft>=0.22)
 pkg_check_modules(SECCOMP REQUIRED IMPORTED_TARGET libseccomp>=2.5)
 
 # Debian 13 has the HTTP parser as a library; Debian 12 ships its C sources with node-llhttp.

@@ -30,6 +30,19 @@ if(OC_DEBIAN_PACKAGE)
   install(FILES systemd/op-conductor.sysusers DESTINATION lib/sysusers.d RENAME op-conductor.conf)
   install(FILES debian/op-conductor.env DESTINATION /etc/op-conductor
           PERMISSIONS OWNER_READ OWNER_WRITE GROUP_READ)
+
+  file(READ installer/env_file.sh reader)
+  file(READ debian/postrm postrm)
+  string(REPLACE ". /usr/share/op-conductor/installer/env_file.sh\n" "${reader}" postrm "${postrm}")
+  file(WRITE ${CMAKE_CURRENT_BINARY_DIR}/postrm "${postrm}")
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS installer/env_file.sh debian/postrm)
+  set(scripts ${CMAKE_CURRENT_SOURCE_DIR}/debian/postinst ${CMAKE_CURRENT_SOURCE_DIR}/debian/prerm ${CMAKE_CURRENT_BINARY_DIR}/postrm)
+  install(PROGRAMS install DESTINATION ${CMAKE_INSTALL_BINDIR} RENAME op-conductor-install)
+  install(DIRECTORY installer DESTINATION ${CMAKE_INSTALL_DATADIR}/op-conductor FILES_MATCHING PATTERN *.sh)
+  install(PROGRAMS install-deps ${scripts} DESTINATION ${CMAKE_INSTALL_DATADIR}/op-conductor/installer)
+  install(FILES debian/op-conductor.env DESTINATION ${CMAKE_INSTALL_DATADIR}/op-conductor)
+
+  install(FILES /usr/share/doc/libraft-dev/copyright DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/op-conductor RENAME copyright.libraft)
   install(FILES ${CMAKE_SOURCE_DIR}/LICENSE DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/op-conductor RENAME copyright)
   # All pages, because they link to each other.
   file(GLOB pages CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/docs/*.md ${CMAKE_SOURCE_DIR}/docs/*.png)
@@ -48,9 +61,25 @@ if(OC_DEBIAN_PACKAGE)
   set(CPACK_DEBIAN_PACKAGE_DEPENDS "systemd | systemd-standalone-sysusers")
   set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
   set(CPACK_DEBIAN_PACKAGE_CONTROL_STRICT_PERMISSION ON)
-  set(CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA
-      ${CMAKE_CURRENT_SOURCE_DIR}/debian/postinst ${CMAKE_CURRENT_SOURCE_DIR}/debian/prerm
-      ${CMAKE_CURRENT_SOURCE_DIR}/debian/postrm ${CMAKE_CURRENT_SOURCE_DIR}/debian/conffiles)
+  set(CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA ${scripts} ${CMAKE_CURRENT_SOURCE_DIR}/debian/conffiles)
   set(CPACK_STRIP_FILES ON)
   include(CPack)
+
+  # Debian 12 has this libraft only in its backports, so the package has it inside. Its licence allows that.
+  find_library(RAFT_ARCHIVE libraft.a HINTS ${RAFT_LIBRARY_DIRS} REQUIRED)
+  set_target_properties(PkgConfig::RAFT PROPERTIES INTERFACE_LINK_LIBRARIES ${RAFT_ARCHIVE})
+endif()
+
+# For the archive and the .rpm: the programs use the loader and the libraries that come with them. An RPATH, unlike a
+# RUNPATH, also holds for the libraries of libraries.
+option(OC_OWN_LIBRARIES "Link for the archive (set by packaging/package)" OFF)
+if(OC_OWN_LIBRARIES)
+  add_library(oc_own_libraries OBJECT archive/own_libraries.c)
+  foreach(program op-conductor conductorctl op-conductor-consensus op-conductor-healthd op-conductor-rpcd op-conductor-relay)
+    target_link_libraries(${program} PRIVATE oc_own_libraries)
+    target_link_options(${program} PRIVATE LINKER:--dynamic-linker=/usr/lib/op-conductor/ld.so,--disable-new-dtags)
+    set_target_properties(${program} PROPERTIES BUILD_WITH_INSTALL_RPATH ON INSTALL_RPATH /usr/lib/op-conductor)
+  endforeach()
+  add_executable(launch archive/launch.c)
+  target_link_options(launch PRIVATE -static-pie -s)
 endif()

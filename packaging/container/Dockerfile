@@ -19,6 +19,12 @@ ARG OC_COMMIT=
 RUN /src/packaging/package --arch=${ARCH} /out
 RUN /src/packaging/container/make-root /out/*.deb /busybox-commands /image
 
+# Only for packaging/release.
+FROM build AS archive
+ARG ARCH=
+ARG OC_COMMIT=
+RUN /src/packaging/package --all --arch=${ARCH} /out
+
 # As in the Go op-conductor's image, the arguments are a command, the working directory is /, and no variable changes a
 # default. entry-point and first-defaults serve those who count on the first image of this project instead.
 FROM scratch AS runtime

@@ -106,6 +106,8 @@ def stage(vm, deb, newer, scratch):
     target.mkdir(parents=True)
     for name in ("install", "install-deps"):
         shutil.copy(roots.ROOT / "packaging" / name, target)
+    shutil.copytree(roots.ROOT / "packaging/installer", target / "installer")
+    shutil.copytree(roots.ROOT / "packaging/debian", target / "debian")
     shutil.copy(deb, target.parent)
     shutil.copy(newer, target.parent / "newer.deb")
     shutil.copy(scratch / "op-node-sim", vm.root / "usr/local/bin/op-node-sim")

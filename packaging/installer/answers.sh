@@ -1,0 +1,127 @@
+# shellcheck shell=sh
+# Takes the answers that are given: flags, a file, an invitation. No message repeats a value that may hold a key.
+
+ID='' CONSENSUS_ADDR='' CONSENSUS_PORT='' RPC_PORT='' NODE_RPC='' EXECUTION_RPC='' NODE_COMMAND='' MIN_PEER_COUNT=''
+MEMBERS='' KEYS='' L1_RPC=''
+INVITED='' TLS_CA='' TLS_CERT='' TLS_KEY='' RPC_SECRET='' SHA256='' # from an invitation
+mode='' join='' deb='' rpm='' yes=0 upgrade=0 keep=0 wait_s=60 settings=''
+NEWLINE='
+'
+
+# Drops what editors, mail and terminals add: a byte order mark, and blanks or CR at the ends of lines. Joins a line that
+# ends in a backslash with the next, as a shell does, and leaves an empty line so that the numbers stay.
+tidy() {
+    LC_ALL=C awk '
+        NR == 1 { sub(/^\357\273\277/, "") }
+        { sub(/[ \t\r]+$/, "") }
+        held == "" { sub(/^[ \t]+/, "") }
+        held == "" && /^#/ { print; next }
+        match($0, /\\+$/) && RLENGTH % 2 { held = held substr($0, 1, length($0) - 1); gaps = gaps "\n"; next }
+        { print held $0 gaps; held = gaps = "" }
+        END { if (held != "") print held }'
+}
+add_setting() {
+    case ${1%%=*} in
+        "$1"|''|[!a-z]*|*[!a-z0-9.-]*) die "write --set as FLAG=VALUE, for example --set metrics.enabled=true" ;;
+    esac
+    setting=$1
+    case $setting in *"$NEWLINE"*) setting=$(printf '%s\n' "$setting" | tidy) ;; esac
+    case $setting in *"$NEWLINE"*) die "--set ${1%%=*}: end each line of the value but the last with a backslash" ;; esac
+    settings=$settings$setting$NEWLINE
+}
+is_given() { case $NEWLINE$settings in *"$NEWLINE$1="*) ;; *) false ;; esac; }
+set_mode() {
+    [ -z "$mode" ] || [ "$mode" = "$1" ] || die "--$mode and --$1 cannot be combined"
+    mode=$1
+}
+read_answers() {
+    tidy > "$work/answers"
+    number=0
+    while IFS= read -r line; do
+        number=$((number + 1))
+        case $line in ''|\#*) continue ;; *=*) ;; *) die "line $number of the answers is not NAME=VALUE" ;; esac
+        name=${line%%=*} value=${line#*=}
+        name=${name%"${name##*[![:blank:]]}"} value=${value#"${value%%[![:blank:]]*}"}
+        case $value in \"*\"*\"|\'*\'*\') ;; \"*\"|\'*\') value=${value#?} value=${value%?} ;; esac
+        case $name in
+            BOOTSTRAP) case $value in
+                true) set_mode bootstrap ;; false) ;; *) die "the answer BOOTSTRAP=$value must be true or false" ;;
+            esac ;;
+            JOIN) set_mode join; join=$value ;;
+            SET) add_setting "$value" ;;
+            INVITED|TLS_CA|TLS_CERT|TLS_KEY|RPC_SECRET|SHA256|MEMBERS|KEYS|ID|CONSENSUS_ADDR|CONSENSUS_PORT|RPC_PORT|NODE_RPC|EXECUTION_RPC|NODE_COMMAND|L1_RPC|MIN_PEER_COUNT)
+                # A flag on the command line wins, wherever it stands.
+                eval "[ -n \"\$$name\" ] || $name=\$value" ;;
+            export\ *) die "line $number of the answers begins with \"export\": remove this word" ;;
+            *[!A-Z_]*) die "line $number of the answers is not NAME=VALUE. Does the line before it lack a backslash?" ;;
+            *) die "unknown name '$name' in line $number of the answers (see --help)" ;;
+        esac
+    done < "$work/answers"
+}
+read_invitation() {
+    join='' invitation=$(tidy)
+    # Whoever wrote it must not choose op-node's command here.
+    ! printf '%s\n' "$invitation" | grep -qv '^\(#.*\|\|\(INVITED\|JOIN\|TLS_[A-Z]*\|RPC_SECRET\|SHA256\)=.*\)$' ||
+        die "this is no invitation: conductorctl invite prints no such lines"
+    read_answers <<END
+$invitation
+END
+    # All other lines, as conductorctl invite prints them.
+    sum=$(printf 'INVITED=%s\nJOIN=%s\nTLS_CA=%s\n%sTLS_CERT=%s\nTLS_KEY=%s\n' "$INVITED" "$join" "$TLS_CA" \
+        "${RPC_SECRET:+RPC_SECRET=$RPC_SECRET$NEWLINE}" "$TLS_CERT" "$TLS_KEY" | sha256sum)
+    [ "${sum%% *}" = "$SHA256" ] ||
+        die "this invitation is damaged or not complete. On the first node, sudo conductorctl invite NAME prints one"
+}
+
+need() { case ${2---} in --*) die "$1 needs a value (see --help)" ;; esac; }
+read_arguments() {
+    answers=''
+    while [ $# -gt 0 ]; do
+        case $1 in
+            --bootstrap) set_mode bootstrap ;;
+            --join) need "$@"; set_mode join; join=$2; shift ;;
+            --members) need "$@"; MEMBERS=$2; shift ;;
+            --keys) need "$@"; KEYS=$2; shift ;;
+            --uninstall) set_mode uninstall ;;
+            --id) need "$@"; ID=$2; shift ;;
+            --consensus-addr) need "$@"; CONSENSUS_ADDR=$2; shift ;;
+            --consensus-port) need "$@"; CONSENSUS_PORT=$2; shift ;;
+            --rpc-port) need "$@"; RPC_PORT=$2; shift ;;
+            --node-rpc) need "$@"; NODE_RPC=$2; shift ;;
+            --execution-rpc) need "$@"; EXECUTION_RPC=$2; shift ;;
+            --node-command) need "$@"; NODE_COMMAND=$(printf '%s\n' "$2" | tidy); shift ;;
+            --l1-rpc) need "$@"; L1_RPC=$2; shift ;;
+            --min-peer-count) need "$@"; MIN_PEER_COUNT=$2; shift ;;
+            --set) need "$@"; add_setting "$2"; shift ;;
+            --answers) need "$@"; answers=$2; shift ;;
+            --deb) need "$@"; deb=$2; shift ;;
+            --rpm) need "$@"; rpm=$2; shift ;;
+            --upgrade) upgrade=1 ;;
+            --wait) need "$@"; wait_s=$2; shift ;;
+            --keep) keep=1 ;;
+            --dry-run) ;; # known already
+            --yes) yes=1 ;;
+            -*=*) die "unknown option '${1%%=*}=...'. A value follows its option after a blank (see --help)" ;;
+            -*) die "unknown option '${1%%[[:space:]]*}' (see --help)" ;;
+            *) die "a word belongs to no option. Put a value that has blanks into quotes (see --help)" ;;
+        esac
+        shift
+    done
+    if [ -n "$answers" ]; then
+        if [ ! -r "$answers" ] || [ -d "$answers" ]; then die "--answers $answers cannot be read"; fi
+        read_answers < "$answers"
+    fi
+    [ -z "$MEMBERS" ] || set_mode members
+    [ -z "$KEYS" ] || [ -n "$MEMBERS" ] || die "--keys needs --members"
+    if [ "$join" = - ]; then
+        read_invitation
+        # What is left to ask, the terminal answers.
+        if (: < /dev/tty) 2> /dev/null; then exec < /dev/tty; fi
+    elif [ -f "$join" ]; then
+        read_invitation < "$join"
+    fi
+    case $wait_s in ''|0?*|*[!0-9]*) die "--wait $wait_s is not a number of seconds" ;; esac
+    [ -z "$deb" ] || [ -z "$rpm" ] || die "--deb and --rpm cannot be combined"
+    [ -z "$deb" ] || [ -r "$deb" ] || die "--deb $deb cannot be read"
+    [ -z "$rpm" ] || [ -r "$rpm" ] || die "--rpm $rpm cannot be read"
+}

@@ -1,0 +1,116 @@
+# shellcheck shell=sh
+# The files of /etc/op-conductor that are to change. They are written aside and checked there, then applied together, and
+# can be taken back.
+
+draft=$work/draft
+draft_env=$draft/op-conductor.env
+drafted=op-conductor.env # the names of the files, from /etc/op-conductor on
+set_names='' changed=0
+
+# draft_file NAME FILE
+draft_file() {
+    cat "$2" > "$draft/$1"
+    drafted=$1$NEWLINE$drafted # the configuration comes last, after the files that it names
+}
+set_option() {
+    # If it is set already, its line may be written in another way, or go on in the next one.
+    [ "$(with_entry "$draft_env" "$1" 'if (from) print "=" found')" != "=$2" ] || return 0
+    write_entry "$draft_env" "$1" "$2"
+    case " $set_names " in *" $1 "*) ;; *) set_names="$set_names $1" ;; esac
+}
+set_default() { [ -n "$(read_entry "$draft_env" "$1")" ] || set_option "$1" "$2"; }
+draft_settings() {
+    mkdir -p "$draft/tls"
+    find_template
+    if [ -r "$env_file" ]; then cat "$env_file"; else cat "$template"; fi > "$draft_env"
+    set_option RAFT_SERVER_ID "$ID"
+    set_option CONSENSUS_ADDR "$CONSENSUS_ADDR"
+    set_option CONSENSUS_PORT "$CONSENSUS_PORT"
+    set_option RPC_PORT "$RPC_PORT"
+    set_option NODE_RPC "$NODE_RPC"
+    set_option EXECUTION_RPC "$EXECUTION_RPC"
+    set_default HEALTHCHECK_INTERVAL 1
+    set_default HEALTHCHECK_UNSAFE_INTERVAL 10
+    set_option HEALTHCHECK_MIN_PEER_COUNT "$MIN_PEER_COUNT"
+    [ -z "$NODE_COMMAND" ] || set_option NODE_COMMAND "$NODE_COMMAND"
+    [ -z "$L1_RPC" ] || set_option L1_RPC "$L1_RPC"
+    [ "$mode" != bootstrap ] || set_option RAFT_BOOTSTRAP true
+    case $CONSENSUS_ADDR in *:*) set_default RPC_ADDR :: ;; esac
+    if [ -n "$MEMBERS" ]; then
+        set_option RAFT_INITIAL_MEMBERS "$MEMBERS"
+        set_option CONSENSUS_ADVERTISED "$entry"
+    fi
+    draft_keys
+    rest=$settings
+    while [ -n "$rest" ]; do
+        line=${rest%%"$NEWLINE"*} rest=${rest#*"$NEWLINE"}
+        set_option "$(env_name "${line%%=*}")" "${line#*=}"
+    done
+}
+
+check_draft() {
+    check_key_places
+    if [ -z "$tools" ] || ! can_check "$tools"; then
+        say "the settings are not checked in advance: no program here has --check"
+        return
+    fi
+    # The check must read the drafted keys, at paths that its messages do not show.
+    printf '%s\n' "$drafted" | PLACE=$etc DRAFT=$draft LC_ALL=C awk '
+        NR == FNR { names[$0]; next }
+        { for (name in names) if ((i = index($0, ENVIRON["PLACE"] "/" name)) && substr($0, i + length(ENVIRON["PLACE"] name) + 1) ~ /^["\047 \t\r]*$/)
+              $0 = substr($0, 1, i - 1) ENVIRON["DRAFT"] substr($0, i + length(ENVIRON["PLACE"]))
+          print }' - "$draft_env" > "$draft/checked.env"
+    # As the service has it.
+    set -- PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin
+    [ -n "$(with_entry "$draft_env" RAFT_STORAGE_DIR 'if (from) print "set"')" ] || set -- "$@" OP_CONDUCTOR_RAFT_STORAGE_DIR=$state_dir
+    said=$(cd / && env -i "$@" "$tools/op-conductor" --check --config "$draft/checked.env" 2>&1) && return
+    printf '%s\n' "$said" | sed -e "s|$draft/checked.env|$env_file|g" -e "s|$draft|$etc|g" >&2
+    die "op-conductor would not start with these settings. Nothing was changed"
+}
+
+is_same_file() { [ -e "$2" ] && [ "$(sha256sum < "$1")" = "$(sha256sum < "$2" 2> /dev/null)" ]; }
+# Replaces the file at once. It keeps its owner and rights; a new one is for root alone.
+put_file() { # put_file CONTENTS PATH
+    target=$(readlink -f "$2")
+    if [ -e "$target" ]; then cp -p "$target" "$target.new"; else (umask 077 && : > "$target.new"); fi &&
+        cat "$1" > "$target.new" && sync "$target.new" && mv "$target.new" "$target" && return
+    rm -f "$target.new"
+    return 1
+}
+# The template has the marks of the table of flags.
+may_be_secret() {
+    for known in "$parts/../op-conductor.env" "$parts/../debian/op-conductor.env"; do
+        [ ! -r "$known" ] || grep -B1 "^#\{0,1\}OP_CONDUCTOR_$1=" "$known" | awk 'NR == 1 && !/May be secret/ { open = 1 } END { exit !open }' || return 0
+    done
+    false
+}
+show_draft() {
+    for name in $set_names; do
+        value=$(quoted "$(read_entry "$draft_env" "$name")")
+        if [ -n "$value" ] && may_be_secret "$name"; then value='(hidden)'; fi
+        printf 'would set: OP_CONDUCTOR_%s=%s\n' "$name" "$value"
+    done
+    for name in $drafted; do
+        [ "$name" = op-conductor.env ] || is_same_file "$draft/$name" "$etc/$name" || printf 'would write: %s\n' "$etc/$name"
+    done
+}
+apply_draft() {
+    if [ $dry -eq 1 ]; then show_draft; return; fi
+    save_new_keys
+    mkdir -p "$work/before/tls"
+    applied=''
+    for name in $drafted; do
+        ! is_same_file "$draft/$name" "$etc/$name" || continue
+        [ ! -e "$etc/$name" ] || cat "$etc/$name" > "$work/before/$name"
+        case $name in tls/*) install -d -m 755 "$etc/tls" ;; *) changed=1 ;; esac # it watches its certificates
+        applied="$name $applied"
+        put_file "$draft/$name" "$etc/$name" || { take_draft_back; die "cannot write $etc/$name. Nothing was changed"; }
+        own_keys
+    done
+}
+applied=''
+take_draft_back() {
+    for name in $applied; do
+        if [ -e "$work/before/$name" ]; then put_file "$work/before/$name" "$etc/$name"; else rm -f "$etc/$name"; fi
+    done
+}

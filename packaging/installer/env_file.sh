@@ -1,0 +1,78 @@
+# shellcheck shell=sh
+# Reads and edits the service's environment file, for all scripts. It agrees with shared/config/env_file.c, which they
+# cannot use: they also run where no release is installed, or only an earlier one.
+
+# with_entry FILE NAME ACTION: the action, in awk, has the file as `text`, and NAME's last value as `found`. Its entry
+# stands from `from` to before `to`; `from` is 0 if there is none. `values` has all entries by their whole names.
+# `problem` names the first line that systemd skips or refuses.
+with_entry() {
+    NAME=OP_CONDUCTOR_$2 LC_ALL=C awk '
+        function at(set) { return i <= n && index(set, substr(text, i, 1)) }
+        function is_over() { return i > n || at("\r\n") }
+        function take() { return substr(text, i++, 1) }
+        function skip(set) { while (at(set)) i++ }
+        function blame(why,   before) {
+            before = substr(text, 1, start - 1)
+            if (problem == "") problem = "line " (gsub(/\n/, "", before) + 1) " of " FILENAME ": " why
+        }
+        function read_value(   value, quote, c, blanks) {
+            for (skip(" \t"); at("\"\047"); skip(" \t")) {
+                for (quote = take(); i <= n && (c = take()) != quote; value = value c)
+                    if (c == "\\" && quote == "\"" && at("\"\\`$\n") && (c = take()) == "\n") c = ""
+                if (i > n) blame("a quote is not closed")
+            }
+            while (!is_over()) {
+                if (at(" \t")) { blanks = blanks take(); continue }
+                if ((c = take()) == "\\" && (c = take()) ~ /[\r\n]/) c = ""
+                value = value blanks c
+                blanks = ""
+            }
+            return value
+        }
+        { text = text $0 "\n" }
+        END {
+            n = length(text); i = start = 1; name = ENVIRON["NAME"]
+            if (substr(text, 1, 3) == "\357\273\277")
+                blame("it begins with a byte order mark (BOM), so systemd skips it: save the file without one")
+            for (skip(" \t\r\n"); i <= n; skip(" \t\r\n")) {
+                if (at("#;")) { while (!is_over()) if (take() == "\\") i++; continue }
+                start = i
+                for (key = take(); !is_over() && !at("="); ) key = key take()
+                if (take() != "=") { blame("it has no \"=\""); continue }
+                value = read_value()
+                sub(/[ \t]+$/, "", key)
+                if (key ~ /^export[ \t]/) blame("systemd skips a line that begins with \"export\": remove this word")
+                if (key !~ /^[A-Za-z_][A-Za-z0-9_]*$/) blame("a name may have only letters, digits and \"_\"")
+                values[key] = value
+                if (key == name) { found = value; from = start; to = i }
+            }
+            '"$3"'
+        }' "$1"
+}
+read_entry() { [ ! -r "$1" ] || with_entry "$1" "$2" 'print found'; } # read_entry FILE NAME
+# Writes a value so that systemd reads it back.
+quoted() {
+    case $1 in
+        *[!A-Za-z0-9_./:@%+=,-]*) printf '"%s"' "$(printf '%s' "$1" | sed 's/["\\$`]/\\&/g')" ;;
+        *) printf '%s' "$1" ;;
+    esac
+}
+# write_entry FILE NAME VALUE: replaces the entry that counts, else the first one that is commented out. The file of an
+# earlier version may have none.
+write_entry() {
+    edited=$(VALUE=$(quoted "$3") && export VALUE && with_entry "$1" "$2" '
+        if (!from && (from = index("\n" text, "\n#" name "="))) to = from + index(substr(text, from), "\n") - 1
+        line = name "=" ENVIRON["VALUE"]
+        printf "%s", from ? substr(text, 1, from - 1) line substr(text, to) : text line "\n"') || return
+    printf '%s\n' "$edited" > "$1"
+}
+
+# The service of the first release may not change users, not even to its own, and ends if node.user is set.
+ASIDE=' # set aside by the package'
+put_node_user_aside() { # put_node_user_aside FILE
+    sed -i --follow-symlinks "s/^[[:blank:]]*\(OP_CONDUCTOR_NODE_USER[[:blank:]]*=[^\r][^\r]*\)/#\1$ASIDE/" "$1"
+}
+node_user_aside() { sed -n "s/^#\(OP_CONDUCTOR_NODE_USER.*\)$ASIDE\r\{0,1\}\$/\1/p" "$1" | with_entry - NODE_USER 'print found'; }
+# Then node.user works there as well, and may be all that keeps op-node from running as root.
+has_chosen_user() { grep -qs '^User=' /etc/systemd/system/op-conductor.service /etc/systemd/system/op-conductor.service.d/*.conf; }
+is_first_unit() { grep -qsx User=op-conductor "$@"; }
