@@ -33,10 +33,10 @@ def python_files(root):
         yield from (path.relative_to(root).as_posix() for path in paths if path.is_file() and is_python(path))
 
 
-def complaints(root, tool, *arguments):
+def complaints(root, tool, *arguments, **variables):
     """What the tool says if it fails."""
     done = subprocess.run([*PYTHON, "-m", tool, *arguments], cwd=root, capture_output=True, text=True, timeout=600,
-                          check=False)
+                          check=False, env={**os.environ, **variables})
     return [f"{tool} failed:\n{done.stdout}{done.stderr}"] if done.returncode != 0 else []
 
 
@@ -57,7 +57,7 @@ def check(root):
         for name in (name for name in checked if not name.startswith("tests/")):
             # One at a time, because mypy gives all scripts the same module name. What a file imports may be exempt.
             errors += complaints(root, "mypy", "--strict", "--config-file=", "--follow-imports=silent",
-                                 f"--cache-dir={cache}", name)
+                                 f"--cache-dir={cache}", name, MYPYPATH=os.path.dirname(name))
     return errors
 
 

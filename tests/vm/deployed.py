@@ -1,0 +1,188 @@
+"""One command sets up three machines over ssh, changes them and upgrades them."""
+import hashlib
+import json
+import shutil
+import subprocess
+import time
+
+import release_files
+import releases
+import roots
+import steps
+from machine import cl
+from steps import say
+
+ETC = "/etc/op-conductor"
+LOOK = f"cat {ETC}/op-conductor.env {ETC}/jwt.hex; systemctl show -p MainPID op-conductor"
+UNIT = "usr/lib/systemd/system/op-conductor.service"
+
+
+class Operator:
+    """Has the unpacked archive, and an account with sudo on each machine."""
+
+    def __init__(self, c, files):
+        self.c, self.home = c, release_files.unpack(files.archive, c.scratch / "operator")
+        self.key, self.common = c.scratch / "ssh-key", ""
+        subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", self.key], check=True, timeout=60)
+        for vm in c.vms:
+            vm.start()
+            vm.shell("useradd -m admin && mkdir ~admin/.ssh && cat > ~admin/.ssh/authorized_keys && "
+                     "echo 'admin ALL=(ALL) NOPASSWD: ALL' > /etc/sudoers.d/admin && "
+                     f"echo 127.0.1.1 {vm.name} >> /etc/hosts", text_in=self.key.with_suffix(".pub").read_text())
+        say(c.vms[0].shell(". /etc/os-release; echo $PRETTY_NAME, $(systemctl --version | head -n 1)").strip())
+
+    def deploy(self, *flags, code=0, vms=None):
+        hosts = "".join(f"[{vm.name}]\nADDRESS = {vm.address}\nNODE_COMMAND={self.c.node_command(vm)}\n"
+                        .replace(" --", " \\\n    --") for vm in vms or self.c.vms)
+        (self.home / "cluster.ini").write_text(
+            f"SSH_OPTIONS=-F /dev/null -l admin -i {self.key} -o StrictHostKeyChecking=no -o LogLevel=error "
+            f"-o UserKnownHostsFile=/dev/null\n{self.common}\n{hosts}", newline="\r\n")
+        done = subprocess.run(["./deploy", "cluster.ini", *flags], cwd=self.home, timeout=600, text=True,
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, stdin=subprocess.DEVNULL)
+        assert done.returncode == code, done.stdout
+        return done.stdout
+
+    def change_file(self, path, change):
+        """Makes another release of the archive."""
+        file, listing = self.home / "files" / path, self.home / "files/usr/share/op-conductor/installer/files"
+        before = hashlib.sha256(file.read_bytes()).hexdigest()
+        file.write_text(change(file.read_text()))
+        listing.write_text(listing.read_text().replace(before, hashlib.sha256(file.read_bytes()).hexdigest()))
+
+    def break_release(self):
+        self.change_file(UNIT, lambda text: text.replace("ExecStart=/usr/bin/op-conductor", "ExecStart=/bin/false"))
+
+    def mend_release(self):
+        self.change_file(UNIT, lambda text: text.replace("ExecStart=/bin/false", "ExecStart=/usr/bin/op-conductor"))
+
+
+def misses_no_block(c, what, act):
+    before = int(time.time() * 1000)
+    result = act()
+    c.wait_ready(*c.vms)
+    c.wait_moving()
+    verdict = c.check_journals("--between", str(before), str(int(time.time() * 1000)))
+    say(f"{what}: longest gap {verdict['longest_gap_ms']:.0f} ms, {verdict['missed_slots']} missed slots")
+    assert verdict["missed_slots"] == 0, f"{what} has cost a block"
+    return result
+
+
+def looks(c):
+    return [vm.shell(LOOK) for vm in c.vms]
+
+
+def set_up(c, operator):
+    assert "libcurl" not in c.vms[0].shell("ldconfig -p")
+    operator.deploy("--dry-run")
+    assert not (operator.home / "keys").exists() and not (c.vms[0].root / "etc/op-conductor").exists()
+    start = time.monotonic()
+    said = operator.deploy()
+    say(f"three machines in {time.monotonic() - start:.0f} s: {steps.last_lines(said)}")
+    c.vms[0].shell("conductorctl resume")
+    c.wait_ready(*c.vms)
+    c.wait_moving()
+    for vm in c.vms:
+        keys = vm.shell("find /etc /home /root /tmp /var -name 'vm?.key' -o -name ca.key").split()
+        assert keys == [f"{ETC}/tls/{vm.name}.key"], keys
+        loaded = set(vm.shell("for p in $(pgrep '^op-conductor'); do grep -o '/.*[.]so.*' /proc/$p/maps; done").split())
+        assert loaded and all(path.startswith("/usr/lib/op-conductor/") for path in loaded), loaded
+    before = looks(c)
+    operator.deploy()
+    assert looks(c) == before, "a second run has changed something"
+
+
+def wrong_settings(c, operator):
+    print("== wrong settings", flush=True)
+    before = looks(c)
+    operator.common = "SET=metrics.enabled=yes"
+    assert "no host was changed" in operator.deploy(code=1)
+    operator.common = ""
+    vm = cl.wait_for(c.leader, 20, "a leader")
+    assert "metrics.enabled" in vm.shell("! op-conductor-install --yes --set metrics.enabled=yes")
+    assert looks(c) == before, "a refused setting has changed something"
+    # No check can know of these.
+    for what, flags in (("a port that is taken", "--set metrics.enabled=true --set metrics.port=22"),
+                        ("an op-node that ends", "--wait 8 --node-command 'op-node-sim --no-such-flag'")):
+        file = vm.shell(f"cat {ETC}/op-conductor.env")
+        said = misses_no_block(c, what, lambda: vm.shell(f"! op-conductor-install --yes {flags}"))
+        assert "went back to the earlier settings" in said, said
+        assert vm.shell(f"cat {ETC}/op-conductor.env") == file
+
+
+def broken_release(c, operator, version):
+    print("== a release that does not start", flush=True)
+    operator.break_release()
+    said = misses_no_block(c, "deploy stops at the first machine", lambda: operator.deploy(code=1))
+    assert "went back to the earlier programs" in said and said.count(": upgrading") == 1, said
+    assert all(vm.status()["version"] == version for vm in c.vms)
+    operator.mend_release()
+
+
+def play(c, files):
+    print("== deploy on three machines", flush=True)
+    operator = Operator(c, files)
+    set_up(c, operator)
+    wrong_settings(c, operator)
+    broken_release(c, operator, c.vms[0].status()["version"])
+
+    print("== an upgrade; first with a list that lacks a member", flush=True)
+    operator.change_file(UNIT, lambda text: text + "# later\n")
+    operator.common = "SET=metrics.enabled=true"
+    lead = cl.wait_for(c.leader, 20, "a leader")
+    other = next(vm for vm in c.vms if vm is not lead)
+    assert "is not in the list" in operator.deploy("--wait", "1", code=1, vms=[lead, other])
+    said = misses_no_block(c, "deploy upgrades", operator.deploy)
+    assert said.rindex(": upgrading") == said.index(f"{lead.name}: upgrading") + len(lead.name), said
+    assert all("# later" in vm.shell(f"cat /{UNIT}") for vm in c.vms)
+
+    print("== a rotated secret; a machine is uninstalled, removed and set up anew", flush=True)
+    for vm in c.vms:
+        vm.shell(f"printf '%064d\\n' 7 > {ETC}/jwt.hex && conductorctl reload")
+    before = looks(c)
+    operator.deploy()
+    assert looks(c) == before, "the secret was put back"
+    lead = cl.wait_for(c.leader, 20, "a leader")
+    gone = next(vm for vm in c.vms if vm is not lead)
+    gone.shell("op-conductor-install --uninstall")
+    assert gone.shell("find /usr /etc/systemd -name '*conductor*'") == ""
+    shutil.copy(gone.root / "var/lib/op-conductor-node/op-node/journal.jsonl", c.scratch / "gone.former.jsonl")
+    gone.shell(f"rm -r {ETC} /var/lib/op-conductor*")
+    lead.shell(f"conductorctl --yes remove {gone.name}")
+    assert "jwt.hex is not what the members have" in operator.deploy(code=1)
+    (operator.home / "keys/jwt.hex").write_text(lead.shell(f"cat {ETC}/jwt.hex"))
+    misses_no_block(c, f"{gone.name} is set up anew", operator.deploy)
+    servers = json.loads(lead.shell("conductorctl members --json"))["servers"]
+    assert [server["suffrage"] for server in servers] == [0, 0, 0], servers
+
+
+def install_old(directory, plain, deb):
+    """A layer that has the package of ce5626a, installed by its own installer's means."""
+    with roots.overlay(directory, [plain]) as root:
+        releases.unpack(releases.SECOND, root / "root/old")
+        shutil.copy(deb, root / "root/old/old.deb")
+        roots.enter(root, ["sh", "-ec", "cd /root/old; apt-get update; packaging/install-deps --run; "
+                           "apt-get -y -o APT::Sandbox::User=root install ./old.deb"], "the old package", 600)
+    return directory / "upper"
+
+
+def play_upgrade(c, files):
+    print("== deploy upgrades a cluster of ce5626a", flush=True)
+    operator = Operator(c, files)
+    first = c.vms[0]
+    first.shell(f"old/packaging/install --bootstrap --yes --node-command '{c.node_command(first)}'")
+    for vm in c.vms[1:]:
+        vm.shell(f"old/packaging/install --join - --yes --node-command '{c.node_command(vm)}'",
+                 text_in=first.shell(f"conductorctl invite {vm.name}"))
+    first.shell("conductorctl resume")
+    c.wait_ready(*c.vms)
+    c.wait_moving()
+    broken_release(c, operator, "v0.1.0")
+    said = misses_no_block(c, "deploy upgrades by the archive", operator.deploy)
+    say(steps.last_lines(said))
+    for vm in c.vms:
+        assert vm.status()["version"] != "v0.1.0"
+        assert vm.shell("dpkg-query --search /usr/lib/op-conductor/ld.so").startswith("op-conductor:")
+    misses_no_block(c, "deploy changes over to the .deb", lambda: operator.deploy(files.deb))
+    for vm in c.vms:
+        assert not (vm.root / "usr/lib/op-conductor").exists()
+        assert f"OP_CONDUCTOR_RAFT_SERVER_ID={vm.name}\n" in vm.shell(f"cat {ETC}/op-conductor.env")
