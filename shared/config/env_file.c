@@ -21,6 +21,10 @@ struct reader {
     unsigned line;
     char *out; /* never ahead of `at` by more than the last NUL */
     struct env_file *file;
+    /* The entry before ends with a backslash that does not continue it; NULL: no. If the next line is bad, that is why.
+     */
+    const char *broken_end;
+    unsigned end_line; /* of that entry */
 };
 
 static bool is_at(const struct reader *r, const char *characters)
@@ -53,12 +57,40 @@ static void blame(struct env_file *file, unsigned line, const char *problem)
     file->problem = problem;
 }
 
-/* A backslash continues even a comment. */
+static bool is_at_text(const struct reader *r, const char *text)
+{
+    return (size_t)(r->end - r->at) >= strlen(text) && memcmp(r->at, text, strlen(text)) == 0;
+}
+
+static bool sets_a_variable(struct reader ahead)
+{
+    skip(&ahead, BLANKS);
+    const bool has_name = is_at(&ahead, NAME_CHARACTERS) && !is_at(&ahead, DIGITS);
+    skip(&ahead, NAME_CHARACTERS);
+    skip(&ahead, BLANKS);
+    return has_name && is_at(&ahead, "=");
+}
+
+/* A backslash continues even a comment. From systemd 254 on, it does not. */
 static void skip_comment(struct reader *r)
 {
-    while (!is_line_over(r))
-        if (take(r) == '\\' && r->at < r->end)
-            take(r);
+    while (!is_line_over(r)) {
+        const unsigned line = r->line;
+        if (take(r) == '\\' && r->at < r->end && strchr(LINE_ENDS, take(r)) != NULL && sets_a_variable(*r))
+            blame(
+                r->file, line,
+                "the comment ends with a backslash, so systemd before 254 ignores the next line: remove the backslash");
+    }
+}
+
+/* Call it behind a backslash. */
+static const char *find_broken_end(struct reader ahead)
+{
+    if (is_at_text(&ahead, "\r\n"))
+        return "before CRLF, a backslash continues the line only in quotes: put the value in quotes";
+    const bool has_blanks = is_at(&ahead, BLANKS);
+    skip(&ahead, BLANKS);
+    return has_blanks && is_line_over(&ahead) ? "blanks follow the backslash at its end: remove them" : NULL;
 }
 
 /* Returns whether the quote is closed. */
@@ -86,6 +118,8 @@ static void copy_bare(struct reader *r)
     while (!is_line_over(r)) {
         const bool is_blank = is_at(r, BLANKS);
         const char c = take(r);
+        if (c == '\\')
+            r->broken_end = find_broken_end(*r);
         if (c != '\\')
             *r->out++ = c;
         else if (is_at(r, LINE_ENDS))
@@ -123,10 +157,27 @@ static int keep(struct env_file *file, char *entry, unsigned line)
     return 0;
 }
 
+/* Names the usual causes of a line that systemd ignores. */
+static void blame_beginning(struct reader *r)
+{
+    if (is_at_text(r, "\xef\xbb\xbf"))
+        blame(r->file, r->line, "it begins with a byte order mark (BOM): save the file as UTF-8 without one");
+    else if (is_at_text(r, "\xff\xfe") || is_at_text(r, "\xfe\xff"))
+        blame(r->file, r->line, "it begins with the byte order mark (BOM) of UTF-16: save the file as UTF-8");
+    else if (sets_a_variable(*r))
+        return;
+    else if (is_at_text(r, "export ") || is_at_text(r, "export\t"))
+        blame(r->file, r->line, "systemd ignores a line that begins with \"export\": remove that word");
+    else if (r->broken_end != NULL)
+        blame(r->file, r->end_line, r->broken_end);
+}
+
 static int read_entry(struct reader *r)
 {
     const unsigned line = r->line;
     char *entry = r->out;
+    blame_beginning(r);
+    r->broken_end = NULL;
     if (!copy_name(r)) {
         blame(r->file, line, "it has no '='");
         return 0;
@@ -137,9 +188,10 @@ static int read_entry(struct reader *r)
         if (!copy_quoted(r))
             blame(r->file, line, "a quote is not closed");
     copy_bare(r);
+    r->end_line = r->line;
     *r->out++ = '\0';
     if (strspn(entry, NAME_CHARACTERS) != name_len || strspn(entry, DIGITS) > 0) {
-        blame(r->file, line, "a name may have only letters, digits and '_', and no \"export\" before it");
+        blame(r->file, line, "a name may have only letters, digits and '_'");
         return 0;
     }
     if (!utf8_is_valid(entry, strlen(entry)))

@@ -1,5 +1,5 @@
 /* Reads a file of NAME=VALUE lines as systemd 252 reads an EnvironmentFile, so that all who read the file of the
- * service see the same values. */
+ * service see the same values. A line that later versions read differently counts as a mistake. */
 #ifndef OC_SHARED_CONFIG_ENV_FILE_H
 #define OC_SHARED_CONFIG_ENV_FILE_H
 

@@ -23,7 +23,11 @@ static void forms_of_lines(void **state)
         {" \tA = 1 2 \t\n", "1:A=1 2|", 0},
         {"A=1\nB=2\nA=3\n", "3:A=3|2:B=2|", 0},
         {"#A=1\n ; B=2\nC=3 # stays\n", "3:C=3 # stays|", 0},
-        {"# goes on \\\nA=1\nB=2", "3:B=2|", 0},
+        {"# goes on \\\nA=1\nB=2", "3:B=2|", 1},
+        {"# op-node \\\n  --l1=x \\\n#A=1\nB=2", "4:B=2|", 0},
+        {"# ends \\\r\nA=1", "2:A=1|", 0},
+        {"A=x\\\r\nB=2", "1:A=x|2:B=2|", 0},
+        {"export = 1", "1:export=1|", 0},
         {"A=' x \\\" $y '\n", "1:A= x \\\" $y |", 0},
         {"A=\"\\\"\\\\\\$\\`\\n\"\n", "1:A=\"\\$`\\n|", 0},
         {"A=\"x\" 'y' z\n", "1:A=xyz|", 0},
@@ -46,6 +50,34 @@ static void forms_of_lines(void **state)
             snprintf(got + strlen(got), sizeof got - strlen(got), "%u:%s|", file.lines[k], file.entries[k]);
         assert_string_equal(got, rows[i].want);
         assert_int_equal(file.bad_line, rows[i].bad_line);
+        env_file_free(&file);
+    }
+}
+
+static void causes_are_named(void **state)
+{
+    static const struct {
+        const char *text, *cause;
+        unsigned line;
+    } rows[] = {
+        {"A=1\n  export B=2", "\"export\"", 2},
+        {"\xef\xbb\xbf"
+         "A=1",
+         "BOM", 1},
+        {"\xef\xbb\xbf# a comment", "BOM", 1},
+        {"\xff\xfe"
+         "A",
+         "UTF-16", 1},
+        {"# a \\\nb \\\n  A = 1", "254", 2},
+        {"A=op-node \\\r\n  --l1=x", "CRLF", 1},
+        {"A=op-node \\\n --a \\ \t\n  --b", "blanks follow", 2},
+        {"A=x \\ \nB=1\n--b", "no '='", 3},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        assert_int_equal(env_file_parse(rows[i].text, strlen(rows[i].text), &file), 0);
+        assert_int_equal(file.bad_line, rows[i].line);
+        assert_non_null(strstr(file.problem, rows[i].cause));
         env_file_free(&file);
     }
 }
@@ -85,6 +117,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(forms_of_lines),
         cmocka_unit_test(every_short_text_stays_in_its_buffer),
+        cmocka_unit_test(causes_are_named),
         cmocka_unit_test(limits),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
