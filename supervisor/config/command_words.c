@@ -9,7 +9,21 @@
 
 static bool is_blank(char c)
 {
-    return c == ' ' || c == '\t' || c == '\n';
+    return c == ' ' || c == '\t' || c == '\n' || c == '\r';
+}
+
+/* The length of a backslash and the line end behind it, or 0. Editors and web pages put blanks between them. */
+static size_t continuation_len(const char *text)
+{
+    const size_t len = *text == '\\' ? 1 + strspn(text + 1, " \t\r") : 0;
+    return len > 0 && text[len] == '\n' ? len + 1 : 0;
+}
+
+static const char *skip_gap(const char *text)
+{
+    while (is_blank(*text) || continuation_len(text) > 0)
+        text += is_blank(*text) ? 1 : continuation_len(text);
+    return text;
 }
 
 /* Copies the next word of *text to *dst without its quotes, and advances both. */
@@ -23,11 +37,15 @@ static int split_word(const char **text, char **dst)
             quote = *p;
         } else if (quote != '\0' && *p == quote) {
             quote = '\0';
+        } else if (quote != '\'' && continuation_len(p) > 0) {
+            if (quote == '\0' && (p[1] == ' ' || p[1] == '\t')) /* these blanks end the word */
+                break;
+            p += continuation_len(p) - 1;
         } else if (*p == '\\' && quote != '\'') {
             if (p[1] == '\0')
                 return OC_ESYNTAX;
             /* Within double quotes, a backslash only escapes these characters. */
-            if (quote == '"' && strchr("\"\\$`\n", p[1]) == NULL)
+            if (quote == '"' && strchr("\"\\$`", p[1]) == NULL)
                 *out++ = '\\';
             *out++ = *++p;
         } else {
@@ -52,8 +70,7 @@ int command_words_split(const char *text, char ***ret_argv)
         return -ENOMEM;
     char *next = (char *)(words + max_words + 1);
     for (size_t n = 0;; n++) {
-        while (is_blank(*text))
-            text++;
+        text = skip_gap(text);
         if (*text == '\0')
             break;
         words[n] = next;

@@ -65,9 +65,9 @@ void options_hide_values(const char *message, char *ret, size_t size);
 /* What a message may show of an argument that belongs to no flag. That may be a URL without a scheme. */
 const char *options_hide_stray_key(const char *argument);
 
-/* Splits a command line into words like a POSIX shell: quotes and backslashes work, nothing is expanded. *ret_argv is
- * NULL-terminated; the caller frees it with one free(). Returns 0, OC_ESYNTAX (an open quote or a trailing backslash)
- * or -ENOMEM. */
+/* Splits a command line into words like a POSIX shell: quotes and backslashes work, nothing is expanded. A line end is
+ * a blank. *ret_argv is NULL-terminated; the caller frees it with one free(). Returns 0, OC_ESYNTAX (an open quote or a
+ * trailing backslash) or -ENOMEM. */
 int command_words_split(const char *text, char ***ret_argv);
 
 #endif

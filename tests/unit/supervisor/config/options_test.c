@@ -393,6 +393,10 @@ static void test_word_splitting(void **state)
         {"a\\ b \\'c", {"a b", "'c"}},
         {"\"a\\\"b\\c\" '\\d'", {"a\"b\\c", "\\d"}},
         {"a '' \"\"", {"a", "", ""}},
+        {"a \\\n  b \\\r\n\tc\r\n", {"a", "b", "c"}},
+        {"a\\ \t\nb \\ \r\n c \\\n", {"a", "b", "c"}},
+        {"a\\\nb \"c\\\r\nd\" 'e\\\nf'", {"ab", "cd", "e\\\nf"}},
+        {"a\\\\\nb", {"a\\", "b"}},
         {"'open", {NULL}},
         {"end\\", {NULL}},
     };
