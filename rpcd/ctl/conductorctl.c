@@ -73,6 +73,7 @@ int main(int argc, char **argv)
     } else {
         (void)curl_global_init(CURL_GLOBAL_DEFAULT);
         req.version = OC_VERSION;
+        ctl_warn_of_bad_line();
         ctl_trust(req.ca);
         code = run(&req);
         if (code == CTL_UNREACHABLE && !req.is_reached)

@@ -71,9 +71,11 @@ void ctl_print_help(void);
  * port in $OP_CONDUCTOR_RPC_PORT or op-conductor's default port. */
 void ctl_default_rpc(char *ret, size_t size);
 /* A setting of this machine's conductor, for example "RPC_PORT": from the environment, as in a container, else from the
- * service's configuration. "" if it is not set. */
-void ctl_service_setting(const char *name, char *ret, size_t size);
-void ctl_read_setting(const char *path, const char *name, char *ret, size_t size);
+ * service's configuration. Returns false with "" if it is not set. */
+bool ctl_service_setting(const char *name, char *ret, size_t size);
+bool ctl_read_setting(const char *path, const char *name, char *ret, size_t size);
+/* Says on stderr if that configuration has a line that sets nothing, or not what it seems to. */
+void ctl_warn_of_bad_line(void);
 /* After a failed connection to the default address: prints on stderr what to try. */
 void ctl_hint_unreachable(const struct ctl_request *req);
 /* After a node has refused because it does not lead: prints on stderr who does, or why nobody does. */

@@ -8,11 +8,11 @@
 
 #define DEFAULT_PORT "8545"
 
-/* The admin socket of this machine's conductor; "": it has none. A container sets the variable for both programs. */
+/* The admin socket of this machine's conductor; "": it has none. */
 static const char *admin_socket(void)
 {
-    const char *path = getenv("OP_CONDUCTOR_RPC_ADMIN_SOCKET");
-    return path != NULL ? path : CTL_ADMIN_SOCKET;
+    static char path[CTL_RPC_SIZE];
+    return ctl_service_setting("RPC_ADMIN_SOCKET", path, sizeof path) ? path : CTL_ADMIN_SOCKET;
 }
 
 void ctl_default_rpc(char *ret, size_t size)

@@ -1,6 +1,7 @@
 #include "supervisor/config/config_file.h"
 
 #include "shared/base/err.h"
+#include "shared/config/service_variables.h"
 #include "supervisor/config/env.h"
 #include "supervisor/config/options_internal.h"
 
@@ -25,14 +26,15 @@ static bool is_in_environment(const struct env_file *file, char *const envp[])
     return true;
 }
 
-/* NULL when out of memory. */
+/* Those that were set on purpose. NULL when out of memory. */
 static char **pick_own_variables(const struct env_file *file, char *const envp[])
 {
     const bool has_copies = is_in_environment(file, envp);
+    char *const *const all = envp;
     char **own = calloc(count_entries(envp) + 1, sizeof *own);
     for (size_t count = 0; own != NULL && *envp != NULL; envp++) {
         const int index = has_copies ? env_file_find(file, *envp) : -1;
-        if (index < 0 || strcmp(file->entries[index], *envp) != 0)
+        if ((index < 0 || strcmp(file->entries[index], *envp) != 0) && !service_variable_is_injected(*envp, all))
             own[count++] = *envp;
     }
     return own;
@@ -110,7 +112,7 @@ enum options_outcome config_file_start(struct config_file *c, int argc, char *co
     c->own_envp = pick_own_variables(file, envp);
     const bool is_joined = c->own_envp != NULL && join(c->own_envp, &c->at_start) == 0;
     options_parse(argc, argv, is_joined ? c->at_start.envp : envp, stdout_is_tty, ret_opts, ret_report);
-    const bool has_failed = ret_report->outcome == OPTIONS_CONFIG_ERROR;
+    const bool has_failed = ret_report->outcome == OPTIONS_CONFIG_ERROR || ret_report->outcome == OPTIONS_USAGE_ERROR;
     if (!is_joined || c->start_rc < 0) {
         snprintf(cause, sizeof cause, "cannot read %.200s of --config: %s", c->path != NULL ? c->path : "the file",
                  why_unreadable(is_joined ? c->start_rc : -ENOMEM));
@@ -119,7 +121,7 @@ enum options_outcome config_file_start(struct config_file *c, int argc, char *co
             return add_cause(ret_report, is_flag, cause);
         options_warn(ret_opts, "", "No reload will work: %s", cause);
     }
-    if (ret_report->outcome != OPTIONS_RUN)
+    if (has_failed)
         config_file_add_line(c, ret_opts, ret_report->bad_flag, ret_report->error, sizeof ret_report->error);
     if (file->bad_line == 0)
         return ret_report->outcome;
