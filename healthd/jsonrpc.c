@@ -1,12 +1,15 @@
 #include "healthd/jsonrpc.h"
 
 #include "shared/base/err.h"
+#include "shared/base/hide.h"
 #include "shared/payload/hex.h"
 
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+#define MESSAGE_SIZE 4096
 
 struct rpc_call {
     struct http_call *request;
@@ -37,7 +40,7 @@ static void on_reply(void *ctx, const struct http_reply *reply)
     struct rpc_call *call = ctx;
     struct rpc_answer answer = {
         .rc = NODE_UNREACHABLE, .http_status = reply->rc == 0 ? reply->http_status : 0, .text = ""};
-    char status[64];
+    char status[64], message[MESSAGE_SIZE];
     const char *end = NULL;
     cJSON *root = NULL;
     if (reply->rc != 0) {
@@ -54,6 +57,11 @@ static void on_reply(void *ctx, const struct http_reply *reply)
             read_object(root, &answer);
         else
             answer.text = "the answer is not a JSON-RPC object";
+    }
+    /* op-node's errors quote the URLs of L1 and of the conductor, and would reach the status and the events. */
+    if (strstr(answer.text, "://") != NULL) {
+        hide_in_text(answer.text, strlen(answer.text), message, sizeof message);
+        answer.text = message;
     }
     call->done(call->ctx, &answer);
     cJSON_Delete(root);

@@ -21,6 +21,7 @@ static struct worker_channel *channel_of(struct runtime *rt, const struct child 
 /* ---- op-node's output ---- */
 
 static struct node_log node_log;
+static struct known_secrets node_secrets;
 
 static void note_in_node_log(const struct child *c, enum node_log_kind kind)
 {
@@ -227,7 +228,7 @@ void children_init(struct runtime *rt)
                                                 .role = "op-node",
                                                 .prefix = "[op-node] ",
                                                 .level = LOG_INFO,
-                                                .secret = rt->workers.node_token,
+                                                .secrets = &node_secrets,
                                                 .kept = &node_log};
     struct child *node = &rt->children[CHILD_NODE];
 
@@ -259,6 +260,9 @@ void children_init(struct runtime *rt)
                             on_message, rt);
     }
     child_init(node, LIFE_KIND_NODE, "op-node", &node_style, &rt->hooks, rt->loop, rt->out);
+    known_secrets_add(&node_secrets, rt->workers.node_token, strlen(rt->workers.node_token));
+    known_secrets_find(&node_secrets, rt->op_node.argv);
+    known_secrets_find(&node_secrets, rt->op_node.envp);
     node_log.instance = clock_wall_ms();
     node->limits_ms[LIFE_SPAWNING] = 5000;
     node->limits_ms[LIFE_KILLING] = 2000;

@@ -2,6 +2,7 @@
 #include "rpcd/ctl/conductorctl.h"
 #include "rpcd/fields/member.h"
 #include "shared/base/clock.h"
+#include "shared/base/hide.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -61,7 +62,7 @@ static int parse_list(struct bootstrap *b)
         struct member *m = &b->members[b->count];
         if (!parse_member(b->req->words[i], m)) {
             fprintf(stderr, "conductorctl: bootstrap: '%s' is not NAME=HOST:PORT or NAME=HOST:PORT@RPC\n",
-                    b->req->words[i]);
+                    SHOWN(SECRET_BY_MISTAKE, b->req->words[i]));
             return CTL_USAGE;
         }
         for (unsigned k = 0; k < b->count; k++)
@@ -106,11 +107,11 @@ static cJSON *wait_status(const struct bootstrap *b, const char *who, const char
             fprintf(stderr,
                     "conductorctl: %s does not answer at %s: start it, or correct its address. If it has exited, its "
                     "log says why. To wait longer, add --timeout\n",
-                    who, ctl_hide_password(rpc));
+                    who, SHOWN(SECRET_IN_URL, rpc));
             return NULL;
         }
         if (!has_printed)
-            printf("waiting for %s at %s\n", who, ctl_hide_password(rpc));
+            printf("waiting for %s at %s\n", who, SHOWN(SECRET_IN_URL, rpc));
         has_printed = true;
         ctl_pause_ms(POLL_PERIOD_MS);
     }
@@ -147,7 +148,7 @@ static int find_leader(struct bootstrap *b)
         cJSON_Delete(status);
         if (find_listed(b, self) == NULL) {
             fprintf(stderr, "conductorctl: the conductor at %s is %s, which is not on the list\n",
-                    ctl_hide_password(b->req->rpc), self);
+                    SHOWN(SECRET_IN_URL, b->req->rpc), self);
             return CTL_REFUSED;
         }
         bool is_self = strcmp(leader, self) == 0;
@@ -205,7 +206,8 @@ static int check_member(const struct bootstrap *b, const struct member *m, const
     const char *id = field_text(status, "cluster_id"), *name = field_text(status, "node");
     int code = CTL_REFUSED;
     if (strcmp(name, m->name) != 0)
-        fprintf(stderr, "conductorctl: the conductor at %s is %s, not %s\n", ctl_hide_password(m->rpc), name, m->name);
+        fprintf(stderr, "conductorctl: the conductor at %s is %s, not %s\n", SHOWN(SECRET_IN_URL, m->rpc), name,
+                m->name);
     else if (id[0] != '\0' && strcmp(id, field_text(leader, "cluster_id")) != 0 && !is_alone_without_blocks(status))
         explain_other_cluster(leader, status);
     else

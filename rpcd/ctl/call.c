@@ -5,6 +5,7 @@
 #include "rpcd/fields/json_field.h"
 #include "rpcd/rpc/jsonrpc.h"
 #include "rpcd/rpc/method_table.h"
+#include "shared/base/hide.h"
 #include "shared/base/url.h"
 #include "shared/curl/authorities.h"
 #include "shared/curl/name_lookups.h"
@@ -196,14 +197,14 @@ static void read_failure(const struct transfer *t, CURLcode rc)
     if (rc == CURLE_OPERATION_TIMEDOUT && c->member != NULL && sent > 0)
         fail(c, CALL_NOT_REACHED, "%s gave no answer within %.1f s", c->member, (double)c->timeout_ms / 1e3);
     else
-        fail(c, CALL_NO_CONDUCTOR, "cannot reach %s: %s%s%s", ctl_hide_password(c->rpc),
+        fail(c, CALL_NO_CONDUCTOR, "cannot reach %s: %s%s%s", SHOWN(SECRET_IN_URL, c->rpc),
              why != 0 ? strerror(why) : text, hint != NULL ? ". " : "", hint != NULL ? hint : "");
 }
 
 static void read_http_error(const struct transfer *t, long status)
 {
     struct call *c = t->call;
-    const char *rpc = ctl_hide_password(c->rpc), *text = t->answer.at != NULL ? t->answer.at : "forbidden";
+    const char *rpc = SHOWN(SECRET_IN_URL, c->rpc), *text = t->answer.at != NULL ? t->answer.at : "forbidden";
     if (t->answer.at != NULL) {
         t->answer.at[strcspn(t->answer.at, "\r\n")] = '\0';
         field_make_plain(t->answer.at, false);
@@ -223,7 +224,7 @@ static void read_error(struct call *c, const cJSON *error)
 {
     const cJSON *number = field_get(error, "code");
     const int code = cJSON_IsNumber(number) ? number->valueint : 0;
-    const char *text = field_text(error, "message"), *rpc = ctl_hide_password(c->rpc);
+    const char *text = field_text(error, "message"), *rpc = SHOWN(SECRET_IN_URL, c->rpc);
     const bool is_ours = strncmp(c->method, "conductor_", 10) == 0 && method_find(c->method) != NULL;
     if (code == JSONRPC_METHOD_NOT_FOUND && c->member != NULL && strstr(text, PASS_ON) != NULL)
         fail(c, CALL_UNKNOWN_METHOD, "%s runs an earlier release, which cannot pass a command on", rpc);
@@ -246,7 +247,7 @@ static void read_answer(const struct transfer *t)
         read_error(c, error);
     else if (c->result == NULL)
         fail(c, CALL_NO_CONDUCTOR, "%s gave no JSON-RPC answer: is it an op-conductor's RPC?",
-             ctl_hide_password(c->rpc));
+             SHOWN(SECRET_IN_URL, c->rpc));
     else
         fail(c, CALL_FINE, "%s", "");
     cJSON_Delete(root);

@@ -1,6 +1,7 @@
 /* Parses conductorctl's command line and prints its help. */
 #include "rpcd/ctl/conductorctl.h"
 #include "rpcd/rpc/method_table.h"
+#include "shared/base/hide.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -217,7 +218,8 @@ static int build_params(const struct command *c, struct ctl_request *ret)
         /* Only VERSION has a default. The command looks up a missing address. */
         const char *word = i < ret->word_count ? ret->words[i] : types[i] == 's' ? "" : "0";
         if (!add_param(params, types[i], word))
-            rc = fail(ret, "%s: '%s' is not %s", c->name, word, types[i] == 'u' ? "a number" : "true or false");
+            rc = fail(ret, "%s: '%s' is not %s", c->name, SHOWN(SECRET_OR_PATH, word),
+                      types[i] == 'u' ? "a number" : "true or false");
     }
     if (ret->is_forced && strstr(m->params, "?b") != NULL)
         (void)cJSON_AddItemToArray(params, cJSON_CreateTrue());
@@ -260,7 +262,8 @@ static int fail_unknown(struct ctl_request *ret, const char *word)
             (i == 0 || strcmp(commands[i].name, commands[i - 1].name) != 0))
             len += (size_t)snprintf(near + len, sizeof near - len, "%s%s", len > 0 ? ", " : ": did you mean ",
                                     commands[i].name);
-    return fail(ret, "unknown command '%.64s'%s%s (see conductorctl --help)", word, near, len > 0 ? "?" : "");
+    return fail(ret, "unknown command '%.64s'%s%s (see conductorctl --help)", SHOWN(SECRET_OR_PATH, word), near,
+                len > 0 ? "?" : "");
 }
 
 static int parse_command(char **words, unsigned count, struct ctl_request *ret)
@@ -312,7 +315,7 @@ static const struct option *take_option(char **argv, int argc, int *i, struct ct
            (o->short_name == NULL || strcmp(word, o->short_name) != 0))
         o++;
     if (o == options + OPTION_COUNT || (word[len] == '=' && o->value == NULL)) {
-        (void)fail(req, "unknown option '%.64s' (see conductorctl --help)", word);
+        (void)fail(req, "unknown option '%.64s' (see conductorctl --help)", SHOWN(SECRET_BY_MISTAKE, word));
         return NULL;
     }
     char *field = (char *)req + o->field;

@@ -111,9 +111,6 @@ void ctl_trust(const char *ca);
 /* Before a call with TLS. Returns a problem as a sentence, or NULL. */
 const char *ctl_load_authorities(void);
 
-/* A URL without its user and password, for messages. */
-const char *ctl_hide_password(const char *rpc);
-
 /* From now on, Ctrl-C ends the program with CTL_OK: it is the normal end of --follow. */
 void ctl_exit_on_interrupt(void);
 /* Flushes stdout, then sleeps. */

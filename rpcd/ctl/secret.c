@@ -3,6 +3,7 @@
 #include "rpcd/ctl/conductorctl.h"
 #include "rpcd/rpc/method_table.h"
 #include "shared/base/clock.h"
+#include "shared/base/hide.h"
 
 #include <string.h>
 
@@ -15,12 +16,6 @@ static int read_secrets(uint8_t ret[JWT_SECRETS_MAX][JWT_SECRET_BYTES], char *er
     char path[CTL_RPC_SIZE];
     ctl_service_setting("RPC_JWT_SECRET", path, sizeof path);
     return jwt_secrets_read(path[0] != '\0' ? path : SECRET_PATH, ret, error, error_size);
-}
-
-const char *ctl_hide_password(const char *rpc)
-{
-    const char *at = rpc[0] != '/' ? strrchr(rpc, '@') : NULL; /* not in the path of a socket */
-    return at != NULL ? at + 1 : rpc;
 }
 
 /* It allows no more than the call needs, because another program may listen there. */
@@ -55,7 +50,8 @@ int ctl_token(const struct ctl_request *req)
     while (kind < token_kinds + TOKEN_KIND_COUNT && strcmp(kind->name, req->words[0]) != 0)
         kind++;
     if (kind == token_kinds + TOKEN_KIND_COUNT) {
-        fprintf(stderr, "conductorctl: token: '%s' is not read, node, batcher or operate\n", req->words[0]);
+        fprintf(stderr, "conductorctl: token: '%s' is not read, node, batcher or operate\n",
+                SHOWN(SECRET_OR_PATH, req->words[0]));
         return CTL_USAGE;
     }
     if (read_secrets(secrets, error, sizeof error) < 0) {
@@ -64,5 +60,10 @@ int ctl_token(const struct ctl_request *req)
     }
     token_make(secrets[0], kind, token);
     printf("%s\n", token);
+    if (strcmp(kind->name, "node") == 0 || strcmp(kind->name, "batcher") == 0)
+        fprintf(
+            stderr,
+            "conductorctl: warning: op-%s writes this token into its log, as part of the URL. Keep that log private\n",
+            kind->name);
     return CTL_OK;
 }

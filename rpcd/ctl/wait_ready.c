@@ -2,6 +2,7 @@
 #include "rpcd/ctl/conductorctl.h"
 #include "rpcd/fields/member.h"
 #include "shared/base/clock.h"
+#include "shared/base/hide.h"
 #include "shared/proto/ready_reason.h"
 
 #include <inttypes.h>
@@ -53,7 +54,7 @@ int ctl_wait_ready(const struct ctl_request *req)
             return ctl_ask_within(stderr, req, "conductor_status", "[]", CALL_TIMEOUT_MS, &status);
         if (code != CTL_OK)
             snprintf(why, sizeof why, "%.200s does not answer",
-                     req->node != NULL ? req->node : ctl_hide_password(req->rpc));
+                     req->node != NULL ? req->node : SHOWN(SECRET_IN_URL, req->rpc));
         bool is_done = code == CTL_OK && is_reached(req, status, why, sizeof why);
         if (is_done && req->is_json)
             ctl_print(req, status);

@@ -2,6 +2,7 @@
 #include "rpcd/relay/relay.h"
 
 #include "shared/base/clock.h"
+#include "shared/base/hide.h"
 #include "shared/base/log.h"
 #include "shared/base/url.h"
 #include "shared/payload/size_limits.h"
@@ -111,7 +112,7 @@ int relay_start(struct relay *r, uv_loop_t *loop, const struct config_relay *con
     r->server = websocket_server_new(loop, &server);
     if (r->server == NULL)
         return -ENOMEM;
-    url_hide_secrets(config->source_url, r->page.source, sizeof r->page.source);
+    hide_value(SECRET_IN_URL, config->source_url, r->page.source, sizeof r->page.source);
     snprintf(r->page.source_error, sizeof r->page.source_error, "still connecting");
     r->page.last_message_ms = clock_mono_ms();
     websocket_client_start(&r->source, loop, &source);

@@ -73,9 +73,3 @@ bool url_is_websocket(const char *url)
     return url_has_websocket_scheme(url) && server.host[0] != '\0' && server.port != 0 &&
            (at_sign == NULL || at_sign + 1 == find_host(url));
 }
-
-void url_hide_secrets(const char *url, char *ret, size_t size)
-{
-    const char *host = find_host(url);
-    snprintf(ret, size, "%.*s%.*s", (int)(skip_scheme(url) - url), url, (int)strcspn(host, "?#"), host);
-}

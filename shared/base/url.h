@@ -30,7 +30,4 @@ void url_websocket_to_http(const char *url, char ret[URL_HTTP_SIZE]);
 /* Whether it starts with ws:// or wss://, names a server, and has no blanks. */
 bool url_is_websocket(const char *url);
 
-/* The URL without user, password and query, for logs and metrics. */
-void url_hide_secrets(const char *url, char *ret, size_t size);
-
 #endif

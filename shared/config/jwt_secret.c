@@ -2,6 +2,7 @@
 
 #include "shared/base/err.h"
 #include "shared/base/fd.h"
+#include "shared/base/hide.h"
 #include "shared/payload/hex.h"
 
 #include <ctype.h>
@@ -43,11 +44,12 @@ static int read_secrets(const char *path, uint8_t (*ret)[JWT_SECRET_BYTES], int 
     int rc = len < 0 ? -errno : parse(text, (size_t)len, ret, max);
     fd_close(&fd);
     explicit_bzero(text, sizeof text);
+    const char *shown = SHOWN(SECRET_OR_PATH, path);
     if (rc == OC_ESYNTAX)
-        snprintf(error, error_size, "%.300s must contain 64 hex digits%s; make it with: openssl rand -hex 32", path,
+        snprintf(error, error_size, "%.300s must contain 64 hex digits%s; make it with: openssl rand -hex 32", shown,
                  max > 1 ? ", or two such lines" : "");
     else if (rc < 0)
-        snprintf(error, error_size, "cannot read %.300s: %s%s", path, err_text(rc),
+        snprintf(error, error_size, "cannot read %.300s: %s%s", shown, err_text(rc),
                  rc == -EACCES ? "; it must belong to the user of op-conductor" : "");
     return rc;
 }

@@ -19,6 +19,7 @@
 #define BODY_MIN_BYTES 4096
 #define BODY_MAX_BYTES (1 << 30) /* the code that prints and proxies bodies keeps their length in an int */
 #define COMMIT_TIMEOUT_MIN_MS 10
+#define DNS_LABEL_MAX_CHARS 63
 
 struct check {
     struct options *opts;
@@ -70,6 +71,13 @@ static void warn_about_inert_flags(const struct check *c)
     }
 }
 
+/* Later messages show a host as it is. One that could be looked up stays valid, however random it looks. */
+static bool is_secret_in_place_of_host(const char *flag, const char *host)
+{
+    return strcmp(FLAG_SHOWN(flag, host), host) != 0 &&
+           (strpbrk(host, "/@= \t\r\n") != NULL || strcspn(host, ".:") > DNS_LABEL_MAX_CHARS);
+}
+
 /* Removes the brackets around an IPv6 address. Refuses a host that includes a port. */
 static int check_host(const struct check *c, const char *flag, const char *what, char *host)
 {
@@ -77,6 +85,9 @@ static int check_host(const struct check *c, const char *flag, const char *what,
     const char *colon = strchr(host, ':');
     if (len == 0)
         return FAIL_CONFIG(c, "%s: --%s is empty; give a host name or an address such as 0.0.0.0", what, flag);
+    const char *shown = FLAG_SHOWN(flag, host);
+    if (is_secret_in_place_of_host(flag, host))
+        return FAIL_CONFIG(c, "%s: --%s is \"%s\"; give a host name or an address such as 0.0.0.0", what, flag, shown);
     if (len > 2 && host[0] == '[' && host[len - 1] == ']') {
         memmove(host, host + 1, len - 2);
         host[len - 2] = '\0';
@@ -100,12 +111,14 @@ static int check_advertised(const struct check *c)
                            c->opts->consensus_host, c->opts->consensus_port);
     if (*addr == '\0')
         return 0;
-    if (colon == NULL || colon == addr || go_parse_u64(colon + 1, &port) != 0 || port == 0 || port > 65535 ||
+    const char *shown = FLAG_SHOWN("consensus.advertised", addr);
+    if (is_secret_in_place_of_host("consensus.advertised", addr) || colon == NULL || colon == addr ||
+        go_parse_u64(colon + 1, &port) != 0 || port == 0 || port > 65535 ||
         (memchr(addr, ':', (size_t)(colon - addr)) != NULL && (*addr != '[' || colon[-1] != ']')))
         return FAIL_CONFIG(c,
                            "failed to resolve advertised TCP address \"%s\": --consensus.advertised must be host:port, "
                            "for example 10.0.0.1:50050 or [fd00::1]:50050",
-                           addr);
+                           shown);
     return 0;
 }
 
@@ -143,9 +156,11 @@ static int check_url(const struct check *c, const char *flag, const char *what, 
     else if (strncmp(url, "https://", 8) == 0)
         host = url + 8;
     else
-        return FAIL_CONFIG(c, "%s: \"%.200s\" of --%s must start with http:// or https://", what, url, flag);
+        return FAIL_CONFIG(c, "%s: \"%.200s\" of --%s must start with http:// or https://", what, FLAG_SHOWN(flag, url),
+                           flag);
     if (*host == '\0' || *host == '/' || strpbrk(url, " \t\r\n") != NULL)
-        return FAIL_CONFIG(c, "%s: \"%.200s\" of --%s has no host or contains a blank", what, url, flag);
+        return FAIL_CONFIG(c, "%s: \"%.200s\" of --%s has no host or contains a blank", what, FLAG_SHOWN(flag, url),
+                           flag);
     return 0;
 }
 
@@ -155,7 +170,8 @@ static int check_endpoint(const struct check *c, const char *flag, const char *w
     if (*url == '\0' || strncmp(url, "http://", 7) == 0 || strncmp(url, "https://", 8) == 0)
         return check_url(c, flag, what, url, required);
     const char *problem = options_check_endpoint(url);
-    return problem != NULL ? FAIL_CONFIG(c, "%s: \"%.200s\" of --%s %s", what, url, flag, problem) : 0;
+    return problem != NULL ? FAIL_CONFIG(c, "%s: \"%.200s\" of --%s %s", what, FLAG_SHOWN(flag, url), flag, problem)
+                           : 0;
 }
 
 static int check_identity(const struct check *c)
@@ -168,7 +184,7 @@ static int check_identity(const struct check *c)
             c,
             "invalid raft server ID: --raft.server.id is \"%s\"; it is part of paths and addresses, so it "
             "must not be \".\" or \"..\" or contain '/', '@' or blanks",
-            id);
+            FLAG_SHOWN("raft.server.id", id));
     if (*c->opts->storage_dir == '\0')
         return FAIL_CONFIG(c, "missing raft storage directory: --raft.storage.dir is empty; give a directory");
     if (strlen(c->opts->storage_dir) + 1 + strlen(id) >= CONFIG_PATH_SIZE)
@@ -300,7 +316,7 @@ static int check_command(const struct check *c)
     if (c->given->command == NULL && !by_flag) {
         if (*o->node_user != '\0')
             return FAIL_CONFIG(c, "--node.user is \"%s\" but there is no op-node to run: add `-- op-node …`",
-                               o->node_user);
+                               FLAG_SHOWN("node.user", o->node_user));
         return 0;
     }
     if (c->given->command != NULL && by_flag)
@@ -312,14 +328,15 @@ static int check_command(const struct check *c)
     o->node_argv = by_flag ? o->command_words : c->given->command;
     if (o->node_argv[0] == NULL || *o->node_argv[0] == '\0')
         return FAIL_CONFIG(c, "the op-node command is empty: name the program after '--' or in --node.command");
-    if (strstr(o->node_argv[0], "://") != NULL) /* a URL may hold a key, and the name of a program is logged */
+    const char *program = o->node_argv[0];
+    if (strstr(program, "://") != NULL || program[strcspn(program, "=/")] == '=')
         return FAIL_CONFIG(c, "the op-node command must begin with the program: set variables in the environment");
     const char *bad = find_bad_argument(o->node_argv);
     if (bad != NULL)
         return FAIL_CONFIG(c,
                            "drop the op-node argument \"%.200s\": op-node must start as a stopped sequencer with the "
                            "conductor enabled",
-                           bad);
+                           SHOWN(SECRET_BY_MISTAKE, bad));
     return 0;
 }
 
@@ -336,7 +353,20 @@ static int check_files(const struct check *c)
             c,
             "failed to load rollup config: failed to read rollup config: open %.300s: %m: --rollup.config "
             "must be readable; it is not needed, so it may be left out",
-            path);
+            FLAG_SHOWN("rollup.config", path));
+    return 0;
+}
+
+/* Later messages show the names of files as they are. */
+static int check_file_names(const struct check *c)
+{
+    for (unsigned i = 0; i < flag_count; i++) {
+        const char *text = c->given->text[i];
+        if (text != NULL && flag_secrecy(&flag_table[i]) == SECRET_OR_PATH &&
+            strcmp(SHOWN(SECRET_OR_PATH, text), HIDDEN) == 0 && access(text, F_OK) != 0)
+            return FAIL_CONFIG(c, "--%s names no file: give the path of the file, not what is in it",
+                               flag_table[i].name);
+    }
     return 0;
 }
 
@@ -372,7 +402,6 @@ static int check_engine(const struct check *c)
         return 0;
     if (strncmp(o->engine_rpc, "http://", 7) != 0 && strncmp(o->engine_rpc, "https://", 8) != 0)
         return FAIL_CONFIG(c, "invalid engine config: --engine.rpc must start with http:// or https://");
-    /* `error` repeats the value, which may be the secret itself. */
     int rc = jwt_secret_read(o->engine_secret_path, o->engine_secret, error, sizeof error);
     if (rc < 0)
         return FAIL_CONFIG(c,
@@ -414,7 +443,7 @@ static int check_rpc(const struct check *c)
         return OC_ESYNTAX;
     if (o->admin_socket[0] != '\0' && o->admin_socket[0] != '/')
         return FAIL_CONFIG(c, "invalid rpc config: --rpc.admin-socket is \"%s\"; give a path that begins with '/'",
-                           o->admin_socket);
+                           FLAG_SHOWN("rpc.admin-socket", o->admin_socket));
     if (o->rpc_max_body_bytes < BODY_MIN_BYTES || o->rpc_max_body_bytes > BODY_MAX_BYTES)
         return FAIL_CONFIG(c, "invalid rpc config: --rpc.max-body-size is %llu; want %d to %d bytes",
                            (unsigned long long)o->rpc_max_body_bytes, BODY_MIN_BYTES, BODY_MAX_BYTES);
@@ -459,7 +488,8 @@ int options_check(struct options *opts, const struct given *given, char *err, si
     struct check c = {opts, given, err, err_size};
     bool node = !opts->raft_witness;
     warn_about_inert_flags(&c);
-    if (check_required(&c) != 0 || check_files(&c) != 0 || options_read_members(opts, given, err, err_size) != 0 ||
+    if (check_required(&c) != 0 || check_file_names(&c) != 0 || check_files(&c) != 0 ||
+        options_read_members(opts, given, err, err_size) != 0 ||
         check_host(&c, "consensus.addr", "missing consensus address", opts->consensus_host) != 0 ||
         check_advertised(&c) != 0 || check_tls(&c) != 0 || check_identity(&c) != 0 ||
         check_endpoint(&c, "node.rpc", "missing node RPC", opts->node_rpc, node) != 0 ||

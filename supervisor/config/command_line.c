@@ -62,7 +62,7 @@ static int line_take_flag(struct line *line, int rest, char *const argv[])
     const char *value = name[len] == '=' ? name + len + 1 : NULL;
     int used = 1, index;
     if (len == 0 || *name == '-') {
-        snprintf(line->err, sizeof line->err, "bad flag syntax: %s", argv[0]);
+        snprintf(line->err, sizeof line->err, "bad flag syntax: %s", SHOWN(SECRET_BY_MISTAKE, argv[0]));
         return 0;
     }
     if ((len == 4 && memcmp(name, "help", 4) == 0) || (len == 1 && *name == 'h')) {
@@ -82,8 +82,9 @@ static int line_take_flag(struct line *line, int rest, char *const argv[])
     if (index < 0 && len > strlen(OVERRIDE_PREFIX) && strncmp(name, OVERRIDE_PREFIX, strlen(OVERRIDE_PREFIX)) == 0)
         return value == NULL && rest > 1 && argv[1][0] != '-' ? 2 : 1;
     if (index < 0) {
-        snprintf(line->err, sizeof line->err, "flag provided but not defined: -%.*s", (int)(len < 200 ? len : 200),
-                 name);
+        char alone[2 * SHOWN_SIZE];
+        snprintf(alone, sizeof alone, "%.*s", (int)len, name);
+        snprintf(line->err, sizeof line->err, "flag provided but not defined: -%s", SHOWN(SECRET_BY_MISTAKE, alone));
         return 0;
     }
     if (value == NULL && flag_table[index].type == FLAG_BOOL) {
@@ -118,7 +119,7 @@ static int line_read(struct line *line, int argc, char *const argv[])
                 line->help = true;
                 return 0;
             }
-            snprintf(line->err, sizeof line->err, "unexpected argument \"%.200s\": %s", options_hide_stray_key(arg),
+            snprintf(line->err, sizeof line->err, "unexpected argument \"%.200s\": %s", SHOWN(SECRET_OR_PATH, arg),
                      after_bool && go_parse_bool(arg, &ignored) == 0
                          ? "a boolean flag takes its value with '=', as in --paused=false"
                          : "flags start with '-'; the op-node command comes after '--'");
@@ -159,18 +160,18 @@ static void env_warn_unknown(struct options *opts, char *const envp[])
 
         if (!env_is_unknown(*envp))
             continue;
-        /* A URL may hold a key. */
-        snprintf(hidden, sizeof hidden, "%.*s=(hidden)", (int)strcspn(*envp, "="), *envp);
-        options_warn(opts, strstr(*envp, "://") != NULL ? hidden : *envp, "Unknown env var");
+        /* Nothing tells which flag was meant. */
+        snprintf(hidden, sizeof hidden, "%.*s=" HIDDEN, (int)strcspn(*envp, "="), *envp);
+        options_warn(opts, hidden, "Unknown env var");
     }
 }
 
 /* ---- values ---- */
 
-static void describe_bad_value(const struct flag *flag, enum given_by by, const char *text, const char *want, char *err,
-                               size_t err_size)
+static void describe_bad_value(const struct flag *flag, enum given_by by, const char *value, const char *want,
+                               char *err, size_t err_size)
 {
-    const char *type = flag_type_name(flag->type);
+    const char *type = flag_type_name(flag->type), *text = SHOWN(flag_secrecy(flag), value);
     char env[ENV_NAME_SIZE];
     if (by == GIVEN_BY_LINE) {
         snprintf(err, err_size,
@@ -216,7 +217,7 @@ static int values_store(struct options *opts, const struct given *given, struct 
 static enum options_outcome usage_error(struct options_report *report, const char *err)
 {
     char first_line[sizeof report->error + 32];
-    options_hide_keys(err, report->error, sizeof report->error);
+    snprintf(report->error, sizeof report->error, "%s", err);
     snprintf(first_line, sizeof first_line, "Incorrect Usage: %s", report->error);
     report->out = help_render(first_line);
     return report->outcome = OPTIONS_USAGE_ERROR;
@@ -254,9 +255,7 @@ enum options_outcome options_parse(int argc, char *const argv[], char *const env
         return usage_error(ret_report, line.err);
     env_warn_unknown(opts, envp);
     if (options_check(opts, &line.given, err, sizeof err) != 0) {
-        char message[sizeof ret_report->error];
-        snprintf(message, sizeof message, CONFIG_ERROR_PREFIX "%s", err);
-        options_hide_keys(message, ret_report->error, sizeof ret_report->error);
+        snprintf(ret_report->error, sizeof ret_report->error, CONFIG_ERROR_PREFIX "%s", err);
         return ret_report->outcome = OPTIONS_CONFIG_ERROR;
     }
     return ret_report->outcome = OPTIONS_RUN;

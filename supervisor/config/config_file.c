@@ -114,7 +114,8 @@ enum options_outcome config_file_start(struct config_file *c, int argc, char *co
     options_parse(argc, argv, is_joined ? c->at_start.envp : envp, stdout_is_tty, ret_opts, ret_report);
     const bool has_failed = ret_report->outcome == OPTIONS_CONFIG_ERROR || ret_report->outcome == OPTIONS_USAGE_ERROR;
     if (!is_joined || c->start_rc < 0) {
-        snprintf(cause, sizeof cause, "cannot read %.200s of --config: %s", c->path != NULL ? c->path : "the file",
+        snprintf(cause, sizeof cause, "cannot read %.200s of --config: %s",
+                 c->path != NULL ? FLAG_SHOWN("config", c->path) : "the file",
                  why_unreadable(is_joined ? c->start_rc : -ENOMEM));
         /* The service names its file in the variable, and has its values in any case. */
         if (!is_joined || is_flag || has_failed || ret_report->is_check)
@@ -151,7 +152,7 @@ static int read_strictly(const struct config_file *c, struct env_file *ret, char
 {
     int rc = env_file_read(c->path, ret);
     if (rc < 0) {
-        snprintf(error, error_size, "cannot read %s: %s", c->path, why_unreadable(rc));
+        snprintf(error, error_size, "cannot read %s: %s", FLAG_SHOWN("config", c->path), why_unreadable(rc));
         return rc;
     }
     if (c->start_rc < 0) { /* then nothing tells which variables came from the file */
@@ -162,6 +163,14 @@ static int read_strictly(const struct config_file *c, struct env_file *ret, char
         return 0;
     snprintf(error, error_size, "line %u of %s: %s", ret->bad_line, c->path, ret->problem);
     return OC_ESYNTAX;
+}
+
+/* The error of a reload reaches those who may not read the file. The value may have quotes of its own. */
+static void drop_quoted_value(const char *message, char *ret, size_t size)
+{
+    const char *last = strrchr(message, '"');
+    snprintf(ret, size, "%.*s%s%s", (int)strcspn(message, "\""), message, last != NULL ? HIDDEN : "",
+             last != NULL ? last + 1 : "");
 }
 
 static void describe_error(const struct config_file *c, const struct env_file *file,
@@ -175,7 +184,7 @@ static void describe_error(const struct config_file *c, const struct env_file *f
         snprintf(error, error_size, "line %u of %s: --%s: %s", file->lines[index], c->path, report->bad_flag,
                  report->want);
     else
-        options_hide_values(options_error_cause(report), error, error_size);
+        drop_quoted_value(options_error_cause(report), error, error_size);
 }
 
 int config_file_read_again(const struct config_file *c, struct config_reading *ret, struct options *ret_opts,

@@ -15,6 +15,9 @@
 #define NOWHERE TEXT_THAT(FLAG_UNUSED)
 #define RELOADS FLAG_RELOADS
 #define MATCHES FLAG_MATCHES
+#define URL_KEY FLAG_SECRET_IN_URL
+#define KEY_FILE FLAG_SECRET_OR_PATH
+#define SECRET FLAG_SECRET_ALWAYS
 
 /* clang-format off */
 const struct flag flag_table[] = {
@@ -27,11 +30,11 @@ const struct flag flag_table[] = {
      "Address at which other conductors reach this node, if it is not the one it listens on.",
      FIELD(consensus_advertised)},
     {"consensus.tls.cert", FLAG_STRING, GROUP_CONSENSUS, NEED_NO, "FILE", "",
-     "Use TLS between conductors, with this certificate for raft.server.id.", FIELD(tls_cert)},
+     "Use TLS between conductors, with this certificate for raft.server.id.", FIELD_THAT(KEY_FILE, tls_cert)},
     {"consensus.tls.key", FLAG_STRING, GROUP_CONSENSUS, NEED_NO, "FILE", "",
-     "Private key of this certificate.", FIELD(tls_key)},
+     "Private key of this certificate.", FIELD_THAT(KEY_FILE, tls_key)},
     {"consensus.tls.ca", FLAG_STRING, GROUP_CONSENSUS, NEED_NO, "FILE", "",
-     "Certificates of the authorities that sign those of the conductors.", FIELD(tls_ca)},
+     "Certificates of the authorities that sign those of the conductors.", FIELD_THAT(KEY_FILE, tls_ca)},
     {"consensus.tls.allow-plain", FLAG_BOOL, GROUP_CONSENSUS, NEED_NO, NULL, "false",
      "Also connect without TLS, while a running cluster changes over to it.", FIELD(tls_allow_plain)},
     /* ---- raft ---- */
@@ -81,26 +84,27 @@ const struct flag flag_table[] = {
      FIELD(max_level)},
     /* ---- the node ---- */
     {"node.rpc", FLAG_STRING, GROUP_NODE, NEED_UNLESS_WITNESS, "URL", "",
-     "URL (http, ws) or IPC path of op-node's RPC, which must include the admin API.", FIELD(node_rpc)},
+     "URL (http, ws) or IPC path of op-node's RPC, which must include the admin API.", FIELD_THAT(URL_KEY, node_rpc)},
     {"execution.rpc", FLAG_STRING, GROUP_NODE, NEED_UNLESS_WITNESS, "URL", "",
-     "URL (http, ws) or IPC path of the execution client's RPC.", FIELD(execution_rpc)},
+     "URL (http, ws) or IPC path of the execution client's RPC.", FIELD_THAT(URL_KEY, execution_rpc)},
     {"node.kind", FLAG_CLIENT, GROUP_NODE, NEED_NO, "KIND", "auto",
      "Which client answers at node.rpc: " CLIENT_KINDS_TEXT ".", FIELD(node_kind)},
     {"engine.rpc", FLAG_STRING, GROUP_NODE, NEED_NO, "URL", "",
-     "URL of the execution client's Engine API, for blocks that op-node cannot be given.", FIELD(engine_rpc)},
+     "URL of the execution client's Engine API, for blocks that op-node cannot be given.",
+     FIELD_THAT(URL_KEY, engine_rpc)},
     {"engine.jwt-secret", FLAG_STRING, GROUP_NODE, NEED_NO, "FILE", "",
-     "File with the secret of that Engine API.", FIELD(engine_secret_path)},
+     "File with the secret of that Engine API.", FIELD_THAT(KEY_FILE, engine_secret_path)},
     {"supervisor.rpc", FLAG_STRING, GROUP_NODE, NEED_NO, "URL", "",
-     "URL of op-supervisor's RPC, if there is one to check.", FIELD(supervisor_rpc)},
+     "URL of op-supervisor's RPC, if there is one to check.", FIELD_THAT(URL_KEY, supervisor_rpc)},
     {"l1.rpc", FLAG_STRING, GROUP_NODE, NEED_NO, "URL", "",
      "HTTP(S) URL of L1, to prove reorgs; by default that of a managed op-node, unless set to none.",
-     TEXT},
+     TEXT_THAT(SECRET)},
     {"sequencer.max-safe-lag", FLAG_UINT, GROUP_NODE, NEED_NO, "N", "",
      "op-node's limit, at which a leader is left alone; by default that of a managed op-node.",
      FIELD_THAT(MATCHES, max_safe_lag)},
     /* ---- the managed op-node ---- */
     {"node.command", FLAG_STRING, GROUP_MANAGED, NEED_NO, "COMMAND", "",
-     "Run this op-node as a child, like `-- COMMAND`; quotes work as in a shell.", TEXT},
+     "Run this op-node as a child, like `-- COMMAND`; quotes work as in a shell.", TEXT_THAT(SECRET)},
     {"node.stop-timeout", FLAG_DURATION, GROUP_MANAGED, NEED_NO, "DURATION", "10s",
      "How long op-node may take to stop before it is killed.", FIELD_THAT(RELOADS, node_stop_timeout_ms)},
     {"node.restart-delay-max", FLAG_DURATION, GROUP_MANAGED, NEED_NO, "DURATION", "10s",
@@ -124,7 +128,7 @@ const struct flag flag_table[] = {
      "The node is unhealthy if the execution client has fewer peers than this.",
      FIELD_THAT(RELOADS | MATCHES, el_p2p_min_peer_count)},
     {"healthcheck.execution-p2p-rpc-url", FLAG_STRING, GROUP_HEALTH, NEED_NO, "URL", "",
-     "RPC URL for this check; execution.rpc if not set.", FIELD(el_p2p_rpc)},
+     "RPC URL for this check; execution.rpc if not set.", FIELD_THAT(URL_KEY, el_p2p_rpc)},
     {"healthcheck.execution-p2p-check-api", FLAG_EL_API, GROUP_HEALTH, NEED_NO, "API", "net",
      "RPC API for this check: net or admin.", FIELD(el_p2p_api)},
     {"healthcheck.rollup-boost-partial-healthiness-tolerance-limit", FLAG_UINT, GROUP_HEALTH, NEED_NO, "N", "0",
@@ -138,7 +142,7 @@ const struct flag flag_table[] = {
     {"rollup-boost.next-enabled", FLAG_BOOL, GROUP_HEALTH, NEED_NO, NULL, "false",
      "Check rollup-boost at rollup-boost.next-healthcheck-url.", FIELD(boost_next_enabled)},
     {"rollup-boost.next-healthcheck-url", FLAG_STRING, GROUP_HEALTH, NEED_NO, "URL", "",
-     "Full URL of that check.", FIELD(boost_next_url)},
+     "Full URL of that check.", FIELD_THAT(URL_KEY, boost_next_url)},
     {"rollup-boost.healthcheck-timeout", FLAG_DURATION, GROUP_HEALTH, NEED_NO, "DURATION", "5s",
      "Time limit of a rollup-boost check.", FIELD_THAT(RELOADS, boost_timeout_ms)},
     /* ---- RPC ---- */
@@ -162,18 +166,19 @@ const struct flag flag_table[] = {
      "Unix socket for local operators; by default in /run/op-conductor, none if empty.", FIELD(admin_socket)},
     {"rpc.jwt-secret", FLAG_STRING, GROUP_RPC, NEED_NO, "FILE", "",
      "Serve only callers with a token made from a secret in this file; see conductorctl token.",
-     FIELD_THAT(RELOADS, jwt_secret_path)},
+     FIELD_THAT(RELOADS | KEY_FILE, jwt_secret_path)},
     {"rpc.tls.cert", FLAG_STRING, GROUP_RPC, NEED_NO, "FILE", "",
      "Use TLS on the RPC port, with this certificate; clients on this machine may stay plain.",
-     FIELD_THAT(RELOADS, rpc_tls_cert)},
+     FIELD_THAT(RELOADS | KEY_FILE, rpc_tls_cert)},
     {"rpc.tls.key", FLAG_STRING, GROUP_RPC, NEED_NO, "FILE", "",
-     "Private key of this certificate.", FIELD_THAT(RELOADS, rpc_tls_key)},
+     "Private key of this certificate.", FIELD_THAT(RELOADS | KEY_FILE, rpc_tls_key)},
     {"rpc.tls.allow-plain", FLAG_BOOL, GROUP_RPC, NEED_NO, NULL, "false",
      "Also serve other machines without TLS, while their clients change over to it.",
      FIELD_THAT(RELOADS, rpc_tls_allow_plain)},
     /* ---- flashblocks ---- */
     {"rollupboost.ws-url", FLAG_STRING, GROUP_FLASHBLOCKS, NEED_NO, "URL", "",
-     "Relay the flashblocks from this ws:// or wss:// URL while this node is the leader.", FIELD(relay_source)},
+     "Relay the flashblocks from this ws:// or wss:// URL while this node is the leader.",
+     FIELD_THAT(URL_KEY, relay_source)},
     {"websocket.server-addr", FLAG_STRING, GROUP_FLASHBLOCKS, NEED_NO, "HOST", "",
      "Address on which the relay listens; if not set, all IPv4 and IPv6 addresses.", FIELD(relay_host)},
     {"websocket.server-port", FLAG_INT, GROUP_FLASHBLOCKS, NEED_NO, "PORT", "8546",
@@ -196,11 +201,12 @@ const struct flag flag_table[] = {
      "Add the process ID to every line of the log.", FIELD(log_pid)},
     /* ---- operation ---- */
     {"config", FLAG_STRING, GROUP_OPERATION, NEED_NO, "FILE", "",
-     "Read variables from this file of NAME=VALUE lines, and again at each reload.", FIELD(config_path)},
+     "Read variables from this file of NAME=VALUE lines, and again at each reload.", FIELD_THAT(KEY_FILE, config_path)},
     {"paused", FLAG_BOOL, GROUP_OPERATION, NEED_NO, NULL, "false",
      "Start paused: vote and store blocks, but leave the sequencer alone until resumed.", FIELD(paused)},
     {"hook.leader-change", FLAG_STRING, GROUP_OPERATION, NEED_NO, "COMMAND", "",
-     "Run this shell command when the leader changes; $CONDUCTOR_LEADER names the new one.", FIELD(leader_hook)},
+     "Run this shell command when the leader changes; $CONDUCTOR_LEADER names the new one.",
+     FIELD_THAT(SECRET, leader_hook)},
     {"network", FLAG_STRING, GROUP_OPERATION, NEED_NO, "NAME", "",
      "Accepted for compatibility, but not needed.", NOWHERE},
     {"rollup.config", FLAG_STRING, GROUP_OPERATION, NEED_NO, "FILE", "",
@@ -227,7 +233,7 @@ const struct flag flag_table[] = {
     {"pprof.type", FLAG_PPROF_TYPE, GROUP_INERT, NEED_NO, "TYPE", "",
      "Only Go programs have these profiles.", NOWHERE},
     {"execution.ws-url", FLAG_STRING, GROUP_INERT, NEED_NO, "URL", "",
-     "This version learns about reorgs from L1 and op-node.", NOWHERE},
+     "This version learns about reorgs from L1 and op-node.", TEXT_THAT(FLAG_UNUSED | URL_KEY)},
     {"reorg-recovery.enabled", FLAG_BOOL, GROUP_INERT, NEED_NO, NULL, "false",
      "This version always recovers from reorgs.", NOWHERE},
 };
@@ -243,6 +249,20 @@ int flag_find(const char *name, size_t len)
             return (int)i;
     }
     return -1;
+}
+
+enum secrecy flag_secrecy(const struct flag *flag)
+{
+    return (flag->traits & FLAG_SECRET_ALWAYS) != 0    ? SECRET_ALWAYS
+           : (flag->traits & FLAG_SECRET_OR_PATH) != 0 ? SECRET_OR_PATH
+           : (flag->traits & FLAG_SECRET_IN_URL) != 0  ? SECRET_IN_URL
+                                                       : SECRET_BY_MISTAKE;
+}
+
+enum secrecy flag_secrecy_by_name(const char *name)
+{
+    const int index = flag_find(name, strlen(name));
+    return index >= 0 ? flag_secrecy(&flag_table[index]) : SECRET_ALWAYS;
 }
 
 const char *flag_group_title(enum flag_group group)

@@ -2,6 +2,7 @@
 #ifndef OC_SUPERVISOR_CONFIG_FLAGS_AND_DEFAULTS_H
 #define OC_SUPERVISOR_CONFIG_FLAGS_AND_DEFAULTS_H
 
+#include "shared/base/hide.h"
 #include "supervisor/config/options.h"
 
 #include <stddef.h>
@@ -41,6 +42,10 @@ enum flag_trait {
     FLAG_RELOADS = 1, /* a reload applies it; changes.c has the exceptions */
     FLAG_MATCHES = 2, /* all members should have the same value */
     FLAG_UNUSED = 4,  /* its value changes nothing */
+    /* What of its value may be secret: see enum secrecy. */
+    FLAG_SECRET_IN_URL = 8,
+    FLAG_SECRET_OR_PATH = 16,
+    FLAG_SECRET_ALWAYS = 32,
 };
 
 struct flag {
@@ -64,6 +69,11 @@ extern const unsigned flag_count;
 /* Index in flag_table, or -1. The name has no dashes in front and need not be terminated. */
 int flag_find(const char *name, size_t len);
 const char *flag_group_title(enum flag_group group);
+
+enum secrecy flag_secrecy(const struct flag *flag);
+enum secrecy flag_secrecy_by_name(const char *name);
+/* What a message may show of a flag's value. */
+#define FLAG_SHOWN(name, value) SHOWN(flag_secrecy_by_name(name), (value))
 
 /* Checks `text` and stores it in the flag's field of `opts`, if it has one. Returns 0, OC_ESYNTAX or OC_ERANGE. On
  * error, *ret_want says which values are valid. */

@@ -47,10 +47,12 @@ static int read_list(struct member_list *list, const struct given *given, const 
         const size_t len = strcspn(at, SEPARATORS);
         const char *reason = add_entry(list, at, len);
         if (reason != NULL) {
+            char entry[CONFIG_URL_SIZE];
+            snprintf(entry, sizeof entry, "%.*s", (int)len, at);
             snprintf(err, err_size,
-                     "invalid config: \"%.*s\" in --%s: %s; list up to %d members like this: "
+                     "invalid config: \"%s\" in --%s: %s; list up to %d members like this: "
                      "seq-1=10.0.0.1:50050,seq-2=10.0.0.2:50050",
-                     (int)(len < TEXT_SIZE ? len : TEXT_SIZE), at, flag, reason, CLUSTER_SERVERS_MAX);
+                     FLAG_SHOWN(flag, entry), flag, reason, CLUSTER_SERVERS_MAX);
             return OC_ESYNTAX;
         }
         at += len;

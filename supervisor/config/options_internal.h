@@ -5,7 +5,6 @@
 #include "supervisor/config/flags_and_defaults.h"
 #include "supervisor/config/options.h"
 
-#define HIDDEN "(hidden)"
 #define CONFIG_ERROR_PREFIX "failed to setup: failed to read config: "
 
 enum given_by { GIVEN_NO, GIVEN_BY_ENV, GIVEN_BY_LINE };
@@ -54,16 +53,6 @@ void options_read_sync_mode(struct options *opts, const struct given *given);
  * variable. NULL: it is not set or empty, or op-node is not managed. */
 const char *options_find_node_setting(const struct options *opts, const struct given *given, const char *flag_name,
                                       const char *env_name);
-
-/* Copies a message. Of a URL with more than a host and a port, only the scheme stays. */
-void options_hide_keys(const char *message, char *ret, size_t size);
-
-/* Copies a message for those who may not read the configuration: without what it quotes, and without what looks like a
- * secret. */
-void options_hide_values(const char *message, char *ret, size_t size);
-
-/* What a message may show of an argument that belongs to no flag. That may be a URL without a scheme. */
-const char *options_hide_stray_key(const char *argument);
 
 /* Splits a command line into words like a POSIX shell: quotes and backslashes work, nothing is expanded. A line end is
  * a blank. *ret_argv is NULL-terminated; the caller frees it with one free(). Returns 0, OC_ESYNTAX (an open quote or a

@@ -46,14 +46,11 @@ __attribute__((format(printf, 3, 4))) static void append(char *text, size_t size
 
 /* ---- the settings in effect ---- */
 
-static void show_url(const char *url, char *ret)
+static void show_text(const struct flag *flag, const char *text, char *ret)
 {
-    if (*url == '\0' || url_is_ipc(url))
-        append(ret, VALUE_SIZE, "%s", url);
-    else if (strstr(url, "://") == url + strspn(url, "htpsw") && strpbrk(url, " \"") == NULL)
-        options_hide_keys(url, ret, VALUE_SIZE);
-    else /* the URL of a check that is off may be anything */
-        append(ret, VALUE_SIZE, HIDDEN);
+    /* The URL of a check that is off may be anything. */
+    const bool is_no_url = flag_secrecy(flag) == SECRET_IN_URL && !url_is_ipc(text) && strstr(text, "://") == NULL;
+    hide_value(is_no_url ? SECRET_ALWAYS : flag_secrecy(flag), text, ret, VALUE_SIZE);
 }
 
 static void show_members(const struct member_list *list, unsigned from, unsigned to, char *ret)
@@ -73,17 +70,18 @@ static void show_members(const struct member_list *list, unsigned from, unsigned
 
 static void show_without_field(const struct options *o, unsigned index, char *ret)
 {
-    const char *name = flag_table[index].name;
+    const struct flag *flag = &flag_table[index];
+    const char *name = flag->name;
     if (strcmp(name, "raft.initial-members") == 0)
         show_members(&o->listed, 0, o->listed.initial_count, ret);
     else if (strcmp(name, "raft.optional-members") == 0)
         show_members(&o->listed, o->listed.initial_count, o->listed.count, ret);
-    else if (strcmp(name, "l1.rpc") == 0) /* even its host may hold a key */
-        append(ret, VALUE_SIZE, "%s", o->l1_rpc[0] != '\0' ? HIDDEN : "");
+    else if (strcmp(name, "l1.rpc") == 0)
+        show_text(flag, o->l1_rpc, ret);
     else if (strcmp(name, "node.command") == 0)
-        append(ret, VALUE_SIZE, "%s", o->node_argv != NULL ? HIDDEN : "");
+        show_text(flag, o->node_argv != NULL ? o->node_argv[0] : "", ret);
     else if (o->given[index] != NULL)
-        options_hide_keys(o->given[index], ret, VALUE_SIZE);
+        show_text(flag, o->given[index], ret);
 }
 
 /* Equal values get the same text, however they were written. */
@@ -93,10 +91,7 @@ static void show_field(const struct options *o, unsigned index, char *ret)
     const void *field = (const char *)o + flag->offset;
     switch (flag->type) {
     case FLAG_STRING:
-        if (strcmp(flag->value_name, "URL") == 0)
-            show_url(field, ret);
-        else if (*(const char *)field != '\0')
-            append(ret, VALUE_SIZE, "%s", strcmp(flag->value_name, "COMMAND") == 0 ? HIDDEN : (const char *)field);
+        show_text(flag, field, ret);
         break;
     case FLAG_BOOL:
         append(ret, VALUE_SIZE, "%s", *(const bool *)field ? "true" : "false");
@@ -180,8 +175,9 @@ static void put_name(struct json *j, const struct summary *s, const char *name)
 {
     char text[ENV_NAME_SIZE];
     snprintf(text, sizeof text, "%.*s", (int)strcspn(name, "="), name);
-    append(s->text, s->size, "%s%s", j->item_count == 0 ? s->title : ", ", text);
-    put_item(j, text);
+    const char *shown = SHOWN(SECRET_BY_MISTAKE, text); /* a pasted key that ends with '=' is taken for a name */
+    append(s->text, s->size, "%s%s", j->item_count == 0 ? s->title : ", ", shown);
+    put_item(j, shown);
 }
 
 static void put_flags(struct json *j, const struct summary *s, const struct changes *changes, enum change change)

@@ -5,6 +5,7 @@
 #define OC_SUPERVISOR_OUTPUT_CHILD_LINE_H
 
 #include "shared/base/log.h"
+#include "supervisor/output/known_secrets.h"
 #include "supervisor/output/node_log.h"
 #include "supervisor/output/standard_output.h"
 
@@ -14,11 +15,11 @@
 /* All borrowed. */
 struct child_line_style {
     enum log_format format;
-    const char *role;      /* for JSON formats: the child's name */
-    const char *prefix;    /* for other formats */
-    enum log_level level;  /* for JSON formats: the level of a line that has none */
-    const char *secret;    /* a text that the log must not contain; NULL: none */
-    struct node_log *kept; /* gets every line, too; NULL: none */
+    const char *role;                    /* for JSON formats: the child's name */
+    const char *prefix;                  /* for other formats */
+    enum log_level level;                /* for JSON formats: the level of a line that has none */
+    const struct known_secrets *secrets; /* NULL: none */
+    struct node_log *kept;               /* gets every line, too; NULL: none */
 };
 
 bool child_line_is_json(enum log_format format);

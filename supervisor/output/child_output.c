@@ -3,6 +3,7 @@
 
 #include "shared/base/clock.h"
 #include "shared/base/fd.h"
+#include "shared/base/hide.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -33,23 +34,27 @@ int child_output_open(struct child_output *p, struct output *out, const struct c
     return 0;
 }
 
-/* op-node logs the URL of its conductor, with the token. */
-static void hide_secret(const char *secret, char *line, size_t len)
-{
-    const char *end = line + len;
-    for (char *at = line; (at = memmem(at, (size_t)(end - at), secret, strlen(secret))) != NULL; at += strlen(secret))
-        memset(at, 'x', strlen(secret));
-}
-
 /* `len` includes the newline. */
 static void forward(struct child_output *p, char *line, size_t len)
 {
-    if (p->style->secret != NULL)
-        hide_secret(p->style->secret, line, len);
+    static char shown[HIDE_TEXT_SIZE(CHILD_LINE_MAX_BYTES)];
+    if (p->style->secrets != NULL)
+        known_secrets_cover(p->style->secrets, line, len);
+    len = hide_in_text(line, len, shown, sizeof shown);
+    line = shown;
     last_words_add(&p->last_words, line, len);
     if (p->style->kept != NULL)
         node_log_add(p->style->kept, clock_wall_ms(), NODE_LOG_LINE, line, len);
     child_line_write(p->out, p->style, line, len);
+}
+
+/* Between two words, if possible: the halves of a secret would not be found. */
+static size_t find_split(const struct child_output *p)
+{
+    for (size_t len = p->used; len > p->used / 2; len--)
+        if (p->buf[len - 1] == ' ' || p->buf[len - 1] == '"')
+            return len;
+    return p->used;
 }
 
 static void split(struct child_output *p)
@@ -65,9 +70,13 @@ static void split(struct child_output *p)
     memmove(p->buf, line, p->used);
     /* A line that fills the buffer is split. The last byte is reserved for the newline. */
     if (p->used >= sizeof p->buf - 1) {
-        p->buf[p->used] = '\n';
-        forward(p, p->buf, p->used + 1);
-        p->used = 0;
+        const size_t len = find_split(p);
+        const char first_left = p->buf[len];
+        p->buf[len] = '\n';
+        forward(p, p->buf, len + 1);
+        p->buf[len] = first_left;
+        p->used -= len;
+        memmove(p->buf, p->buf + len, p->used);
     }
 }
 

@@ -3,6 +3,7 @@
 
 #include "shared/base/err.h"
 #include "supervisor/config/env.h"
+#include "supervisor/config/flags_and_defaults.h"
 #include "supervisor/output/child_line.h"
 #include "supervisor/process/child_environment.h"
 
@@ -17,8 +18,8 @@ static int find_program(struct op_node *n, const char *name, char *error, size_t
     int rc = spawn_find_program(name, n->search_path, n->path, sizeof n->path);
     if (rc < 0)
         snprintf(error, error_size,
-                 "cannot run the op-node command \"%s\": %s; check --node.command or what follows '--'", name,
-                 err_text(rc));
+                 "cannot run the op-node command \"%s\": %s; check --node.command or what follows '--'",
+                 SHOWN(SECRET_BY_MISTAKE, name), err_text(rc));
     return rc;
 }
 
@@ -53,7 +54,8 @@ int op_node_init(struct op_node *n, const struct options *opts, const struct rol
     if (opts->node_user[0] != '\0') {
         rc = user_find(opts->node_user, &n->user.user);
         if (rc < 0) {
-            snprintf(error, error_size, "--node.user: there is no user \"%s\" in /etc/passwd", opts->node_user);
+            snprintf(error, error_size, "--node.user: there is no user \"%s\" in /etc/passwd",
+                     FLAG_SHOWN("node.user", opts->node_user));
             return rc;
         }
         n->user.is_own = true;

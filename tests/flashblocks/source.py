@@ -44,7 +44,7 @@ def bad_sources(t):
     """It is absent at the start. Later it accepts and closes at once, or is no WebSocket server."""
     t.start("ws://127.0.0.1:{port}/é")
     t.wait_log("OpConductor started")
-    t.wait(state="no_source", source=f"ws://127.0.0.1:{t.source_port}/??")
+    t.wait(state="no_source", source=f"ws://127.0.0.1:{t.source_port}/(hidden)")
     cl.wait_for(lambda: t.metric("rollup_boost_connection_attempts_count", success="false"), 10, "a failed attempt")
     client = t.connect()
     t.listen()

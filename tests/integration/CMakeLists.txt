@@ -17,7 +17,7 @@ oc_add_integration_test(watchdog watchdog ${checked})
 oc_add_integration_test(ctl ctl ${checked})
 oc_add_integration_test(ctl_repair ctl_repair ${checked})
 oc_add_integration_test(invitation invitation ${checked})
-foreach(name settings_check settings_forms)
+foreach(name settings_check settings_forms settings_secrets)
   oc_add_integration_test(${name} ${name} ${checked})
   add_custom_target(integration.${name} DEPENDS op-conductor op-conductor-consensus op-conductor-healthd op-conductor-rpcd
                     op-conductor-relay conductorctl) # for tests/mutants

@@ -2,49 +2,13 @@
 #include "rpcd/ctl/cluster/hide_secrets.h"
 
 #include "rpcd/fields/json_field.h"
+#include "shared/base/hide.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define HIDDEN "(hidden)"
 /* Deeper than any answer of ours. */
 #define DEPTH_MAX 32
-
-/* `url` is what follows "://". */
-static void put_server(FILE *out, const char *url, size_t len)
-{
-    const char *end = url + len, *at = memrchr(url, '@', len), *path = url + strcspn(url, "/?#");
-    if (path > end)
-        path = end;
-    if (at != NULL && at > path) { /* a password with a slash, or a key with an @ */
-        fputs(HIDDEN, out);
-        return;
-    }
-    const char *host = at != NULL ? at + 1 : url;
-    fprintf(out, "%.*s%s", (int)(path - host), host, end - path > 1 ? "/" HIDDEN : "");
-}
-
-char *hide_secrets_in_text(const char *text)
-{
-    char *copy = NULL;
-    size_t copy_len;
-    FILE *out = open_memstream(&copy, &copy_len);
-    if (out == NULL)
-        return NULL;
-    for (const char *url; (url = strstr(text, "://")) != NULL;) {
-        url += strlen("://");
-        const size_t len = strcspn(url, " \t\r\n\"");
-        fprintf(out, "%.*s", (int)(url - text), text);
-        put_server(out, url, len);
-        text = url + len;
-    }
-    fputs(text, out);
-    if (fclose(out) == 0)
-        return copy;
-    free(copy);
-    return NULL;
-}
 
 static bool hide_in_item(const cJSON *parent, cJSON *item)
 {
@@ -55,7 +19,10 @@ static bool hide_in_item(const cJSON *parent, cJSON *item)
         return cJSON_SetValuestring(item, HIDDEN) != NULL;
     if (strstr(item->valuestring, "://") == NULL)
         return true;
-    char *copy = hide_secrets_in_text(item->valuestring);
+    const size_t len = strlen(item->valuestring);
+    char *copy = malloc(HIDE_TEXT_SIZE(len));
+    if (copy != NULL)
+        hide_in_text(item->valuestring, len, copy, HIDE_TEXT_SIZE(len));
     const bool is_set = copy != NULL && cJSON_SetValuestring(item, copy) != NULL;
     free(copy);
     return is_set;

@@ -5,11 +5,9 @@
 #include <cjson/cJSON.h>
 #include <stdbool.h>
 
-/* A copy in which each URL has only its scheme, host and port: providers put keys in all other parts. The caller frees
- * it. NULL: out of memory. */
-char *hide_secrets_in_text(const char *text);
-/* Does that to all texts in a tree. Events of kind "process_down" also lose their detail, which is what the process
- * printed last, or its command. Returns false if the tree may still hold secrets. */
+/* Passes all texts in a tree through hide_in_text: a member of an earlier release has not. Events of kind
+ * "process_down" also lose their detail, which is what the process printed last, or its command. Returns false if the
+ * tree may still hold secrets. */
 bool hide_secrets(cJSON *tree);
 
 #endif

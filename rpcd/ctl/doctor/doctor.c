@@ -4,6 +4,7 @@
 #include "rpcd/ctl/conductorctl.h"
 #include "rpcd/ctl/doctor/bench_disk.h"
 #include "rpcd/fields/member.h"
+#include "shared/base/hide.h"
 #include "shared/proto/message_bodies.h"
 
 #include <inttypes.h>
@@ -91,7 +92,7 @@ static void check_peers(struct doctor_report *r, const struct ctl_request *req, 
             doctor_add(r, DOCTOR_ERROR, "rpc", "run conductorctl doctor on that machine, or give the URL of its RPC",
                        "%s could not be asked: %s", word, problem);
         else
-            doctor_judge_peer(r, status, ctl_hide_password(word), peer);
+            doctor_judge_peer(r, status, SHOWN(SECRET_IN_URL, word), peer);
         cJSON_Delete(peer);
     }
 }

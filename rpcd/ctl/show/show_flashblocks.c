@@ -2,6 +2,7 @@
 #include "rpcd/ctl/conductorctl.h"
 #include "rpcd/fields/json_field.h"
 #include "shared/base/clock.h"
+#include "shared/base/hide.h"
 #include "shared/base/url.h"
 #include "shared/payload/size_limits.h"
 #include "shared/websocket/client.h"
@@ -81,7 +82,7 @@ static int follow(char *const *urls, unsigned count, bool is_json)
             .on_event = on_event,
             .ctx = &all[i],
         };
-        url_hide_secrets(urls[i], all[i].name, sizeof all[i].name);
+        hide_value(SECRET_IN_URL, urls[i], all[i].name, sizeof all[i].name);
         all[i].is_json = is_json;
         websocket_client_start(&all[i].client, loop, &options);
     }

@@ -1,6 +1,7 @@
 /* conductorctl status --watch: the status and the newest events on the whole screen, four times a second. */
 #include "rpcd/ctl/conductorctl.h"
 #include "rpcd/fields/json_field.h"
+#include "shared/base/hide.h"
 
 #include <poll.h>
 #include <signal.h>
@@ -72,7 +73,7 @@ static bool refresh(const struct ctl_request *req, const char *method, const cha
 static void print_view(FILE *out, const char *rpc, const struct view *v)
 {
     const cJSON *events = field_get(v->events, "events");
-    fprintf(out, "op-conductor at %s   q ends\n%s\n", ctl_hide_password(rpc),
+    fprintf(out, "op-conductor at %s   q ends\n%s\n", SHOWN(SECRET_IN_URL, rpc),
             v->is_lost ? "DOES NOT ANSWER; this is what it said last" : "");
     ctl_print_status(out, v->status);
     fprintf(out, "\nevents, newest first\n");

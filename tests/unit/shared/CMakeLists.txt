@@ -1,5 +1,5 @@
 # Folders as in shared/.
-foreach(part base log_sink crc32c chan ring page worker memory crash)
+foreach(part base hide log_sink crc32c chan ring page worker memory crash)
   oc_add_unit_test(shared_${part} SOURCES ${part}_test.c)
 endforeach()
 oc_add_unit_test(shared_log SOURCES log_test.c LIBS PkgConfig::CJSON)

@@ -316,26 +316,6 @@ static void events_are_merged_by_time(void **state)
     cJSON_Delete(lists[2]);
 }
 
-static void urls_lose_all_but_their_server(void **state)
-{
-    static const char *const rows[][2] = {
-        {"no URL: a@b/c", "no URL: a@b/c"},
-        {"http://h:1/ and ws://h", "http://h:1 and ws://h"},
-        {"Post \"https://u:SECRET@h:1/v3/SECRET\": EOF", "Post \"https://h:1/(hidden)\": EOF"},
-        {"https://h?key=SECRET x/y", "https://h/(hidden) x/y"},
-        {"http://u:SE@CRET@h a://h#SECRET", "http://h a://h/(hidden)"},
-        {"http://u:SE/CRET@h", "http://(hidden)"},
-        {"http://h/a@SECRET", "http://(hidden)"},
-        {"://", "://"},
-    };
-    (void)state;
-    for (size_t i = 0; i < COUNT(rows); i++) {
-        char *text = hide_secrets_in_text(rows[i][0]);
-        assert_string_equal(text, rows[i][1]);
-        free(text);
-    }
-}
-
 static void a_report_has_no_output_of_a_process(void **state)
 {
     cJSON *tree = parse("{'m':[{'e':[{'kind':'process_down','detail':'SECRET'},{'kind':'decision','detail':'kept'}],"
@@ -529,7 +509,6 @@ int main(void)
         cmocka_unit_test(clocks_are_compared_at_one_moment),
         cmocka_unit_test(status_shows_orders),
         cmocka_unit_test(events_are_merged_by_time),
-        cmocka_unit_test(urls_lose_all_but_their_server),
         cmocka_unit_test(a_report_has_no_output_of_a_process),
         cmocka_unit_test(members_are_sorted_before_the_start),
         cmocka_unit_test(an_op_node_is_back),

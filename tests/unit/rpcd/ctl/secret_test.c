@@ -13,15 +13,6 @@
 #include <unistd.h>
 
 /* Messages end up in logs. */
-static void test_passwords_are_not_shown(void **state)
-{
-    (void)state;
-    assert_string_equal(ctl_hide_password("http://any:T0KEN@10.0.0.1:8547"), "10.0.0.1:8547");
-    assert_string_equal(ctl_hide_password("any:T0KEN@10.0.0.1:8547"), "10.0.0.1:8547");
-    assert_string_equal(ctl_hide_password("http://10.0.0.1:8547"), "http://10.0.0.1:8547");
-    assert_string_equal(ctl_hide_password("/run/a@b/admin.sock"), "/run/a@b/admin.sock");
-}
-
 /* Another program may listen at the URL, and would get whatever is sent. */
 static void tokens_allow_no_more_than_the_call(void **state)
 {
@@ -57,7 +48,6 @@ static void the_user_is_named_in_one_header(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_passwords_are_not_shown),
         cmocka_unit_test(the_user_is_named_in_one_header),
         cmocka_unit_test(tokens_allow_no_more_than_the_call),
     };

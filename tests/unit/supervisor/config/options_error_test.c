@@ -175,6 +175,10 @@ static void test_rules(void **state)
                      OPTIONS_RUN);
     assert_string_equal(p.opts.consensus_host, "::1");
     parsed_free(&p);
+    /* A host may look like a key. */
+    assert_int_equal(parse_line(&p, REQUIRED "--consensus.advertised 0123456789abcdef0123456789abcdef:1", ""),
+                     OPTIONS_RUN);
+    parsed_free(&p);
     /* Upstream's own pair of defaults is legal. */
     assert_int_equal(parse_line(&p, REQUIRED "--raft.lease-timeout 500ms", ""), OPTIONS_RUN);
     parsed_free(&p);
@@ -189,8 +193,8 @@ static void test_unknown_variables_are_warned_about(void **state)
                      OPTIONS_RUN);
     assert_int_equal(p.opts.warning_count, 2);
     assert_string_equal(p.opts.warnings[0].message, "Unknown env var");
-    assert_string_equal(p.opts.warnings[0].env_var, "OP_CONDUCTORX=1");
-    assert_string_equal(p.opts.warnings[1].env_var, "OP_CONDUCTOR_NOPE=2");
+    assert_string_equal(p.opts.warnings[0].env_var, "OP_CONDUCTORX=(hidden)");
+    assert_string_equal(p.opts.warnings[1].env_var, "OP_CONDUCTOR_NOPE=(hidden)");
     assert_true(p.opts.paused);
     parsed_free(&p);
 }

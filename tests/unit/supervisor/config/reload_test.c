@@ -1,5 +1,7 @@
 /* What a reload makes of a changed file. */
 #include "shared/base/fd.h"
+#include "supervisor/config/env.h"
+#include "supervisor/config/flags_and_defaults.h"
 #include "supervisor/config/show_settings.h"
 #include "tests/unit/testing.h"
 
@@ -163,6 +165,49 @@ static void settings_show_no_secret(void **state)
     free(json);
 }
 
+#define KEY "5e5a3e5e5a3e5e5a3e5e5a3e5e5a3e5e5a3e5e5a3e5e5a3e5e5a3e5e5a3eabcd"
+
+static void expect_no_secret(const char *lines, const char *said)
+{
+    if (strstr(said, "sesame") != NULL || strstr(said, "5e5a3e") != NULL)
+        fail_msg("%s\ngives: %s", lines, said);
+}
+
+static void no_flag_shows_a_secret(void **state)
+{
+    static const char *const values[] = {KEY,
+                                         "0x" KEY,
+                                         "http://u:sesame@h:1 ",
+                                         "wss://h/v3/sesame",
+                                         "u:sesame@h:1",
+                                         "op-node --key=sesame",
+                                         "1\nA=sesame",
+                                         "-----BEGIN PRIVATE KEY-----\nsesame"};
+    (void)state;
+    for (size_t i = 0; i < flag_count * (sizeof values / sizeof values[0]); i++) {
+        char name[ENV_NAME_SIZE], line[512], text[1024];
+        env_name_from_flag(flag_table[i % flag_count].name, name);
+        snprintf(line, sizeof line, "%s='%s'\n", name, values[i / flag_count]);
+        snprintf(text, sizeof text, HEALTH("1") V "EXECUTION_RPC=http://e:1\n" V "CONFIG=\n%s", line);
+        char *settings = start(text, NULL) == OPTIONS_RUN ? settings_show(&opts) : NULL;
+        expect_no_secret(line, settings != NULL ? settings : report.error);
+        free(settings);
+        for (unsigned k = 0; k < opts.warning_count; k++)
+            expect_no_secret(line, opts.warnings[k].message);
+    }
+}
+
+static void every_url_and_command_is_marked(void **state)
+{
+    (void)state;
+    for (const struct flag *flag = flag_table; flag < flag_table + flag_count; flag++) {
+        const char *kind = flag->value_name != NULL ? flag->value_name : "";
+        if (strcmp(kind, "URL") == 0 || strcmp(kind, "COMMAND") == 0 || strstr(flag->name, "secret") != NULL ||
+            strstr(flag->name, "key") != NULL)
+            assert_int_not_equal(flag_secrecy(flag), SECRET_BY_MISTAKE);
+    }
+}
+
 static int make_file(void **state)
 {
     int fd = mkstemp(path);
@@ -184,6 +229,8 @@ int main(void)
         cmocka_unit_test(a_variable_that_was_set_on_purpose_keeps_winning),
         cmocka_unit_test(only_a_start_overlooks_a_bad_or_missing_file),
         cmocka_unit_test(settings_show_no_secret),
+        cmocka_unit_test(no_flag_shows_a_secret),
+        cmocka_unit_test(every_url_and_command_is_marked),
     };
     return cmocka_run_group_tests(tests, make_file, remove_file);
 }

@@ -10,8 +10,9 @@
 #include <string.h>
 #include <unistd.h>
 
+static const struct known_secrets secrets = {1, {{"T0KEN", 5}}};
 static const struct child_line_style style = {
-    .format = LOG_FMT_LOGFMT, .role = "op-node", .prefix = "", .secret = "T0KEN"};
+    .format = LOG_FMT_LOGFMT, .role = "op-node", .prefix = "", .secrets = &secrets};
 
 /* The last words of a process that wrote `text` and ended. */
 static void say(const char *text, char *ret, size_t size)
@@ -39,7 +40,7 @@ static void short_outputs_are_kept_whole(void **state)
         {"one\n", "one"},
         {"one\ntwo\n\nthree", "one\ntwo\nthree"}, /* the last line was not ended */
         {"windows\r\nline\r\n", "windows\nline"},
-        {"http://a:T0KEN@b, T0KENT0KEN T0KE\nN", "http://a:xxxxx@b, xxxxxxxxxx T0KE\nN"},
+        {"http://a:T0KEN@b, T0KENT0KEN T0KE\nN", "http://b, xxxxxxxxxx T0KE\nN"},
         {"panic: it is in the last lines anyway\nmain.go:1\n", "panic: it is in the last lines anyway\nmain.go:1"},
     };
     char got[512];
@@ -49,6 +50,16 @@ static void short_outputs_are_kept_whole(void **state)
         say(rows[i].said, got, sizeof got);
         assert_string_equal(got, rows[i].want);
     }
+}
+
+static void a_long_line_is_not_split_inside_a_secret(void **state)
+{
+    static char text[CHILD_LINE_MAX_BYTES + 64];
+    char got[512];
+    (void)state;
+    snprintf(text, sizeof text, "%0*d https://l1/sesame T0KEN", CHILD_LINE_MAX_BYTES - 12, 0);
+    say(text, got, sizeof got);
+    assert_string_equal(strchr(got, '\n'), "\nhttps://l1/(hidden) xxxxx");
 }
 
 static char *numbered_lines(const char *first, unsigned count)
@@ -117,6 +128,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(short_outputs_are_kept_whole),
+        cmocka_unit_test(a_long_line_is_not_split_inside_a_secret),
         cmocka_unit_test(of_much_the_newest_lines_are_kept),
         cmocka_unit_test(the_headline_of_a_crash_survives_what_follows),
         cmocka_unit_test(long_lines_are_cut_and_leave_room),

@@ -1,0 +1,110 @@
+#!/usr/bin/env python3
+"""No output shows a key, a password or a token."""
+import contextlib
+import http.server
+import json
+import re
+import sys
+import threading
+import urllib.request
+
+from settings_support import conductor, wait_for
+from support import run_cases
+
+KEY = "5ec2e7" * 10 + "abcd"
+PASSWORD = "sesame"
+PROVIDER_KEY = "k3y-of-the-Provider_12345"
+# What a real op-node prints when it is given a misspelt variable, and reaches neither L1 nor its conductor.
+OP_NODE = """#!/bin/sh
+[ -e "$0.url" ] && exec sleep 60
+echo "lvl=warn msg=\\"Unknown env var\\" env_var=OP_NODE_P2P_SEQUENCER_KYE=$OP_NODE_P2P_SEQUENCER_KYE"
+echo "lvl=warn addr=$OP_NODE_CONDUCTOR_RPC"
+echo "lvl=warn err=\\"no such project: ${1##*/}\\" header=$3"
+echo "lvl=crit message=\\"address unavailable (${1#*=})\\""
+echo "$OP_NODE_CONDUCTOR_RPC" > "$0.url"
+exit 1
+"""
+
+
+def expect_no_secret(text, *more):
+    for secret in (KEY[:12], PASSWORD, PROVIDER_KEY, *more):
+        assert secret not in text, f"{secret} is in: {text}"
+
+
+def mistakes(bin_dir):
+    with conductor(bin_dir) as c:
+        for changes in ({"NODE_COMMAND": f'op-node --p2p.sequencer.key={KEY} "--l1'},
+                        {"NODE_COMMAND": f"OP_NODE_P2P_SEQUENCER_KEY={KEY} op-node"},
+                        {"NODE_COMMAND": f"\"'op-node --password={PASSWORD}'\""},
+                        {"NODE_CMD": f"op-node --p2p.sequencer.key={KEY}", "NODE_RPC": None},
+                        {"NODE_RPC": f"'http://user:{PASSWORD}@127.0.0.1:1 '"},
+                        {"RPC_JWT_SECRET": KEY},
+                        {"RPC_TLS_KEY": f"'-----BEGIN PRIVATE KEY-----\n{PASSWORD}'", "RPC_TLS_CERT": c.file},
+                        {"RPC_ADDR": KEY},
+                        {"CONSENSUS_ADDR": f"http://user:{PASSWORD}@127.0.0.1:1"}):
+            c.write(**changes)
+            for done in (c.check(), c.run("--config", c.file)):
+                assert done.returncode == 1, done
+                expect_no_secret(done.stdout + done.stderr)
+        url = f"http://any:{PASSWORD}@127.0.0.1:{c.dead_port}/{PROVIDER_KEY}"
+        for args in (("--rpc", url, "status"), (f"--rcp={url}", "status"), (url, "status"), ("token", KEY),
+                     ("token", "read"), ("bootstrap", f"a=h@{url}")):
+            done = c.run(*args, program="conductorctl", OP_CONDUCTOR_RPC_JWT_SECRET=KEY)
+            assert done.returncode != 0, done
+            expect_no_secret(done.stdout + done.stderr)
+    print("the error of a mistake shows no secret")
+
+
+class Refuser(http.server.BaseHTTPRequestHandler):
+    """An op-node whose errors quote the URL of L1."""
+
+    def do_POST(self):
+        self.rfile.read(int(self.headers["Content-Length"]))
+        body = json.dumps({"error": {"code": -1, "message": f'Post "https://l1.example/{PROVIDER_KEY}": EOF'}}).encode()
+        self.wfile.write(b"HTTP/1.0 200 OK\r\nContent-Length: %d\r\n\r\n%s" % (len(body), body))
+
+
+@contextlib.contextmanager
+def refusing_op_node():
+    with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Refuser) as server:
+        threading.Thread(target=server.serve_forever, args=(0.02,), daemon=True).start()
+        yield f"127.0.0.1:{server.server_port}"
+        server.shutdown()
+
+
+def outputs_of(c):
+    said = [c.ctl(*args) for args in (("--json", "status"), ("--json", "events"), ("node", "logs"), ("reload",),
+                                      ("doctor",), ("settings",))]
+    assert all(done.stdout for done in said), said
+    port = re.search(r"Listening for metrics.* port=(\d+)", c.logged())[1]
+    with urllib.request.urlopen(f"http://127.0.0.1:{port}/metrics", timeout=30) as metrics:
+        return "".join(done.stdout + done.stderr for done in said) + metrics.read().decode() + c.logged()
+
+
+def running(bin_dir):
+    with conductor(bin_dir) as c, refusing_op_node() as node:
+        program, secret, nowhere = c.dir / "op-node", c.dir / "jwt.hex", f"user:{PASSWORD}@127.0.0.1:{c.dead_port}"
+        program.write_text(OP_NODE)
+        program.chmod(0o755)
+        secret.write_text(KEY[::-1])
+        c.write(f"OP_NODE_P2P_SEQUENCER_KYE=0x{KEY}\n", RPC_JWT_SECRET=secret, LOG_LEVEL="debug",
+                NODE_COMMAND=f"{program} --l1=http://{nowhere}/{PROVIDER_KEY} --l1.beacon-header Auth:{PASSWORD}-12",
+                NODE_RPC=f"http://user:{PASSWORD}@{node}", EXECUTION_RPC=f"ws://{nowhere}", TOKEN=PASSWORD,
+                ROLLUPBOOST_WS_URL=f"ws://{nowhere}/ws/{PROVIDER_KEY}", WEBSOCKET_SERVER_ADDR="127.0.0.1",
+                WEBSOCKET_SERVER_PORT=0, METRICS_ENABLED="true", METRICS_ADDR="127.0.0.1", METRICS_PORT=0)
+        with c.running():
+            for text in ('Process ended" process=op-node', "failed to connect to rollup boost"):
+                wait_for(text, lambda: text in c.logged())
+            wait_for("op-node's error", lambda: "l1.example/(hidden)" in c.ctl("--json", "status").stdout)
+            token = wait_for("the token", lambda: re.search(":(\\w{64})@", (c.dir / "op-node.url").read_text()))[1]
+            said = outputs_of(c)
+            assert f"address unavailable (http://127.0.0.1:{c.dead_port}/(hidden))" in c.ctl("--json", "events").stdout
+            expect_no_secret(said, token, KEY[::-1])
+        for kind, warns in (("node", True), ("batcher", True), ("read", False)):
+            done = c.run("token", kind, program="conductorctl", OP_CONDUCTOR_CONFIG=str(c.file))
+            assert re.fullmatch(r"\w{64}\n", done.stdout) and ("its log" in done.stderr) == warns, done
+    print("a running conductor shows no secret, nor those that op-node prints")
+
+
+if __name__ == "__main__":
+    sys.exit(run_cases({"mistakes": mistakes, "running": running}, sys.argv))
