@@ -2,6 +2,7 @@
 
 #include "shared/base/log.h"
 #include "supervisor/certificate_files.h"
+#include "supervisor/check_kernel.h"
 #include "supervisor/process/op_node.h"
 
 #include <stdio.h>
@@ -26,7 +27,9 @@ static int check_setup(struct options *opts, char *const envp[], char *error, si
     static const struct role_users unchanged;
     static struct certificate_files certificates;
     static struct workers workers;
-    int rc = workers_init(&workers, opts, &unchanged, envp, error, error_size);
+    int rc = kernel_check(error, error_size);
+    if (rc == 0)
+        rc = workers_init(&workers, opts, &unchanged, envp, error, error_size);
     if (rc == 0)
         rc = certificate_files_init(&certificates, opts, error, error_size);
     if (rc == 0)

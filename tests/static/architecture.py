@@ -75,7 +75,7 @@ MAY_KNOW = {
 }
 # The circles. A request's handler works on its worker's state, and answers through its channels.
 UPWARDS = {
-    "supervisor/check": {"supervisor/certificate_files.h"},
+    "supervisor/check": {"supervisor/certificate_files.h", "supervisor/check_kernel.h"},
     "consensus/requests": {"consensus/node.h", "consensus/dispatch_messages.h"},
     "consensus/formation": {"consensus/node.h", "consensus/dispatch_messages.h"},
     "consensus/kept": {"consensus/node.h"},
