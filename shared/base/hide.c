@@ -81,8 +81,9 @@ static void put_url(struct out *out, const char *at, const char *end)
         put_text(out, HIDDEN);
         return;
     }
-    put(out, host, is_usual_path(path, end) ? end : path);
-    if (!is_usual_path(path, end))
+    const char *query = find(path, end, "?#");
+    put(out, host, is_usual_path(path, query) ? query : path);
+    if (!is_usual_path(path, query))
         put_text(out, "/" HIDDEN);
 }
 
@@ -167,6 +168,12 @@ const char *hide_value(enum secrecy secrecy, const char *value, char *ret, size_
 
 /* ---- texts ---- */
 
+/* A text may pass here twice: in a worker, and in the supervisor. */
+static bool ends_hidden(const char *url, const char *end)
+{
+    return (size_t)(end - url) >= strlen(HIDDEN) && memcmp(end - strlen(HIDDEN), HIDDEN, strlen(HIDDEN)) == 0;
+}
+
 /* Go writes & as \u0026. Any other backslash escapes what ends the URL. */
 static const char *find_url_end(const char *url, const char *end)
 {
@@ -174,7 +181,7 @@ static const char *find_url_end(const char *url, const char *end)
     while (at < end && (unsigned char)*at > ' ' && *at != '"' && (*at != '\\' || (end - at > 1 && at[1] == 'u')))
         at++;
     const bool is_bracketed = memchr(url, '[', (size_t)(at - url)) != NULL;
-    while (at > url && strchr(is_bracketed ? ").,:;'>" : ").,:;'>]", at[-1]) != NULL)
+    while (at > url && strchr(is_bracketed ? ").,:;'>" : ").,:;'>]", at[-1]) != NULL && !ends_hidden(url, at))
         at--;
     return at;
 }

@@ -10,8 +10,8 @@
 static bool is_form(const char *rest)
 {
     static const char *const forms[] = {
-        HOST "*",         "_SERVICE_PORT=[0-9]*",  "_SERVICE_PORT_*=[0-9]*", "_PORT=tcp://*",          "_PORT=udp://*",
-        "_PORT=sctp://*", "_PORT_[0-9]*_TCP[=_]*", "_PORT_[0-9]*_UDP[=_]*",  "_PORT_[0-9]*_SCTP[=_]*",
+        "_SERVICE_HOST=*", "_SERVICE_PORT=[0-9]*",  "_SERVICE_PORT_*=[0-9]*", "_PORT=tcp://*",          "_PORT=udp://*",
+        "_PORT=sctp://*",  "_PORT_[0-9]*_TCP[=_]*", "_PORT_[0-9]*_UDP[=_]*",  "_PORT_[0-9]*_SCTP[=_]*",
     };
     for (size_t i = 0; i < sizeof forms / sizeof forms[0]; i++)
         if (fnmatch(forms[i], rest, 0) == 0)

@@ -20,6 +20,7 @@ static void values(void **state)
         {SECRET_IN_URL, "/run/a@b/admin.sock", NULL},
         {SECRET_IN_URL, "http://any:T0KEN@10.0.0.1:8547", "http://10.0.0.1:8547"},
         {SECRET_IN_URL, "any:T0KEN@10.0.0.1:8547", "10.0.0.1:8547"},
+        {SECRET_IN_URL, "wss://h/ws?key=SECRET", "wss://h/ws"},
         {SECRET_IN_URL, "wss://h/ws/SECRET", "wss://h/" HIDDEN},
         {SECRET_IN_URL, "http://u:SECRET", "http://" HIDDEN},
         {SECRET_IN_URL, "http://h:1 --key=SECRET", "http://" HIDDEN},
@@ -53,10 +54,10 @@ static void texts(void **state)
         {"no URL: a@b/c", "no URL: a@b/c"},
         {"http://h:1/ and ws://h.", "http://h:1/ and ws://h."},
         {"Post \"https://u:SECRET@h:1/v3/SECRET\": EOF", "Post \"https://h:1/(hidden)\": EOF"},
-        {"{\"err\":\"Post \\\"http://h?a=1\\u0026b=SECRET\\\"\"}", "{\"err\":\"Post \\\"http://h/(hidden)\\\"\"}"},
+        {"{\"err\":\"Post \\\"http://h/v?a=1\\u0026b=SECRET\\\"\"}", "{\"err\":\"Post \\\"http://h/(hidden)\\\"\"}"},
         {"unavailable (http://u:SECRET@[::1]): [ws://h]", "unavailable (http://[::1]): [ws://h]"},
-        {"https://h?key=SECRET x/y", "https://h/(hidden) x/y"},
-        {"http://u:SE@CRET@h a://h#SECRET", "http://h a://h/(hidden)"},
+        {"https://h?key=SECRET x/y", "https://h x/y"},
+        {"http://u:SE@CRET@h a://h#SECRET", "http://h a://h"},
         {"http://u:SE/CRET@h", "http://(hidden)"},
         {"http://h/a@SECRET", "http://(hidden)"},
         {"enode://" KEY "@h:1?discport=2", "enode://" KEY "@h:1?discport=2"},
@@ -66,6 +67,8 @@ static void texts(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         assert_int_equal(hide_in_text(rows[i][0], strlen(rows[i][0]), shown, sizeof shown), strlen(rows[i][1]));
+        assert_string_equal(shown, rows[i][1]);
+        hide_in_text(rows[i][1], strlen(rows[i][1]), shown, sizeof shown);
         assert_string_equal(shown, rows[i][1]);
     }
 }
