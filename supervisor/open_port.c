@@ -3,6 +3,7 @@
 
 #include "shared/base/err.h"
 #include "shared/base/fd.h"
+#include "shared/base/listener.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -18,19 +19,17 @@ union any_addr {
     struct sockaddr_storage room;
 };
 
-static int parse_address(const char *host, uint32_t port, union any_addr *ret, socklen_t *ret_len)
+static int parse_address(const char *host, uint32_t port, union any_addr *ret)
 {
     memset(ret, 0, sizeof *ret);
     if (inet_pton(AF_INET, strcmp(host, "localhost") == 0 ? "127.0.0.1" : host, &ret->v4.sin_addr) == 1) {
         ret->v4.sin_family = AF_INET;
         ret->v4.sin_port = htons((uint16_t)port);
-        *ret_len = sizeof ret->v4;
         return 0;
     }
     if (inet_pton(AF_INET6, host, &ret->v6.sin6_addr) == 1) {
         ret->v6.sin6_family = AF_INET6;
         ret->v6.sin6_port = htons((uint16_t)port);
-        *ret_len = sizeof ret->v6;
         return 0;
     }
     return OC_ESYNTAX;
@@ -64,24 +63,17 @@ int port_open(const char *host, uint32_t port, const char *flags_text, uint32_t 
               size_t error_size)
 {
     union any_addr addr;
-    socklen_t addr_len;
-    int one = 1;
-    int rc = port > UINT16_MAX ? OC_ERANGE : parse_address(host, port, &addr, &addr_len);
+    int rc = port > UINT16_MAX ? OC_ERANGE : parse_address(host, port, &addr);
     if (rc < 0) {
         snprintf(error, error_size, "cannot listen on %s:%u (%s): give a numeric address or \"localhost\"", host, port,
                  flags_text);
         return rc;
     }
-    int fd = socket(addr.any.sa_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-    if (fd >= 0 && addr.any.sa_family == AF_INET6) /* "::" includes IPv4, whatever the machine's default is */
-        (void)setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &(int){0}, sizeof(int));
-    if (fd >= 0 && setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &one, sizeof one) == 0 &&
-        bind(fd, &addr.any, addr_len) == 0 && listen(fd, SOMAXCONN) == 0) {
-        *ret_port = bound_port(fd);
-        return fd;
+    rc = listener_open(&addr.any, SOMAXCONN);
+    if (rc >= 0) {
+        *ret_port = bound_port(rc);
+        return rc;
     }
-    rc = -errno;
-    fd_close(&fd);
     snprintf(error, error_size, "cannot listen on %s:%u (%s): %s%s", host, port, flags_text, err_text(rc), advice(-rc));
     return rc;
 }

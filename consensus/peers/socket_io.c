@@ -2,6 +2,8 @@
 #include "consensus/peers/peers_internal.h"
 
 #include "shared/base/err.h"
+#include "shared/base/fd.h"
+#include "shared/base/listener.h"
 
 #include <netinet/in.h>
 #include <netinet/tcp.h>
@@ -117,7 +119,7 @@ struct conn *conn_dial(struct peers *p, const struct sockaddr *addr, bool is_pla
 
 static void on_connection(uv_stream_t *server, int status)
 {
-    struct sockaddr_storage addr;
+    struct sockaddr_storage addr = {0};
     int len = sizeof addr;
     struct conn *c = status == 0 ? conn_new(server->data, false) : NULL;
     if (c == NULL)
@@ -127,6 +129,7 @@ static void on_connection(uv_stream_t *server, int status)
         conn_close(c);
         return;
     }
+    listener_unmap_client(&addr);
     c->ip = hint_ip_of((struct sockaddr *)&addr);
     format_addr((struct sockaddr *)&addr, c->address, sizeof c->address);
     set_socket_options(c);
@@ -149,9 +152,12 @@ int peers_listen(struct peers *p, const char *host, uint16_t port, uint16_t *ret
     if (rc != 0)
         return rc;
     format_addr(req.addrinfo->ai_addr, ret_text, text_size);
-    rc = uv_tcp_bind(&p->listener, req.addrinfo->ai_addr, 0);
+    int fd = listener_open(req.addrinfo->ai_addr, BACKLOG);
     uv_freeaddrinfo(req.addrinfo);
-    if (rc == 0) /* libuv reports an address in use here */
+    rc = fd < 0 ? fd : uv_tcp_open(&p->listener, fd);
+    if (rc != 0)
+        fd_close(&fd);
+    else
         rc = uv_listen((uv_stream_t *)&p->listener, BACKLOG, on_connection);
     if (rc == 0)
         rc = uv_tcp_getsockname(&p->listener, (struct sockaddr *)&addr, &len);

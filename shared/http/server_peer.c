@@ -1,16 +1,20 @@
 /* Where a client is. */
 #include "shared/http/server_internal.h"
 
+#include "shared/base/listener.h"
+
 #include <netinet/in.h>
 #include <string.h>
 
 void http_conn_peer(const struct http_conn *c, char *ret, size_t size)
 {
-    struct sockaddr_storage addr;
+    struct sockaddr_storage addr = {0};
     int len = sizeof addr;
     ret[0] = '\0';
-    if (c->uv.handle.type == UV_TCP && uv_tcp_getpeername(&c->uv.tcp, (struct sockaddr *)&addr, &len) == 0)
-        (void)uv_ip_name((const struct sockaddr *)&addr, ret, size);
+    if (c->uv.handle.type != UV_TCP || uv_tcp_getpeername(&c->uv.tcp, (struct sockaddr *)&addr, &len) != 0)
+        return;
+    listener_unmap_client(&addr);
+    (void)uv_ip_name((const struct sockaddr *)&addr, ret, size);
 }
 
 /* An address of IPv4 becomes what a socket of IPv6 shows for it. */

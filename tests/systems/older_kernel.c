@@ -1,6 +1,6 @@
 /* Runs a command as if the kernel were older: older-kernel LACK[,LACK...] COMMAND...
  *
- * A lack is NAME=ERRNO for a system call that fails, subreaper, or landlock=VERSION. */
+ * A lack is NAME=ERRNO for a system call that fails, subreaper, ipv6, or landlock=VERSION. */
 #include <errno.h>
 #include <linux/landlock.h>
 #include <pthread.h>
@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
+#include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -32,6 +33,9 @@ static int add_lack(scmp_filter_ctx filter, char *lack)
         return seccomp_rule_add(filter, SCMP_ACT_NOTIFY, SCMP_SYS(landlock_create_ruleset), 1,
                                 SCMP_A2(SCMP_CMP_EQ, LANDLOCK_CREATE_RULESET_VERSION));
     }
+    if (strcmp(name, "ipv6") == 0)
+        return seccomp_rule_add(filter, SCMP_ACT_ERRNO(EAFNOSUPPORT), SCMP_SYS(socket), 1,
+                                SCMP_A0(SCMP_CMP_EQ, AF_INET6));
     if (strcmp(name, "subreaper") == 0)
         return lack_prctl(filter, PR_SET_CHILD_SUBREAPER);
     int rc = seccomp_rule_add(filter, SCMP_ACT_ERRNO((uint32_t)number), seccomp_syscall_resolve_name(name), 0);

@@ -1,0 +1,65 @@
+#include "shared/base/listener.h"
+
+#include "shared/base/fd.h"
+#include "shared/base/log.h"
+
+#include <errno.h>
+#include <netinet/in.h>
+#include <stdbool.h>
+#include <string.h>
+
+#define IPV4_AT 12 /* in a mapped address */
+
+static int open_exactly(const struct sockaddr *addr, int backlog)
+{
+    const bool is_v6 = addr->sa_family == AF_INET6;
+    int fd = socket(addr->sa_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    if (fd >= 0 && setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &(int){1}, sizeof(int)) == 0 &&
+        /* The machine's default may differ (bindv6only). */
+        (!is_v6 || setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &(int){0}, sizeof(int)) == 0) &&
+        bind(fd, addr, is_v6 ? sizeof(struct sockaddr_in6) : sizeof(struct sockaddr_in)) == 0 &&
+        listen(fd, backlog) == 0)
+        return fd;
+    const int rc = -errno;
+    fd_close(&fd);
+    return rc;
+}
+
+static int open_everywhere(const struct sockaddr_in *v4, int backlog)
+{
+    const struct sockaddr_in6 v6 = {.sin6_family = AF_INET6, .sin6_port = v4->sin_port};
+    /* Twice: the port may be held by a process that ends just now, which must not cost us IPv6. */
+    for (bool is_last = false;; is_last = true) {
+        const int both = open_exactly((const struct sockaddr *)&v6, backlog);
+        if (both >= 0)
+            return both;
+        int fd = open_exactly((const struct sockaddr *)v4, backlog);
+        if (fd < 0 || both != -EADDRINUSE)
+            return fd;
+        if (is_last) {
+            LOG_WARN("Listening on IPv4 only, because another program has this port on IPv6",
+                     LOG_U("port", ntohs(v4->sin_port)));
+            return fd;
+        }
+        fd_close(&fd);
+    }
+}
+
+int listener_open(const struct sockaddr *addr, int backlog)
+{
+    const struct sockaddr_in *v4 = (const void *)addr;
+    if (addr->sa_family == AF_INET && v4->sin_addr.s_addr == htonl(INADDR_ANY))
+        return open_everywhere(v4, backlog);
+    return open_exactly(addr, backlog);
+}
+
+void listener_unmap_client(struct sockaddr_storage *addr)
+{
+    struct sockaddr_in6 v6;
+    memcpy(&v6, addr, sizeof v6);
+    if (addr->ss_family != AF_INET6 || !IN6_IS_ADDR_V4MAPPED(&v6.sin6_addr))
+        return;
+    struct sockaddr_in v4 = {.sin_family = AF_INET, .sin_port = v6.sin6_port};
+    memcpy(&v4.sin_addr, &v6.sin6_addr.s6_addr[IPV4_AT], sizeof v4.sin_addr);
+    memcpy(addr, &v4, sizeof v4);
+}
