@@ -32,7 +32,8 @@ add_subdirectory(bench)
 add_subdirectory(sandbox)
 if(BUILD_TESTING)
   foreach(dir static model raft_simulator conductor_simulator unit/shared unit/consensus unit/supervisor unit/healthd
-              unit/rpcd integration flashblocks page monitoring contract scenarios conformance chaos fuzz upgrade systems)
+              unit/rpcd integration flashblocks page monitoring contract scenarios conformance chaos fuzz upgrade systems
+              installer)
     if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${dir}/CMakeLists.txt)
       add_subdirectory(${dir})
     endif()

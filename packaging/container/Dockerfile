@@ -7,23 +7,19 @@ ARG BASE=debian:bookworm-slim
 FROM ${BASE} AS build
 # Only for packaging/release, which cross compiles and then labels the image with this architecture.
 ARG ARCH=
+# Only for packaging/release: any value also builds the archive and the .rpm.
+ARG ALL=
 # The build dependencies have their own layer, so that a changed checkout only compiles again. The native BusyBox lists
 # the commands, because that of another processor cannot run here.
 COPY packaging/install-deps /src/packaging/install-deps
-RUN /src/packaging/install-deps --package --arch=${ARCH} && apt-get -q -q update && \
+RUN /src/packaging/install-deps --package ${ALL:+--archive} --arch=${ARCH} && apt-get -q -q update && \
     apt-get -q -y install busybox && busybox --list > /busybox-commands && \
     apt-get -q -y install busybox${ARCH:+:$ARCH}
 COPY . /src
 # The commit for --version. Only needed if .git is not in the context, as in a worktree of git.
 ARG OC_COMMIT=
-RUN /src/packaging/package --arch=${ARCH} /out
+RUN /src/packaging/package ${ALL:+--all} --arch=${ARCH} /out && dpkg-query --show > /out/built-with
 RUN /src/packaging/container/make-root /out/*.deb /busybox-commands /image
-
-# Only for packaging/release.
-FROM build AS archive
-ARG ARCH=
-ARG OC_COMMIT=
-RUN /src/packaging/package --all --arch=${ARCH} /out
 
 # As in the Go op-conductor's image, the arguments are a command, the working directory is /, and no variable changes a
 # default. entry-point and first-defaults serve those who count on the first image of this project instead.

@@ -9,7 +9,7 @@ set_names='' changed=0
 
 # draft_file NAME FILE
 draft_file() {
-    cat "$2" > "$draft/$1"
+    (umask 077 && cat "$2" > "$draft/$1")
     drafted=$1$NEWLINE$drafted # the configuration comes last, after the files that it names
 }
 set_option() {
@@ -61,9 +61,10 @@ check_draft() {
               $0 = substr($0, 1, i - 1) ENVIRON["DRAFT"] substr($0, i + length(ENVIRON["PLACE"]))
           print }' - "$draft_env" > "$draft/checked.env"
     # As the service has it.
-    set -- PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin
+    path=$(with_entry "$draft_env" '' 'print values["PATH"]')
+    set -- "PATH=${path:-/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin}"
     [ -n "$(with_entry "$draft_env" RAFT_STORAGE_DIR 'if (from) print "set"')" ] || set -- "$@" OP_CONDUCTOR_RAFT_STORAGE_DIR=$state_dir
-    said=$(cd / && env -i "$@" "$tools/op-conductor" --check --config "$draft/checked.env" 2>&1) && return
+    said=$({ cd $state_dir 2> /dev/null || cd /; } && env -i "$@" "$tools/op-conductor" --check --config "$draft/checked.env" 2>&1) && return
     printf '%s\n' "$said" | sed -e "s|$draft/checked.env|$env_file|g" -e "s|$draft|$etc|g" >&2
     die "op-conductor would not start with these settings. Nothing was changed"
 }
@@ -77,18 +78,19 @@ put_file() { # put_file CONTENTS PATH
     rm -f "$target.new"
     return 1
 }
-# The template has the marks of the table of flags.
-may_be_secret() {
-    for known in "$parts/../op-conductor.env" "$parts/../debian/op-conductor.env"; do
-        [ ! -r "$known" ] || grep -B1 "^#\{0,1\}OP_CONDUCTOR_$1=" "$known" | awk 'NR == 1 && !/May be secret/ { open = 1 } END { exit !open }' || return 0
-    done
-    false
+# Only op-conductor knows which flags may be secret. So this shows a value only if it has no room for a key.
+shown() {
+    case $1 in
+        http://127.0.0.1:*[!0-9]*) ;;
+        http://127.0.0.1:*) echo "$1"; return ;;
+        *://*|*[!][A-Za-z0-9_./:,=-]*) ;;
+        *) if printf '%s\n' "$1" | grep -Ev '[[:alnum:]]{20}'; then return; fi ;;
+    esac
+    echo '(hidden)'
 }
 show_draft() {
     for name in $set_names; do
-        value=$(quoted "$(read_entry "$draft_env" "$name")")
-        if [ -n "$value" ] && may_be_secret "$name"; then value='(hidden)'; fi
-        printf 'would set: OP_CONDUCTOR_%s=%s\n' "$name" "$value"
+        printf 'would set: OP_CONDUCTOR_%s=%s\n' "$name" "$(shown "$(read_entry "$draft_env" "$name")")"
     done
     for name in $drafted; do
         [ "$name" = op-conductor.env ] || is_same_file "$draft/$name" "$etc/$name" || printf 'would write: %s\n' "$etc/$name"

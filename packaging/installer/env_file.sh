@@ -15,6 +15,11 @@ with_entry() {
             before = substr(text, 1, start - 1)
             if (problem == "") problem = "line " (gsub(/\n/, "", before) + 1) " of " FILENAME ": " why
         }
+        function skip_comment() {
+            while (!is_over())
+                if (take() == "\\" && take() ~ /[\r\n]/ && substr(text, i) ~ /^[ \t]*[A-Za-z_][A-Za-z0-9_]*[ \t]*=/)
+                    blame("the comment ends with a backslash, so systemd before 254 ignores the next line: remove the backslash")
+        }
         function read_value(   value, quote, c, blanks) {
             for (skip(" \t"); at("\"\047"); skip(" \t")) {
                 for (quote = take(); i <= n && (c = take()) != quote; value = value c)
@@ -32,17 +37,18 @@ with_entry() {
         { text = text $0 "\n" }
         END {
             n = length(text); i = start = 1; name = ENVIRON["NAME"]
-            if (substr(text, 1, 3) == "\357\273\277")
-                blame("it begins with a byte order mark (BOM), so systemd skips it: save the file without one")
+            NO_ENTRY = "it is not NAME=VALUE. If it belongs to the line before, put that whole value in quotes"
+            if (index(text, "\357\273\277") == 1 || index(text, "\377\376") == 1 || index(text, "\376\377") == 1)
+                blame("it begins with a byte order mark (BOM): save the file as UTF-8 without one")
             for (skip(" \t\r\n"); i <= n; skip(" \t\r\n")) {
-                if (at("#;")) { while (!is_over()) if (take() == "\\") i++; continue }
                 start = i
+                if (at("#;")) { skip_comment(); continue }
                 for (key = take(); !is_over() && !at("="); ) key = key take()
-                if (take() != "=") { blame("it has no \"=\""); continue }
+                if (take() != "=") { blame(NO_ENTRY); continue }
                 value = read_value()
                 sub(/[ \t]+$/, "", key)
-                if (key ~ /^export[ \t]/) blame("systemd skips a line that begins with \"export\": remove this word")
-                if (key !~ /^[A-Za-z_][A-Za-z0-9_]*$/) blame("a name may have only letters, digits and \"_\"")
+                if (key ~ /^export[ \t]/) blame("systemd ignores a line that begins with \"export\": remove that word")
+                if (key !~ /^[A-Za-z_][A-Za-z0-9_]*$/) blame(NO_ENTRY)
                 values[key] = value
                 if (key == name) { found = value; from = start; to = i }
             }

@@ -36,10 +36,10 @@ check_archive() {
 }
 build_package() {
     has dpkg-query || die "a checkout installs only on Debian: use the archive of a release (docs/install.md)"
+    if [ $dry -eq 1 ]; then return; fi
     say "building the package (this takes some minutes the first time)"
-    run_quietly "$checkout/packaging/package" "$work/built"
+    quietly "$checkout/packaging/package" "$work/built"
     deb=$(printf '%s' "$work"/built/*.deb)
-    [ $dry -eq 0 ] || return 0
     mkdir -p "$checkout/build/package"
     mv "$deb" "$checkout/build/package"
     deb=$checkout/build/package/${deb##*/}

@@ -67,7 +67,8 @@ def installer(bin_dir):
         file.write_text(text, encoding="ascii")
 
         def join(source, *args, text_in=""):
-            done = subprocess.run([ROOT / "packaging/install", "--dry-run", "--yes", "--join", source, *args], input=text_in,
+            done = subprocess.run([ROOT / "packaging/install", "--dry-run", "--yes", "--consensus-addr", "127.0.0.2",
+                                   "--join", source, *args], input=text_in,
                                   capture_output=True, text=True, start_new_session=True, timeout=20, check=False)
             return done.stdout + done.stderr
 
@@ -81,7 +82,8 @@ def installer(bin_dir):
         without_secret = "".join(line for line in text.splitlines(keepends=True) if not line.startswith("RPC_SECRET"))
         for wrong in ("", text[:-20], damaged, without_secret):
             assert wrong != text and "damaged or not complete" in join("-", text_in=wrong)
-        assert join("-", text_in=text.replace("\n", "\r\n")) == said
+        for line_end in ("\r\n", "  \n", " \t\r\n  "):
+            assert join("-", text_in=text.replace("\n", line_end)) == said
         for more in ("NODE_COMMAND=id\n", "SET=node.user=root\n"):
             assert "no invitation" in join("-", text_in=more + text)
         assert "no such file" in join("/tmp/no-such-file")
@@ -97,15 +99,15 @@ def terminal(bin_dir):
         file.write_text(text, encoding="ascii")
         pid, master = pty.fork()
         if pid == 0:
-            os.execlp("sh", "sh", "-c", f"cat {file} | {ROOT}/packaging/install --dry-run --join - --deb {file}")
-        os.write(master, b"10.0.0.2\n" + 9 * b"\n")
+            os.execlp("sh", "sh", "-c", f"cat {file} | {ROOT}/packaging/install --dry-run --join -")
+        os.write(master, b"127.0.0.2\n" + 9 * b"\n")
         said = b""
         with contextlib.suppress(OSError):  # the terminal is gone when its last process ends
             while piece := os.read(master, 65536):
                 said += piece
         assert os.waitpid(pid, 0)[1] == 0, said.decode()
         assert b"Address at which the other conductors reach this machine" in said, said.decode()
-        assert b"add-voter sequencer-2 10.0.0.2:50050" in said, said.decode()
+        assert b"add-voter sequencer-2 127.0.0.2:50050" in said, said.decode()
     print("packaging/install asks for what an invitation does not tell")
 
 

@@ -1,8 +1,10 @@
 """One command sets up three machines over ssh, changes them and upgrades them."""
+import base64
 import hashlib
 import json
 import shutil
 import subprocess
+import sys
 import time
 
 import release_files
@@ -11,6 +13,9 @@ import roots
 import steps
 from machine import cl
 from steps import say
+
+sys.path.insert(0, str(roots.ROOT / "tests/installer"))
+import env_files  # noqa: E402
 
 ETC = "/etc/op-conductor"
 LOOK = f"cat {ETC}/op-conductor.env {ETC}/jwt.hex; systemctl show -p MainPID op-conductor"
@@ -91,6 +96,20 @@ def set_up(c, operator):
     assert looks(c) == before, "a second run has changed something"
 
 
+def compare_with_systemd(vm):
+    """tests/installer holds the programs' reader to that of the installer."""
+    count = 0
+    for text in env_files.examples(400):
+        (vm.root / "root/example").write_bytes(text.encode())
+        problem, values = env_files.read_as_installer(vm.root / "root/example")
+        if not problem:
+            seen = vm.shell("systemd-run -q --pipe --wait -p EnvironmentFile=/root/example env -0 | base64")
+            entries = (entry.partition("=") for entry in base64.b64decode(seen).decode().split("\0"))
+            assert {name: value for name, _, value in entries if name in env_files.NAMES} == values, repr(text)
+            count += 1
+    say(f"systemd reads {count} environment files as the installer does")
+
+
 def wrong_settings(c, operator):
     print("== wrong settings", flush=True)
     before = looks(c)
@@ -122,6 +141,7 @@ def play(c, files):
     print("== deploy on three machines", flush=True)
     operator = Operator(c, files)
     set_up(c, operator)
+    compare_with_systemd(c.vms[0])
     wrong_settings(c, operator)
     broken_release(c, operator, c.vms[0].status()["version"])
 

@@ -1,0 +1,13 @@
+# The installer and deploy, as far as they can be tested without systemd. tests/vm has the rest.
+add_executable(print-env-file print_env_file.c)
+target_link_libraries(print-env-file PRIVATE oc_shared)
+set_target_properties(print-env-file PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
+
+function(oc_add_installer_test name)
+  add_test(NAME installer.${name} COMMAND python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}.py ${ARGN})
+  set_tests_properties(installer.${name} PROPERTIES TIMEOUT 240 SKIP_RETURN_CODE 77)
+endfunction()
+oc_add_installer_test(env_files $<TARGET_FILE:print-env-file>)
+oc_add_installer_test(settings ${CMAKE_SOURCE_DIR}/build/release/bin)
+oc_add_installer_test(deploy_rules)
+oc_add_installer_test(other_distribution)

@@ -1,0 +1,141 @@
+"""The installer changes settings on a machine that has op-conductor, but no systemd: settings.py BIN_DIR
+
+It runs in namespaces of its own, over copies of /etc, /usr and /var/lib.
+"""
+import os
+import pathlib
+import shutil
+import subprocess
+import sys
+import tempfile
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+ETC = pathlib.Path("/etc/op-conductor")
+FILE, SECRET = ETC / "op-conductor.env", ETC / "jwt.hex"
+STORAGE = pathlib.Path("/var/lib/op-conductor/a")
+KEY = "5ec2e7" * 10 + "abcd"
+SKIPPED = 77
+MOUNT = """
+mount -t tmpfs tmpfs "$0"; mount -t tmpfs tmpfs /run; mount -t tmpfs tmpfs /var/lib; umask 022
+for place in etc usr; do
+    mkdir "$0/$place" "$0/$place.work"
+    mount -t overlay overlay -o "lowerdir=/$place,upperdir=$0/$place,workdir=$0/$place.work" /$place
+done
+exec "$@"
+"""
+
+
+def install(*flags, code=0):
+    done = subprocess.run([ROOT / "packaging/install", "--yes", "--id", "a", *flags], stdout=subprocess.PIPE, text=True,
+                          stderr=subprocess.STDOUT, timeout=120)
+    assert done.returncode == code, done.stdout
+    assert KEY[:24] not in done.stdout, f"a key was shown: {done.stdout}"
+    return done.stdout
+
+
+def files():
+    return {path: path.read_bytes() for path in ETC.rglob("*") if path.is_file()}
+
+
+def refused(words, *flags):
+    before = files()
+    for dry in ([], ["--dry-run"]):
+        said = install(*dry, *flags, code=1)
+        assert words in said and "would " not in said.replace("would not", ""), said
+    assert files() == before, f"{flags} was refused, but changed something"
+
+
+def pretend_installed(bin_dir):
+    for program in ("conductorctl", *(path.name for path in bin_dir.glob("op-conductor*"))):
+        shutil.copy(bin_dir / program, "/usr/bin")
+    parts = pathlib.Path("/usr/share/op-conductor/installer")
+    parts.mkdir(parents=True, exist_ok=True)
+    (parts / "files").touch()
+    (parts / "version").write_text("0\n")
+    shutil.rmtree(ETC, ignore_errors=True)
+    ETC.mkdir()
+    shutil.copy(ROOT / "packaging/debian/op-conductor.env", FILE)
+    FILE.chmod(0o600)
+
+
+def keys_stay(keys):
+    readme = ("--members", "a=127.0.0.1:50050", "--keys", keys)
+    refused("metrics.enabled", *readme, "--set", "metrics.enabled=yes")
+    assert not keys.exists()
+    install(*readme)
+    assert not list(ETC.rglob("ca.key")) and {path.stat().st_mode & 0o777 for path in files()} == {0o600}
+    shutil.rmtree(keys)
+    other = keys.with_name("other")
+    subprocess.run(["conductorctl", "pki", "init", other], check=True, stdout=subprocess.DEVNULL, timeout=60)
+    (other / "jwt.hex").write_text("1" * 64)
+    other.rename(keys)
+    install(*readme)
+    assert SECRET.read_text() == "1" * 64, "a node that was given wrong keys does not take the right ones"
+    STORAGE.mkdir(parents=True)
+    SECRET.write_text("2" * 64)
+    install(*readme)
+    assert SECRET.read_text() == "2" * 64, "a rotated secret was put back"
+    STORAGE.with_suffix(".joined").touch()
+    (ETC / "tls/ca.crt").write_text(2 * (keys / "ca.crt").read_text())
+    before = files()
+    install(*readme)
+    assert files() == before, "a rotated authority was put back"
+
+
+def mistakes():
+    refused("line ", "--set", "metrics.enabled=yes")
+    refused("no-such-op-node", "--node-command", "no-such-op-node --x")
+    refused("node.command", "--node-command", f'true --p2p.sequencer.key={KEY} "--l1')
+    refused("must begin with the program", "--node-command", f"OP_NODE_P2P_SEQUENCER_KEY={KEY} true")
+    refused("rpc.jwt-secret", "--set", f"rpc.jwt-secret={KEY}")
+    refused("no option node.cmd", "--set", f"node.cmd=true --key={KEY}")
+    refused("FLAG=VALUE", "--set", KEY)
+    refused("--node-rpc", "--node-rpc", f"htp://user:{KEY}@node")
+    refused("quotes", "--node-command", "true", KEY)
+    refused("unknown option", "--node-command", "true", f"--p2p.sequencer.key={KEY}")
+    refused("consensus.tls", "--set", f"consensus.tls.key={ETC}/tls/ca.crt")
+    said = install("--dry-run", "--node-command", f"true --key={KEY}", "--node-rpc", f"http://127.0.0.1:1/{KEY}",
+                   "--execution-rpc", "http://a:b@el", "--set", "hook.leader-change=curl -u a:b pager")
+    assert said.count("=(hidden)") == 4, said
+
+
+def forms(scratch):
+    good = FILE.read_text()
+    lines = [line.split("=", 1) for line in good.splitlines() if line.startswith("OP_")]
+    for form in ('{}="{}"\n', "{}={}\r\n", "{}='{}'\n", "{}={} \n", "{} = {}\n", "  {}={}\n", "{0}=first\n{0}={1}\n"):
+        FILE.write_bytes("".join(form.format(*line) for line in lines).encode())
+        before = files()
+        install()
+        assert files() == before, f"{form!r} was misread"
+    for text, cause in ((good.replace("\nOP_", "\nexport OP_"), '"export"'), ("\ufeff" + good, "BOM")):
+        FILE.write_text(text)
+        refused(cause)
+    FILE.write_text(good)
+    answers = scratch / "answers"
+    answers.write_bytes(b'\xef\xbb\xbfNODE_COMMAND = "true --a \\ \r\n  --b"\r\n')
+    for flags in (("--answers", answers), ("--node-command", "true --a \\\n  --b"),
+                  ("--set", "node.command=true --a \\\r\n  --b")):
+        FILE.write_text(good)
+        install(*flags)
+        assert '\nOP_CONDUCTOR_NODE_COMMAND="true --a   --b"\n' in FILE.read_text(), flags
+    answers.write_text(f"NODE_COMMAND=true\n  --p2p.sequencer.key={KEY}\n")
+    refused("line 2 of the answers", "--answers", answers)
+
+
+def main(bin_dir, scratch=None):
+    if scratch is None:
+        with tempfile.TemporaryDirectory() as scratch:
+            enter = ["unshare", "-mn", "sh", "-ec", MOUNT, scratch]
+            if os.geteuid() != 0 or subprocess.run([*enter, "true"], timeout=60).returncode != 0:
+                print("skipped: this test needs root, namespaces and overlayfs")
+                return SKIPPED
+            return subprocess.run([*enter, sys.executable, "-B", __file__, bin_dir, scratch]).returncode
+    pretend_installed(pathlib.Path(bin_dir))
+    keys_stay(pathlib.Path(scratch, "keys"))
+    mistakes()
+    forms(pathlib.Path(scratch))
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main(*sys.argv[1:]))
