@@ -6,6 +6,8 @@
 #include "shared/base/hide.h"
 
 #include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 /* Where the installer puts the secret. */
 #define SECRET_PATH "/etc/op-conductor/jwt.hex"
@@ -42,6 +44,14 @@ void ctl_hint_secret(FILE *err)
         fprintf(err, "conductorctl: %s. Use sudo, or set $OP_CONDUCTOR_RPC_JWT_SECRET to a copy of the file\n", error);
 }
 
+/* A script that reads both outputs as one would take a warning for a part of the token. */
+static bool are_outputs_joined(void)
+{
+    struct stat out, err;
+    return isatty(STDOUT_FILENO) == 0 && fstat(STDOUT_FILENO, &out) == 0 && fstat(STDERR_FILENO, &err) == 0 &&
+           out.st_dev == err.st_dev && out.st_ino == err.st_ino;
+}
+
 int ctl_token(const struct ctl_request *req)
 {
     uint8_t secrets[JWT_SECRETS_MAX][JWT_SECRET_BYTES];
@@ -60,7 +70,7 @@ int ctl_token(const struct ctl_request *req)
     }
     token_make(secrets[0], kind, token);
     printf("%s\n", token);
-    if (strcmp(kind->name, "node") == 0 || strcmp(kind->name, "batcher") == 0)
+    if ((strcmp(kind->name, "node") == 0 || strcmp(kind->name, "batcher") == 0) && !are_outputs_joined())
         fprintf(
             stderr,
             "conductorctl: warning: op-%s writes this token into its log, as part of the URL. Keep that log private\n",

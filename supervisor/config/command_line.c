@@ -160,9 +160,10 @@ static void env_warn_unknown(struct options *opts, char *const envp[])
 
         if (!env_is_unknown(*envp))
             continue;
-        /* Nothing tells which flag was meant. */
+        /* Nothing tells which flag was meant, so only what is too short for a secret shows. */
+        const bool is_short = strlen(*envp + strcspn(*envp, "=")) <= strlen("=false");
         snprintf(hidden, sizeof hidden, "%.*s=" HIDDEN, (int)strcspn(*envp, "="), *envp);
-        options_warn(opts, hidden, "Unknown env var");
+        options_warn(opts, is_short ? *envp : hidden, "Unknown env var");
     }
 }
 

@@ -19,7 +19,7 @@
 /* A problem that does not prevent the start. It is logged when the log is set up. */
 struct options_warning {
     char message[512];
-    char env_var[256]; /* "NAME=(hidden)" for "Unknown env var", else "" */
+    char env_var[256]; /* "NAME=VALUE" for "Unknown env var", else "" */
 };
 
 struct options {

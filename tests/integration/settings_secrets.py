@@ -4,6 +4,7 @@ import contextlib
 import http.server
 import json
 import re
+import subprocess
 import sys
 import threading
 import urllib.request
@@ -103,6 +104,9 @@ def running(bin_dir):
         for kind, warns in (("node", True), ("batcher", True), ("read", False)):
             done = c.run("token", kind, program="conductorctl", OP_CONDUCTOR_CONFIG=str(c.file))
             assert re.fullmatch(r"\w{64}\n", done.stdout) and ("its log" in done.stderr) == warns, done
+        joined = subprocess.check_output([c.bin_dir / "conductorctl", "token", "node"], stderr=subprocess.STDOUT,
+                                         env={**c.env, "OP_CONDUCTOR_CONFIG": str(c.file)}, timeout=60)
+        assert re.fullmatch(rb"\w{64}\n", joined), joined
     print("a running conductor shows no secret, nor those that op-node prints")
 
 

@@ -193,8 +193,8 @@ static void test_unknown_variables_are_warned_about(void **state)
                      OPTIONS_RUN);
     assert_int_equal(p.opts.warning_count, 2);
     assert_string_equal(p.opts.warnings[0].message, "Unknown env var");
-    assert_string_equal(p.opts.warnings[0].env_var, "OP_CONDUCTORX=(hidden)");
-    assert_string_equal(p.opts.warnings[1].env_var, "OP_CONDUCTOR_NOPE=(hidden)");
+    assert_string_equal(p.opts.warnings[0].env_var, "OP_CONDUCTORX=1");
+    assert_string_equal(p.opts.warnings[1].env_var, "OP_CONDUCTOR_NOPE=2");
     assert_true(p.opts.paused);
     parsed_free(&p);
 }
