@@ -13,12 +13,14 @@ from steps import say
 
 INSTALL_MAX_S = 10
 DNF = "dnf -y --releasever=1 --disablerepo='*'"
+# On Debian, rpm does not know that there is a shell.
+SHELL_SPEC = "Name: sh\nVersion: 1\nRelease: 1\nSummary: -\nLicense: -\nProvides: /bin/sh\n%description\n%files\n"
 
 
 def prepare(scratch, plain, files):
     """Three layers. apt needs its network for the libraries, and must find them without backports."""
     layers = []
-    for name, what in (("apt", "/root/ours.deb"), ("dnf", "dnf"), ("cloud", "cloud-init")):
+    for name, what in (("apt", "/root/ours.deb"), ("dnf", "dnf rpm"), ("cloud", "cloud-init")):
         with roots.overlay(scratch / name, [plain]) as root:
             shutil.copy(files.deb, root / "root/ours.deb")
             roots.enter(root, ["sh", "-ec", "! grep -r backports /etc/apt/sources.list*; apt-get update; apt-get -y "
@@ -81,6 +83,7 @@ def play(c, files):
     took = timed(by_dnf, f"tar -xzf archive.tar.gz && op-conductor-*/install {flags(by_dnf)}")
     say(f"from the archive to a running service: {took:.1f} s")
     by_dnf.shell("op-conductor-install --uninstall && rm -r /etc/op-conductor /var/lib/op-conductor*")
+    by_dnf.shell(f"cat > sh.spec && rpmbuild -bb sh.spec && {DNF} install rpmbuild/RPMS/*/*.rpm", text_in=SHELL_SPEC)
     by_dnf.shell(f"{DNF} install ./ours.rpm")
     for vm in (by_apt, by_dnf):
         timed(vm, f"op-conductor-install {flags(vm)}")
