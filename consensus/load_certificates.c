@@ -8,66 +8,136 @@
 #include "shared/base/log.h"
 
 #include <fcntl.h>
+#include <openssl/crypto.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #define DAY_S 86400
 #define SOON_DAYS 14 /* as in conductorctl doctor and the alert */
 
-/* Returns false with the reason in `error`. */
-static bool load(struct node *n, const struct config_tls *tls, char error[CERTIFICATES_ERROR_SIZE])
+/* One set of files on its way into use. */
+struct load {
+    uv_work_t work;
+    struct node *node;
+    uint64_t request_id;
+    char own_name[SERVER_ID_SIZE];
+    struct config_tls *tls;            /* the authorities follow it */
+    struct certificates *certificates; /* NULL: see `error` */
+    char error[CERTIFICATES_ERROR_SIZE];
+};
+
+static void load_free(struct load *l)
 {
+    if (l->tls != NULL)
+        explicit_bzero(l->tls->pem, sizeof l->tls->pem);
+    free(l->tls);
+    certificates_free(l->certificates);
+    free(l);
+}
+
+/* Returns NULL if out of memory, or if the file is not as the supervisor makes it. */
+static struct load *load_read(struct node *n, int fd)
+{
+    uint64_t bytes;
+    if (fd_check_sealed(fd, F_SEAL_SHRINK | F_SEAL_WRITE, &bytes) < 0 || bytes < sizeof(struct config_tls) ||
+        bytes > sizeof(struct config_tls) + CONFIG_AUTHORITIES_MAX_BYTES)
+        return NULL;
+    struct load *l = malloc(sizeof *l);
+    if (l == NULL)
+        return NULL;
+    *l = (struct load){.work.data = l, .node = n, .tls = malloc(bytes)};
+    memcpy(l->own_name, n->config.common.server_id, sizeof l->own_name);
+    if (l->tls != NULL && fd_pread_all(fd, l->tls, bytes, 0) == 0 && l->tls->ca_bytes == bytes - sizeof *l->tls &&
+        (uint64_t)l->tls->cert_bytes + l->tls->key_bytes <= sizeof l->tls->pem)
+        return l;
+    load_free(l);
+    return NULL;
+}
+
+static void load_parse(struct load *l)
+{
+    const struct config_tls *tls = l->tls;
     const struct pem_text pem = {.cert = tls->pem,
                                  .cert_bytes = tls->cert_bytes,
                                  .key = tls->pem + tls->cert_bytes,
                                  .key_bytes = tls->key_bytes,
-                                 .ca = tls->pem + tls->cert_bytes + tls->key_bytes,
+                                 .ca = (const char *)(tls + 1),
                                  .ca_bytes = tls->ca_bytes};
+    l->certificates = certificates_new(&pem, l->own_name, l->error);
+}
+
+/* Returns false with the reason in l->error. */
+static bool load_use(struct load *l)
+{
+    struct node *n = l->node;
     const int64_t now_s = (int64_t)(clock_wall_ns() / 1000000000);
-    struct certificates *certificates = certificates_new(&pem, n->config.common.server_id, error);
-    if (certificates == NULL)
+    if (l->certificates == NULL)
         return false;
-    const char *problem = certificates_check_time(certificates, now_s);
+    const char *problem = certificates_check_time(l->certificates, now_s);
     if (problem != NULL && n->certificate_expires_s > now_s) {
-        snprintf(error, CERTIFICATES_ERROR_SIZE, "%s", problem);
-        certificates_free(certificates);
+        snprintf(l->error, sizeof l->error, "%s", problem);
         return false;
     }
-    int64_t days = (certificates_expire_s(certificates) - now_s) / DAY_S;
+    int64_t days = (certificates_expire_s(l->certificates) - now_s) / DAY_S;
     if (problem != NULL) /* there is nothing better: run, and wait for a new one */
         LOG_ERROR("Other conductors refuse this one", LOG_S("reason", problem));
     else if (days < SOON_DAYS)
         LOG_WARN("The certificate expires soon: renew it", LOG_I("days", days));
-    n->certificate_expires_s = certificates_expire_s(certificates);
-    if (n->peers != NULL)
-        peers_set_certificates(n->peers, certificates, tls->allow_plain != 0);
-    else /* op-conductor --check */
-        certificates_free(certificates);
+    n->certificate_expires_s = certificates_expire_s(l->certificates);
+    if (n->peers != NULL) {
+        peers_set_certificates(n->peers, l->certificates, l->tls->allow_plain != 0);
+        l->certificates = NULL;
+    }
     return true;
 }
 
 int certificates_load_first(struct node *n)
 {
-    char error[CERTIFICATES_ERROR_SIZE];
-    if (n->config.tls.cert_bytes == 0 || load(n, &n->config.tls, error))
+    int fd = WORKER_FD_CERTIFICATES;
+    if (!n->config.has_tls)
         return 0;
-    LOG_CRIT("Cannot use TLS between conductors", LOG_S("reason", error));
-    return -1;
+    struct load *l = load_read(n, fd);
+    fd_close(&fd);
+    if (l == NULL) {
+        LOG_CRIT("Cannot read the certificates that the supervisor has passed on");
+        return -1;
+    }
+    load_parse(l);
+    const bool is_used = load_use(l);
+    if (!is_used)
+        LOG_CRIT("Cannot use TLS between conductors", LOG_S("reason", l->error));
+    load_free(l);
+    return is_used ? 0 : -1;
+}
+
+/* In a thread, because a large bundle takes longer than the followers wait for a heartbeat. */
+static void on_work(uv_work_t *work)
+{
+    load_parse(work->data);
+    OPENSSL_thread_stop();
+}
+
+static void on_parsed(uv_work_t *work, int status)
+{
+    struct load *l = work->data;
+    if (status == 0 && !l->node->is_exiting) {
+        const struct msg_certificates_result result = {.is_used = load_use(l)};
+        if (result.is_used != 0)
+            LOG_INFO("Using the new certificates for TLS between conductors");
+        else
+            LOG_ERROR("The certificates have changed, but the old ones stay in use", LOG_S("reason", l->error));
+        channels_send_supervisor(l->node->channels, MSG_CERTIFICATES_RESULT, l->request_id, &result, -1);
+    }
+    load_free(l);
 }
 
 int certificates_load_new(struct node *n, const struct chan_msg *msg)
 {
-    static struct config_tls tls; /* too large for the stack */
-    char error[CERTIFICATES_ERROR_SIZE];
-    uint64_t bytes;
-    if (fd_check_sealed(msg->fd, F_SEAL_SHRINK | F_SEAL_WRITE, &bytes) < 0 || bytes != sizeof tls ||
-        fd_pread_all(msg->fd, &tls, sizeof tls, 0) < 0)
+    struct load *l = load_read(n, msg->fd);
+    if (l == NULL)
         return OC_EPROTO;
-    const struct msg_certificates_result result = {.is_used = load(n, &tls, error)};
-    if (result.is_used != 0)
-        LOG_INFO("Using the new certificates for TLS between conductors");
-    else
-        LOG_ERROR("The certificates have changed, but the old ones stay in use", LOG_S("reason", error));
-    channels_send_supervisor(n->channels, MSG_CERTIFICATES_RESULT, msg->request_id, &result, -1);
+    l->request_id = msg->request_id;
+    (void)uv_queue_work(&n->loop, &l->work, on_work, on_parsed); /* fails only without a callback */
     return 0;
 }

@@ -231,9 +231,9 @@ static int listen_for_peers(struct node *n)
     }
     peers_set_address(n->peers, n->advertised);
     LOG_INFO("Consensus is listening", LOG_S("address", text), LOG_S("advertised", n->advertised),
-             LOG_S("tls", n->config.tls.cert_bytes == 0 ? "off"
-                          : n->config.tls.allow_plain   ? "optional"
-                                                        : "required"));
+             LOG_S("tls", !n->config.has_tls       ? "off"
+                          : n->config.allows_plain ? "optional"
+                                                   : "required"));
     return 0;
 }
 

@@ -8,14 +8,23 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 
 #define PATHS(o) ((const char *const[]){(o)->tls_cert, (o)->tls_key, (o)->tls_ca, NULL})
 
-/* Appends the file to `pem`. Returns 0, or a negative code with a message in `error`. */
-static int append(struct config_tls *tls, size_t *at, const char *flag, const char *path, uint32_t *ret_bytes,
-                  char *error, size_t error_size)
+/* Where files are read to, one behind the other. */
+struct room {
+    char *at;
+    size_t bytes;
+    const char *what; /* for messages: all that shares the room */
+    int limit;
+};
+
+/* Returns 0, or a negative code with a message in `error`. */
+static int append(struct room *room, const char *flag, const char *path, uint32_t *ret_bytes, char *error,
+                  size_t error_size)
 {
     struct stat st = {.st_size = 0};
     int rc = 0;
@@ -24,53 +33,74 @@ static int append(struct config_tls *tls, size_t *at, const char *flag, const ch
         rc = -errno;
     else if (!S_ISREG(st.st_mode) || st.st_size == 0)
         rc = OC_ESYNTAX;
-    else if ((uint64_t)st.st_size > sizeof tls->pem - *at)
-        rc = OC_ERANGE;
+    else if ((uint64_t)st.st_size > (size_t)room->limit - room->bytes)
+        rc = -EFBIG;
     else
-        rc = fd_pread_all(fd, tls->pem + *at, (size_t)st.st_size, 0);
+        rc = fd_pread_all(fd, room->at + room->bytes, (size_t)st.st_size, 0);
     fd_close(&fd);
     if (rc == OC_ESYNTAX)
         snprintf(error, error_size, "%s of --%s is empty, or not a file", path, flag);
-    else if (rc == OC_ERANGE)
-        snprintf(error, error_size, "%s of --%s is too large: certificates and key may have %d bytes together", path,
-                 flag, CONFIG_PEM_SIZE);
+    else if (rc == -EFBIG)
+        snprintf(error, error_size, "%s of --%s is too large: %s may have %d bytes together", path, flag, room->what,
+                 room->limit);
     else if (rc < 0)
         snprintf(error, error_size, "cannot read %s of --%s: %s%s", path, flag, err_text(rc),
                  rc == -EACCES ? "; it must belong to the user of op-conductor" : "");
     if (rc < 0)
         return rc;
     *ret_bytes = (uint32_t)st.st_size;
-    *at += (size_t)st.st_size;
+    room->bytes += (size_t)st.st_size;
     return 0;
 }
 
-static int read_files(const struct options *o, struct config_tls *ret, char *error, size_t error_size)
+static struct room room_in(struct config_tls *tls)
 {
-    size_t at = 0;
-    memset(ret, 0, sizeof *ret);
-    ret->allow_plain = o->tls_allow_plain;
-    int rc = append(ret, &at, "consensus.tls.cert", o->tls_cert, &ret->cert_bytes, error, error_size);
+    return (struct room){.at = tls->pem, .what = "certificates and key", .limit = CONFIG_PEM_SIZE};
+}
+
+static int read_files(const struct options *o, struct worker_certificates *ret, char *error, size_t error_size)
+{
+    struct config_tls *tls = calloc(1, sizeof *tls + CONFIG_AUTHORITIES_MAX_BYTES);
+    if (tls == NULL) {
+        snprintf(error, error_size, "out of memory");
+        return -ENOMEM;
+    }
+    struct room own = room_in(tls);
+    struct room behind = {.at = (char *)(tls + 1), .what = "the authorities", .limit = CONFIG_AUTHORITIES_MAX_BYTES};
+    tls->allow_plain = o->tls_allow_plain;
+    int rc = append(&own, "consensus.tls.cert", o->tls_cert, &tls->cert_bytes, error, error_size);
     if (rc == 0)
-        rc = append(ret, &at, "consensus.tls.key", o->tls_key, &ret->key_bytes, error, error_size);
+        rc = append(&own, "consensus.tls.key", o->tls_key, &tls->key_bytes, error, error_size);
     if (rc == 0)
-        rc = append(ret, &at, "consensus.tls.ca", o->tls_ca, &ret->ca_bytes, error, error_size);
-    return rc;
+        rc = append(&behind, "consensus.tls.ca", o->tls_ca, &tls->ca_bytes, error, error_size);
+    if (rc < 0)
+        goto out;
+    rc = sealed_file_make("op-conductor-certificates", tls, sizeof *tls + tls->ca_bytes);
+    if (rc < 0)
+        snprintf(error, error_size, "cannot pass the certificates on: %s", err_text(rc));
+    else
+        *ret = (struct worker_certificates){.fd = rc, .allows_plain = o->tls_allow_plain};
+out:
+    explicit_bzero(tls->pem, own.bytes);
+    free(tls);
+    return rc < 0 ? rc : 0;
 }
 
 int certificate_files_read_rpc(const struct options *o, struct config_tls *ret, char *error, size_t error_size)
 {
-    size_t at = 0;
+    struct room room = room_in(ret);
     memset(ret, 0, sizeof *ret);
     if (o->rpc_tls_cert[0] == '\0')
         return 0;
     ret->allow_plain = o->rpc_tls_allow_plain;
-    int rc = append(ret, &at, "rpc.tls.cert", o->rpc_tls_cert, &ret->cert_bytes, error, error_size);
-    return rc < 0 ? rc : append(ret, &at, "rpc.tls.key", o->rpc_tls_key, &ret->key_bytes, error, error_size);
+    int rc = append(&room, "rpc.tls.cert", o->rpc_tls_cert, &ret->cert_bytes, error, error_size);
+    return rc < 0 ? rc : append(&room, "rpc.tls.key", o->rpc_tls_key, &ret->key_bytes, error, error_size);
 }
 
 int certificate_files_init(struct certificate_files *f, const struct options *opts, char *error, size_t error_size)
 {
     f->opts = opts;
+    f->in_use = f->sent = (struct worker_certificates){.fd = -1};
     f->is_used = opts->tls_cert[0] != '\0';
     if (!f->is_used)
         return 0;
@@ -100,10 +130,10 @@ int certificate_files_take_new(struct certificate_files *f, uint64_t now_ns)
         LOG_ERROR("The certificates have changed, but the old ones stay in use", LOG_S("reason", error));
         return -1;
     }
-    int fd = sealed_file_make("op-conductor-certificates", &f->sent, sizeof f->sent);
+    const int fd = fcntl(f->sent.fd, F_DUPFD_CLOEXEC, 0);
     if (fd < 0) {
-        LOG_ERROR("Cannot pass the certificates on", LOG_E(fd));
-        fd = -1;
+        LOG_ERROR("Cannot pass the certificates on", LOG_E(-errno));
+        fd_close(&f->sent.fd);
     }
     f->is_checking = fd >= 0;
     return fd;
@@ -113,8 +143,12 @@ void certificate_files_on_result(struct certificate_files *f, const void *result
 {
     struct msg_certificates_result r;
     memcpy(&r, result, sizeof r);
-    if (r.is_used != 0 && f->is_checking)
+    if (r.is_used != 0 && f->is_checking) {
+        fd_close(&f->in_use.fd);
         f->in_use = f->sent;
+        f->sent.fd = -1;
+    }
+    fd_close(&f->sent.fd);
     f->is_refused = r.is_used == 0;
     f->is_checking = false;
 }
@@ -122,5 +156,6 @@ void certificate_files_on_result(struct certificate_files *f, const void *result
 void certificate_files_on_restart(struct certificate_files *f)
 {
     f->is_asked |= f->is_checking;
+    fd_close(&f->sent.fd);
     f->is_checking = false;
 }

@@ -6,17 +6,18 @@
 #include "shared/proto/message_bodies.h"
 #include "supervisor/config/options.h"
 #include "supervisor/file_watch.h"
+#include "supervisor/process/worker_start.h"
 
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
 struct certificate_files {
-    const struct options *opts; /* borrowed */
-    bool is_used;               /* false: no TLS */
-    struct config_tls in_use;   /* consensus starts with these */
-    struct config_tls sent;     /* consensus is checking these */
-    bool is_checking;           /* `sent` waits for the answer */
+    const struct options *opts;        /* borrowed */
+    bool is_used;                      /* false: no TLS */
+    struct worker_certificates in_use; /* consensus starts with these */
+    struct worker_certificates sent;   /* consensus is checking these */
+    bool is_checking;                  /* `sent` waits for the answer */
     struct file_watch watch;
     bool is_asked;   /* read them now */
     bool is_refused; /* the newest files cannot be used, so the next start would fail */

@@ -13,10 +13,11 @@
 #define CONFIG_URL_SIZE 1024
 #define CONFIG_PATH_SIZE 1024
 #define CONFIG_HOST_LIST_SIZE 16384
-#define CONFIG_PEM_SIZE 65536                /* of all certificates and keys together */
-#define RPC_TOKEN_SIZE 65                    /* 64 hex digits and a NUL */
-#define WINDOW_PAYLOADS_MAX 1024             /* of --raft.window-payloads */
-#define WINDOW_BYTES_MAX (UINT64_C(1) << 30) /* of --raft.window-bytes */
+#define CONFIG_PEM_SIZE 65536                  /* of a certificate, its chain and its key together */
+#define CONFIG_AUTHORITIES_MAX_BYTES (1 << 20) /* of --consensus.tls.ca. Debian's bundle has 0.2 MB */
+#define RPC_TOKEN_SIZE 65                      /* 64 hex digits and a NUL */
+#define WINDOW_PAYLOADS_MAX 1024               /* of --raft.window-payloads */
+#define WINDOW_BYTES_MAX (UINT64_C(1) << 30)   /* of --raft.window-bytes */
 #define WORKER_CONFIG_MAGIC UINT64_C(0x6f70636f6e640001)
 
 struct config_common {
@@ -33,7 +34,8 @@ struct config_common {
     uint32_t log_pid;
 };
 
-/* The certificates for TLS between conductors: the contents of three files, one behind the other. */
+/* The contents of a certificate's file and of its key's, one behind the other. Consensus gets this in a sealed file of
+ * its own, in which the authorities follow the struct: they may be too large to keep room for them. */
 struct config_tls {
     uint32_t cert_bytes, key_bytes, ca_bytes; /* 0: no TLS */
     uint32_t allow_plain;
@@ -58,8 +60,9 @@ struct config_consensus {
     uint64_t max_level;  /* 0: not set */
     uint32_t auto_rejoin;
     uint32_t had_blocks; /* an earlier process of this conductor was in a cluster with blocks */
+    uint32_t has_tls;    /* the certificates are in WORKER_FD_CERTIFICATES */
+    uint32_t allows_plain;
     struct member_list listed;
-    struct config_tls tls;
 };
 
 enum el_p2p_api { EL_P2P_NET, EL_P2P_ADMIN };

@@ -13,6 +13,7 @@
 
 #define WORKER_FD_CONTROL 3
 #define WORKER_FD_CONFIG 4
+#define WORKER_FD_CERTIFICATES 5 /* only consensus, with TLS */
 
 /* Exit codes. The supervisor does not restart a worker after 77 to 79, because that cannot help. */
 enum worker_exit {

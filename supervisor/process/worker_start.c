@@ -132,7 +132,8 @@ int workers_make_config(const struct workers *w, const struct options *opts, con
     switch (role) {
     case ROLE_CONSENSUS:
         worker_settings_for_consensus(opts, incarnation, &config.consensus);
-        config.consensus.tls = *w->tls;
+        config.consensus.has_tls = w->tls->fd >= 0;
+        config.consensus.allows_plain = w->tls->allows_plain;
         if (config.consensus.bind_port == 0)
             config.consensus.bind_port = w->consensus_port;
         config.consensus.had_blocks = w->had_blocks;
@@ -181,6 +182,10 @@ int workers_prepare(struct workers *w, enum proc_role role, uint32_t incarnation
     spec->fds[WORKER_FD_CONTROL] = control_fd;
     spec->fds[WORKER_FD_CONFIG] = config_fd;
     spec->fd_count = WORKER_FD_CONFIG + 1;
+    if (role == ROLE_CONSENSUS && w->tls->fd >= 0) {
+        spec->fds[WORKER_FD_CERTIFICATES] = w->tls->fd;
+        spec->fd_count = WORKER_FD_CERTIFICATES + 1;
+    }
     spec->no_new_privs = true;
     spec->directory_fd = role == ROLE_CONSENSUS ? 0 : w->empty_dir_fd; /* the path of its storage may be relative */
     spec->user = role_users_of_worker(w->users, role);

@@ -10,11 +10,17 @@
 
 #include <limits.h>
 
+/* For TLS between conductors. */
+struct worker_certificates {
+    int fd; /* a sealed file (see struct config_tls); -1: no TLS */
+    bool allows_plain;
+};
+
 struct workers {
-    const struct options *opts;     /* borrowed */
-    const struct config_tls *tls;   /* borrowed; the certificates to start consensus with */
-    const struct role_users *users; /* borrowed */
-    struct config_tls rpc_tls;      /* the certificate of the RPC port */
+    const struct options *opts;            /* borrowed */
+    const struct worker_certificates *tls; /* borrowed; the certificates to start consensus with */
+    const struct role_users *users;        /* borrowed */
+    struct config_tls rpc_tls;             /* the certificate of the RPC port */
     char **envp;
     char dir[PATH_MAX]; /* where the executables are */
     int empty_dir_fd;   /* the working directory of workers that keep no files; 0: none */

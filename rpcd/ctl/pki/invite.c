@@ -3,6 +3,7 @@
  * The new member's key is made here and not kept. The CA's key stays here. */
 #include "rpcd/ctl/conductorctl.h"
 #include "rpcd/ctl/pki/pki.h"
+#include "shared/config/worker_config.h"
 #include "shared/payload/hex.h"
 
 #include <errno.h>
@@ -11,7 +12,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define FILE_MAX 65536
+#define FILE_MAX CONFIG_AUTHORITIES_MAX_BYTES
 
 /* Files are sent as one line each, as base64. */
 static bool add_file(BIO *invitation, const char *name, BIO *text)
@@ -54,7 +55,7 @@ static bool print(BIO *invitation)
 /* Returns whether the file was read. If not, says why. */
 static bool read_file(const char *path, BIO *ret)
 {
-    char data[FILE_MAX];
+    static char data[FILE_MAX + 1]; /* too large for the stack */
     FILE *file = fopen(path, "re");
     size_t len = file != NULL ? fread(data, 1, sizeof data, file) : 0;
     bool is_read = len > 0 && len < sizeof data && BIO_write(ret, data, (int)len) == (int)len;

@@ -51,8 +51,13 @@ static void answer(bool is_used)
 
 static void expect_in_use(const char *cert)
 {
-    assert_int_equal(files.in_use.cert_bytes, strlen(cert));
-    assert_memory_equal(files.in_use.pem, cert, strlen(cert));
+    static struct config_tls tls;
+    char ca[3] = "";
+    assert_int_equal(fd_pread_all(files.in_use.fd, &tls, sizeof tls, 0), 0);
+    assert_int_equal(tls.cert_bytes, strlen(cert));
+    assert_memory_equal(tls.pem, cert, strlen(cert));
+    assert_int_equal(pread(files.in_use.fd, ca, sizeof ca, sizeof tls), tls.ca_bytes);
+    assert_string_equal(ca, "ca");
 }
 
 static int setup(void **state)
