@@ -67,12 +67,28 @@ static void load_parse(struct load *l)
     l->certificates = certificates_new(&pem, l->own_name, l->error);
 }
 
+/* A check of the settings has no peers. */
+static bool is_only_ours(struct load *l)
+{
+    const struct node *n = l->node;
+    struct member_names names = {.count = 0};
+    char reason[NAMES_REASON_SIZE];
+    if (n->peers != NULL)
+        peers_find_names(n->peers, &names);
+    for (unsigned i = 0; i < n->config.listed.count; i++)
+        (void)member_names_add(&names, n->config.listed.members[i].name);
+    if (certificates_check_own_name(l->certificates, &names, reason))
+        return true;
+    snprintf(l->error, sizeof l->error, "the certificate of --consensus.tls.cert is %s", reason);
+    return false;
+}
+
 /* Returns false with the reason in l->error. */
 static bool load_use(struct load *l)
 {
     struct node *n = l->node;
     const int64_t now_s = (int64_t)(clock_wall_ns() / 1000000000);
-    if (l->certificates == NULL)
+    if (l->certificates == NULL || !is_only_ours(l))
         return false;
     const char *problem = certificates_check_time(l->certificates, now_s);
     if (problem != NULL && n->certificate_expires_s > now_s) {

@@ -208,6 +208,7 @@ static int listen_for_peers(struct node *n)
     n->peers = peers_new(&n->loop, &self, n->config.window_bytes, &events);
     if (n->peers == NULL)
         return WORKER_EXIT_TRY_LATER;
+    peers_set_listed(n->peers, &n->config.listed);
     if (certificates_load_first(n) < 0)
         return WORKER_EXIT_CONFIG;
     int rc = peers_listen(n->peers, host, (uint16_t)n->config.bind_port, &port, text, sizeof text);

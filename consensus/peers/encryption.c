@@ -90,22 +90,6 @@ int conn_take_encrypted(struct conn *c, size_t n)
     return 0;
 }
 
-bool conn_check_certificate(const struct conn *c, char *text, size_t text_size)
-{
-    const struct member *m = identity_find_id(&c->peers->membership, c->hello.raft_id);
-    char name[SERVER_ID_SIZE];
-    if (c->tls == NULL)
-        return true;
-    if (m == NULL || identity_parse_address(m->address, name, NULL) != 0)
-        snprintf(name, sizeof name, "%s", c->hello.name);
-    /* Anybody can claim a member's id under another name, for which he has a certificate. */
-    if (strcmp(name, c->hello.name) == 0 && tls_stream_is_with(c->tls, name))
-        return true;
-    c->peers->tls_refused_total++;
-    snprintf(text, text_size, "its certificate is not for server %s", name);
-    return false;
-}
-
 bool conn_lacks_tls(const struct conn *c)
 {
     return c->peers->allows_plain && c->tls != NULL && c->has_tcp && !c->is_connected;
@@ -131,6 +115,7 @@ void peers_set_certificates(struct peers *p, struct certificates *certificates, 
                      LOG_S("server", c->hello.name), LOG_S("address", c->address));
         conn_close(c);
     }
+    peers_close_misnamed(p);
 }
 
 uint64_t peers_tls_refused_total(const struct peers *p)

@@ -109,8 +109,17 @@ static void add_new(struct peers *p)
     }
 }
 
+static bool has_other_members(const struct membership *a, const struct membership *b)
+{
+    bool is_other = a->count != b->count;
+    for (unsigned i = 0; !is_other && i < a->count; i++)
+        is_other = strcmp(a->members[i].address, b->members[i].address) != 0;
+    return is_other;
+}
+
 void peers_sync(struct peers *p, const struct membership *m, bool is_uncommitted)
 {
+    const bool is_changed = has_other_members(&p->membership, m);
     p->membership = *m;
     p->is_uncommitted = is_uncommitted;
     p->self.membership_index = m->index;
@@ -118,6 +127,8 @@ void peers_sync(struct peers *p, const struct membership *m, bool is_uncommitted
     remove_absent(p);
     add_new(p);
     peers_close_unproven(p);
+    if (is_changed)
+        peers_close_misnamed(p);
 }
 
 struct peers *peers_new(uv_loop_t *loop, const struct frame_hello *self, uint64_t window_bytes,

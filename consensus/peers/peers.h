@@ -10,6 +10,7 @@
 
 #include "consensus/peers/frame.h"
 #include "consensus/raft/driver.h"
+#include "shared/config/member_list.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -17,6 +18,7 @@
 #include <uv.h>
 
 struct certificates;
+struct member_names;
 struct peers;
 
 struct peers_events {
@@ -56,6 +58,10 @@ void peers_set_formation(struct peers *p, const struct frame_formation *formatio
  * again, and connections end if these do not vouch for the other side. allows_plain: also accepts and dials connections
  * without TLS. */
 void peers_set_certificates(struct peers *p, struct certificates *certificates, bool allows_plain);
+/* Borrows the list. No certificate may be for two of these servers either. */
+void peers_set_listed(struct peers *p, const struct member_list *listed);
+/* The names of this server, of the members, and of the listed servers. */
+void peers_find_names(const struct peers *p, struct member_names *ret);
 /* How many connections were refused because of TLS. */
 uint64_t peers_tls_refused_total(const struct peers *p);
 /* is_announced: hellos contain the cluster id. */

@@ -104,6 +104,7 @@ struct peers {
     uv_tcp_t listener;
     struct peers_events events;
     struct certificates *certificates; /* NULL: no TLS */
+    const struct member_list *listed;  /* borrowed; NULL: none */
     bool allows_plain;                 /* connections without TLS as well */
     uint64_t tls_refused_total;
     struct handshake_budget handshakes; /* of hosts where no member is */
@@ -173,6 +174,8 @@ int conn_choose_tls(struct conn *c, const uint8_t *at, size_t n);
 int conn_take_encrypted(struct conn *c, size_t n);
 /* Checks that the server in the hello shows its own certificate. Returns false with the reason in text. */
 bool conn_check_certificate(const struct conn *c, char *text, size_t text_size);
+/* Ends the connections whose certificate is no longer for the server in their hello. */
+void peers_close_misnamed(struct peers *p);
 /* Whether a dialed connection failed because of TLS, and may be tried again without. */
 bool conn_lacks_tls(const struct conn *c);
 

@@ -4,6 +4,7 @@
 #include <openssl/pem.h>
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -13,31 +14,23 @@
 
 struct certificates {
     SSL_CTX *context;
+    char own_name[SERVER_ID_SIZE];
     struct tls_validity valid; /* of all certificates on the way to the CA */
 };
 
 /* ---- names ---- */
 
-static bool is_name(const ASN1_STRING *text, const char *name)
+bool certificates_check_name(const struct certificates *c, const X509 *certificate, const char *name,
+                             const struct member_names *members, char reason[NAMES_REASON_SIZE])
 {
-    return text != NULL && (size_t)ASN1_STRING_length(text) == strlen(name) &&
-           memcmp(ASN1_STRING_get0_data(text), name, strlen(name)) == 0;
+    const struct names_judge judge = {SSL_CTX_get0_certificate(c->context), c->own_name, members};
+    return names_check(&judge, certificate, name, reason);
 }
 
-/* Not X509_check_host, which accepts wildcards: a certificate for *.example.org would be one for every member. */
-bool certificate_is_for(const X509 *certificate, const char *server_name)
+bool certificates_check_own_name(const struct certificates *c, const struct member_names *members,
+                                 char reason[NAMES_REASON_SIZE])
 {
-    const X509_NAME *subject = X509_get_subject_name(certificate);
-    bool is_found = false;
-    for (int i = -1; !is_found && (i = X509_NAME_get_index_by_NID(subject, NID_commonName, i)) >= 0;)
-        is_found = is_name(X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, i)), server_name);
-    GENERAL_NAMES *names = X509_get_ext_d2i(certificate, NID_subject_alt_name, NULL, NULL);
-    for (int i = 0; !is_found && i < sk_GENERAL_NAME_num(names); i++) {
-        const GENERAL_NAME *name = sk_GENERAL_NAME_value(names, i);
-        is_found = name->type == GEN_DNS && is_name(name->d.dNSName, server_name);
-    }
-    GENERAL_NAMES_free(names);
-    return is_found;
+    return certificates_check_name(c, SSL_CTX_get0_certificate(c->context), c->own_name, members, reason);
 }
 
 /* ---- trust ---- */
@@ -49,23 +42,39 @@ static void note_times(struct certificates *c, const STACK_OF(X509) * way)
         tls_validity_narrow(&c->valid, sk_X509_value(way, i));
 }
 
+/* An authority need not be a root. A company's root has often signed many more than the conductors should trust. */
+static int find_way(X509_STORE_CTX *check)
+{
+    X509_STORE_CTX_set_flags(check, X509_V_FLAG_PARTIAL_CHAIN);
+    return X509_verify_cert(check);
+}
+
 /* Returns a code of X509_verify_cert. ret_own: gets the times of the certificates on the way to the CA; may be NULL. */
-static int verify(const struct certificates *c, X509 *certificate, STACK_OF(X509) * chain, const char *purpose,
-                  struct certificates *ret_own)
+static int verify_with(const struct certificates *c, X509 *certificate, STACK_OF(X509) * chain, const char *purpose,
+                       unsigned long flags, struct certificates *ret_own)
 {
     X509_STORE_CTX *check = X509_STORE_CTX_new();
     int code = X509_V_ERR_OUT_OF_MEM;
     if (check == NULL || X509_STORE_CTX_init(check, SSL_CTX_get_cert_store(c->context), certificate, chain) != 1 ||
         X509_STORE_CTX_set_default(check, purpose) != 1)
         goto out;
-    X509_STORE_CTX_set_flags(check, X509_V_FLAG_NO_CHECK_TIME);
-    code = X509_verify_cert(check) == 1 ? X509_V_OK : X509_STORE_CTX_get_error(check);
+    X509_STORE_CTX_set_flags(check, flags);
+    code = find_way(check) == 1 ? X509_V_OK : X509_STORE_CTX_get_error(check);
     if (ret_own != NULL)
         note_times(ret_own, X509_STORE_CTX_get0_chain(check));
 out:
     X509_STORE_CTX_free(check);
     ERR_clear_error();
     return code;
+}
+
+/* The time is no reason to refuse. But it chooses if a bundle has both the old and the renewed certificate of a CA. */
+static int verify(const struct certificates *c, X509 *certificate, STACK_OF(X509) * chain, const char *purpose,
+                  struct certificates *ret_own)
+{
+    if (verify_with(c, certificate, chain, purpose, 0, ret_own) == X509_V_OK)
+        return X509_V_OK;
+    return verify_with(c, certificate, chain, purpose, X509_V_FLAG_NO_CHECK_TIME, ret_own);
 }
 
 bool certificates_trust(const struct certificates *c, X509 *certificate, STACK_OF(X509) * chain)
@@ -87,9 +96,25 @@ static int read_authorities(const struct certificates *c, const struct pem_text 
         X509_free(ca);
     }
     BIO_free(in);
-    return count > 0 && !is_damaged
-               ? 0
-               : tls_fail(error, "the file of --consensus.tls.ca has no certificate in PEM format, or a damaged one");
+    if (is_damaged)
+        return tls_fail(error, "in the file of --consensus.tls.ca, certificate number %u is damaged", count + 1);
+    return count > 0 ? 0 : tls_fail(error, "the file of --consensus.tls.ca has no certificate in PEM format");
+}
+
+static int explain_invalid(int code, const X509 *own, char error[CERTIFICATES_ERROR_SIZE])
+{
+    char issuer[160] = "", advice[320] = "";
+    if (code == X509_V_ERR_INVALID_PURPOSE) {
+        snprintf(advice, sizeof advice, ". Conductors dial each other, so it needs serverAuth and clientAuth");
+    } else if (code == X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY || code == X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN) {
+        (void)X509_NAME_oneline(X509_get_issuer_name(own), issuer, sizeof issuer);
+        snprintf(
+            advice, sizeof advice,
+            ". It was issued by %s. Trust that authority, or put the chain to a trusted one behind the certificate",
+            issuer + (issuer[0] == '/'));
+    }
+    return tls_fail(error, "the certificate of --consensus.tls.cert is not valid with --consensus.tls.ca: %s%s",
+                    X509_verify_cert_error_string(code), advice);
 }
 
 static int check_own(struct certificates *c, const char *server_name, char error[CERTIFICATES_ERROR_SIZE])
@@ -97,18 +122,18 @@ static int check_own(struct certificates *c, const char *server_name, char error
     static const char *const purposes[] = {"ssl_client", "ssl_server"};
     X509 *own = SSL_CTX_get0_certificate(c->context);
     STACK_OF(X509) *chain = NULL;
-    if (!certificate_is_for(own, server_name))
-        return tls_fail(
-            error,
-            "the certificate of --consensus.tls.cert is not for %s: its common name or a DNS name must be that "
-            "of --raft.server.id",
-            server_name);
+    char reason[NAMES_REASON_SIZE];
+    snprintf(c->own_name, sizeof c->own_name, "%s", server_name);
+    if (!certificates_check_own_name(c, &(struct member_names){.count = 0}, reason))
+        return tls_fail(error,
+                        "the certificate of --consensus.tls.cert is %s. Its common name or a DNS name must be that of "
+                        "--raft.server.id, alone or with a domain behind it",
+                        reason);
     SSL_CTX_get0_chain_certs(c->context, &chain);
     for (unsigned i = 0; i < 2; i++) {
         int code = verify(c, own, chain, purposes[i], c);
         if (code != X509_V_OK)
-            return tls_fail(error, "the certificate of --consensus.tls.cert is not valid with --consensus.tls.ca: %s",
-                            X509_verify_cert_error_string(code));
+            return explain_invalid(code, own, error);
     }
     return 0;
 }
@@ -120,7 +145,7 @@ static int verify_peer(X509_STORE_CTX *check, void *arg)
 {
     (void)arg;
     if (sk_X509_num(X509_STORE_CTX_get0_untrusted(check)) <= CHAIN_MAX)
-        return X509_verify_cert(check);
+        return find_way(check);
     X509_STORE_CTX_set_error(check, X509_V_ERR_CERT_CHAIN_TOO_LONG);
     return 0;
 }

@@ -4,6 +4,7 @@
 #ifndef OC_CONSENSUS_TLS_CERTIFICATES_H
 #define OC_CONSENSUS_TLS_CERTIFICATES_H
 
+#include "consensus/tls/names.h"
 #include "shared/tls/own_certificate.h"
 
 #include <openssl/x509.h>
@@ -22,7 +23,7 @@ struct pem_text {
 };
 
 /* Refuses certificates that the other conductors would refuse, but leaves the time to certificates_check_time. Returns
- * NULL with a message in `error`. */
+ * NULL with a message in `error`. Takes long with many authorities, and may run in any thread. */
 struct certificates *certificates_new(const struct pem_text *pem, const char *server_name,
                                       char error[CERTIFICATES_ERROR_SIZE]);
 void certificates_free(struct certificates *c); /* accepts NULL; connections keep what they need */
@@ -34,8 +35,12 @@ const char *certificates_check_time(const struct certificates *c, int64_t now_s)
 
 SSL_CTX *certificates_context(const struct certificates *c);
 
-/* Whether a certificate is for this server: its common name or one of its DNS names is the server's name. */
-bool certificate_is_for(const X509 *certificate, const char *server_name);
+/* Whether a certificate is for this member (see names.h). If not, `reason` continues "it is". */
+bool certificates_check_name(const struct certificates *c, const X509 *certificate, const char *name,
+                             const struct member_names *members, char reason[NAMES_REASON_SIZE]);
+/* The same for our own certificate and name. */
+bool certificates_check_own_name(const struct certificates *c, const struct member_names *members,
+                                 char reason[NAMES_REASON_SIZE]);
 /* Whether our CAs vouch for a certificate that another conductor showed with this chain. Ignores the time. */
 bool certificates_trust(const struct certificates *c, X509 *certificate, STACK_OF(X509) * chain);
 

@@ -1,16 +1,19 @@
 #include "consensus/tls/tls_stream.h"
 
 #include <openssl/ssl.h>
+#include <stdio.h>
 
 struct tls_stream *tls_stream_new(const struct certificates *c, bool is_client)
 {
     return tls_stream_open(certificates_context(c), is_client);
 }
 
-bool tls_stream_is_with(const struct tls_stream *s, const char *server_name)
+bool tls_stream_is_with(const struct tls_stream *s, const struct certificates *c, const char *name,
+                        const struct member_names *members, char reason[NAMES_REASON_SIZE])
 {
     const X509 *certificate = SSL_get0_peer_certificate(tls_stream_ssl(s));
-    return certificate != NULL && certificate_is_for(certificate, server_name);
+    snprintf(reason, NAMES_REASON_SIZE, "missing");
+    return certificate != NULL && certificates_check_name(c, certificate, name, members, reason);
 }
 
 bool tls_stream_is_trusted(const struct tls_stream *s, const struct certificates *c)

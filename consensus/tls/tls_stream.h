@@ -8,8 +8,9 @@
 /* is_client: this side dialed. A client has output at once. Returns NULL when out of memory. */
 struct tls_stream *tls_stream_new(const struct certificates *c, bool is_client);
 
-/* Whether the other side's certificate is for this server. */
-bool tls_stream_is_with(const struct tls_stream *s, const char *server_name);
+/* Whether the other side's certificate is for this member. If not, `reason` continues "it is". */
+bool tls_stream_is_with(const struct tls_stream *s, const struct certificates *c, const char *name,
+                        const struct member_names *members, char reason[NAMES_REASON_SIZE]);
 /* Whether new certificates still vouch for the other side. */
 bool tls_stream_is_trusted(const struct tls_stream *s, const struct certificates *c);
 

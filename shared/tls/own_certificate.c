@@ -36,14 +36,16 @@ static int read_key(SSL_CTX *context, const struct tls_own_files *files, char er
 {
     BIO *in = BIO_new_mem_buf(files->key, (int)files->key_bytes);
     EVP_PKEY *key = PEM_read_bio_PrivateKey(in, NULL, no_password, NULL);
+    STACK_OF(X509) *chain = NULL;
+    const bool has_chain = SSL_CTX_get0_chain_certs(context, &chain) == 1 && sk_X509_num(chain) > 0;
     int rc = 0;
     if (key == NULL)
         rc = tls_fail(error, "the file of %s.key has no private key in PEM format, or one with a password",
                       files->flags);
     /* OpenSSL keeps a certificate for each kind of key, so it takes a key of another kind without a word. */
     else if (SSL_CTX_use_PrivateKey(context, key) != 1 || SSL_CTX_check_private_key(context) != 1)
-        rc = tls_fail(error, "the key of %s.key does not belong to the certificate of %s.cert", files->flags,
-                      files->flags);
+        rc = tls_fail(error, "the key of %s.key does not belong to the certificate of %s.cert%s", files->flags,
+                      files->flags, has_chain ? ". In a chain, the server's own must come first" : "");
     EVP_PKEY_free(key);
     BIO_free(in);
     return rc;

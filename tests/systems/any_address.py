@@ -66,9 +66,9 @@ def both_kinds():
 
 def who_asked():
     with conductor(lambda c, _: c.use_tokens() or []) as (n, _):
-        for host, method in (("127.0.0.1", "conductor_resume"), (OTHER_V6, "conductor_pause")):
-            cl.rpc(n.rpc_port, method, host=host, secret=n.cluster.secret, timeout=30)
-            cl.wait_for(lambda: f"from {host}" in n.ctl("events"), 10, f"an event that names {host}")
+        for host in ("127.0.0.1", OTHER_V6):
+            cl.rpc(n.rpc_port, "conductor_pause", host=host, secret=n.cluster.secret, timeout=30)
+            support.wait_logged(n, f' from {host}"')
 
 
 def ipv6_side_is_taken():

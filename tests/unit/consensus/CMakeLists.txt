@@ -41,6 +41,7 @@ oc_add_unit_test(peers_kept_frames SOURCES peers/kept_frames_test.c peers/frame_
 oc_add_unit_test(peers_call_frames SOURCES peers/call_frames_test.c peers/frame_examples.c ${PEER_RIG} LIBS oc_consensus_peers)
 oc_add_unit_test(consensus_calls SOURCES calls/calls_test.c LIBS oc_consensus_peers)
 oc_add_unit_test(peers_tls SOURCES peers/peers_tls_test.c ${PEER_RIG} LIBS oc_consensus_peers)
+oc_add_unit_test(tls_names SOURCES tls/names_test.c tls/make_certificate.c LIBS oc_consensus_peers)
 oc_add_unit_test(tls_certificates SOURCES tls/certificates_test.c tls/make_certificate.c LIBS oc_consensus_peers)
 oc_add_unit_test(peers_strangers SOURCES peers/strangers_test.c peers/caller.c ${PEER_RIG} LIBS oc_consensus_peers)
 oc_add_unit_test(peers_prove_address SOURCES peers/prove_address_test.c peers/caller.c ${PEER_RIG} LIBS oc_consensus_peers)

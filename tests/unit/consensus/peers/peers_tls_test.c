@@ -127,6 +127,63 @@ static void on_probe(void *ctx, int rc, const struct frame_hello *hello, const c
     snprintf(probe_text, sizeof probe_text, "%s", text);
 }
 
+static void use_names(struct side *s, const char *names)
+{
+    struct test_certificate c;
+    make_certificate_with(&c, NULL, names, 30, &ca);
+    peers_set_certificates(s->peers, load_certificate(&c, s->self.name), false);
+}
+
+/* b's certificate lists seq-2, too. That matters only from the moment when seq-2 is a member. */
+static void test_certificate_of_two_members(void **state)
+{
+    (void)state;
+    open_both();
+    use_names(&a, "DNS:seq-0.ns.corp");
+    use_names(&b, "DNS:seq-1.ns.corp,DNS:seq-2.ns.corp");
+    expect_connected();
+    struct membership m = both();
+    m.members[m.count] = (struct member){.id = 99, .role = MEMBER_SPARE};
+    identity_format_address("seq-2", b.host_port, m.members[m.count++].address, MEMBER_ADDRESS_SIZE);
+    peers_sync(a.peers, &m, false);
+    assert_false(peers_is_connected(a.peers, b.self.raft_id));
+    assert_false(peers_is_dialed(a.peers));
+    run_for(NOT_CONNECTED_MS);
+    assert_false(peers_is_connected(a.peers, b.self.raft_id));
+    assert_false(peers_is_dialed(a.peers));
+}
+
+/* The side that is dialed judges first. */
+static void expect_a_to_refuse(const char *text)
+{
+    peer_probe_start(b.peers, a.host_port, WAIT_MS, on_probe, NULL);
+    assert_true(run_until(&probe_answers, probe_answers + 1, WAIT_MS));
+    assert_non_null(strstr(probe_text, text));
+}
+
+/* Before a cluster has formed. */
+static void test_certificate_of_two_listed_servers(void **state)
+{
+    static const struct member_list listed = {.count = 1, .members = {{.name = "seq-2"}}};
+    (void)state;
+    open_both();
+    peers_set_listed(a.peers, &listed);
+    use_names(&a, "DNS:seq-0");
+    use_names(&b, "DNS:seq-1,DNS:seq-2");
+    expect_a_to_refuse("for both seq-1 and seq-2");
+}
+
+/* b has the name of a service, which all members have in their certificates. */
+static void test_newcomer_that_would_shut_members_out(void **state)
+{
+    (void)state;
+    side_open(&a, "seq-0", 1, 7, 0);
+    side_open(&b, "service", 2, 7, 0);
+    use_names(&a, "DNS:seq-0.ns.corp,DNS:service");
+    use_names(&b, "DNS:service,DNS:service.ns.corp");
+    expect_a_to_refuse("the certificate of a member is not for seq-0");
+}
+
 static void test_one_without_tls(void **state)
 {
     (void)state;
@@ -134,7 +191,7 @@ static void test_one_without_tls(void **state)
     use(&a, &ca, "seq-0", 30, false);
     expect_refused();
     peer_probe_start(b.peers, a.host_port, WAIT_MS, on_probe, NULL);
-    assert_true(run_until(&probe_answers, 1, WAIT_MS));
+    assert_true(run_until(&probe_answers, probe_answers + 1, WAIT_MS));
     assert_non_null(strstr(probe_text, "accepts only TLS"));
 }
 
@@ -307,6 +364,9 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_expired, rig_setup, rig_teardown),
         cmocka_unit_test_setup_teardown(test_certificate_of_another, rig_setup, rig_teardown),
         cmocka_unit_test_setup_teardown(test_id_of_another, rig_setup, rig_teardown),
+        cmocka_unit_test_setup_teardown(test_certificate_of_two_members, rig_setup, rig_teardown),
+        cmocka_unit_test_setup_teardown(test_certificate_of_two_listed_servers, rig_setup, rig_teardown),
+        cmocka_unit_test_setup_teardown(test_newcomer_that_would_shut_members_out, rig_setup, rig_teardown),
         cmocka_unit_test_setup_teardown(test_one_without_tls, rig_setup, rig_teardown),
         cmocka_unit_test_setup_teardown(test_plain_allowed, rig_setup, rig_teardown),
         cmocka_unit_test_setup_teardown(test_new_authority, rig_setup, rig_teardown),

@@ -31,6 +31,12 @@ static void add_extension(X509 *certificate, int kind, const char *value)
 
 void make_certificate(struct test_certificate *ret, const char *name, int days, const struct test_certificate *signer)
 {
+    make_certificate_with(ret, name, NULL, days, signer);
+}
+
+void make_certificate_with(struct test_certificate *ret, const char *name, const char *others, int days,
+                           const struct test_certificate *signer)
+{
     static long serial = 1;
     EVP_PKEY *key = EVP_EC_gen("P-256"), *signing_key = key;
     X509 *certificate = X509_new();
@@ -40,7 +46,8 @@ void make_certificate(struct test_certificate *ret, const char *name, int days, 
     ASN1_INTEGER_set(X509_get_serialNumber(certificate), serial++);
     X509_gmtime_adj(X509_getm_notBefore(certificate), -1000 * DAY_S);
     X509_gmtime_adj(X509_getm_notAfter(certificate), (long)days * DAY_S);
-    X509_NAME_add_entry_by_txt(subject, "CN", MBSTRING_UTF8, (const unsigned char *)name, -1, -1, 0);
+    if (name != NULL)
+        X509_NAME_add_entry_by_txt(subject, "CN", MBSTRING_UTF8, (const unsigned char *)name, -1, -1, 0);
     X509_set_pubkey(certificate, key);
     if (signer != NULL) {
         BIO *in = BIO_new_mem_buf(signer->key, -1);
@@ -54,6 +61,8 @@ void make_certificate(struct test_certificate *ret, const char *name, int days, 
     }
     X509_set_issuer_name(certificate, issuer);
     add_extension(certificate, NID_basic_constraints, signer == NULL ? "critical,CA:TRUE" : "CA:FALSE");
+    if (others != NULL)
+        add_extension(certificate, NID_subject_alt_name, others);
     assert_true(X509_sign(certificate, signing_key, EVP_sha256()) > 0);
 
     BIO *out = BIO_new(BIO_s_mem());

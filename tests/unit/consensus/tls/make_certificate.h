@@ -15,6 +15,10 @@ struct test_certificate {
 /* signer: NULL makes an authority. days: until it expires; negative: it has expired. */
 void make_certificate(struct test_certificate *ret, const char *name, int days, const struct test_certificate *signer);
 
+/* name: the common name. others: such as "DNS:a,DNS:b". Either may be NULL. */
+void make_certificate_with(struct test_certificate *ret, const char *name, const char *others, int days,
+                           const struct test_certificate *signer);
+
 /* The files that a server with this certificate has. Borrows from it. */
 struct pem_text test_pem(const struct test_certificate *c);
 

@@ -1,0 +1,80 @@
+/* Holds each server to the name in its certificate. Which name that is depends on who else is a member (see
+ * consensus/tls/names.h). So it is checked at the hello, and again when the members change. */
+#include "consensus/peers/peers_internal.h"
+
+#include "shared/base/log.h"
+
+#include <stdio.h>
+#include <string.h>
+
+void peers_set_listed(struct peers *p, const struct member_list *listed)
+{
+    p->listed = listed;
+}
+
+void peers_find_names(const struct peers *p, struct member_names *ret)
+{
+    char name[SERVER_ID_SIZE];
+    ret->count = 0;
+    (void)member_names_add(ret, p->self.name);
+    for (unsigned i = 0; i < p->membership.count; i++)
+        if (identity_parse_address(p->membership.members[i].address, name, NULL) == 0)
+            (void)member_names_add(ret, name);
+    for (unsigned i = 0; p->listed != NULL && i < p->listed->count; i++)
+        (void)member_names_add(ret, p->listed->members[i].name);
+}
+
+static bool has_own_name(const struct conn *c, const struct member_names *names, char reason[NAMES_REASON_SIZE])
+{
+    return c->tls == NULL || tls_stream_is_with(c->tls, c->peers->certificates, c->hello.name, names, reason);
+}
+
+/* `names` include a newcomer. If the members' certificates list its name, adding it would shut them out. */
+static bool leaves_members_in(const struct peers *p, const struct member_names *names, char reason[NAMES_REASON_SIZE])
+{
+    for (const struct peer *peer = p->list; peer != NULL; peer = peer->next)
+        if (peer->control.state == DIAL_UP && !has_own_name(peer->control.conn, names, reason))
+            return false;
+    return certificates_check_own_name(p->certificates, names, reason);
+}
+
+bool conn_check_certificate(const struct conn *c, char *text, size_t text_size)
+{
+    struct peers *p = c->peers;
+    const struct member *m = identity_find_id(&p->membership, c->hello.raft_id);
+    char name[SERVER_ID_SIZE], reason[NAMES_REASON_SIZE];
+    struct member_names names;
+    if (c->tls == NULL)
+        return true;
+    if (m == NULL || identity_parse_address(m->address, name, NULL) != 0)
+        snprintf(name, sizeof name, "%s", c->hello.name);
+    peers_find_names(p, &names);
+    /* Anybody can claim a member's id under another name, for which he has a certificate. */
+    if (strcmp(name, c->hello.name) != 0)
+        snprintf(text, text_size, "its certificate is not for server %s", name);
+    else if (!has_own_name(c, &names, reason))
+        snprintf(text, text_size, "the certificate is %s", reason);
+    else if (member_names_add(&names, name) && !leaves_members_in(p, &names, reason))
+        snprintf(text, text_size, "if that server is added, the certificate of a member is %s", reason);
+    else
+        return true;
+    p->tls_refused_total++;
+    return false;
+}
+
+void peers_close_misnamed(struct peers *p)
+{
+    char reason[NAMES_REASON_SIZE];
+    struct member_names names;
+    peers_find_names(p, &names);
+    for (struct conn *c = p->conns; c != NULL;) {
+        if (c->hello.raft_id == 0 || has_own_name(c, &names, reason)) {
+            c = c->next;
+            continue;
+        }
+        LOG_WARN("Closed a connection to another conductor, because of the names in its certificate",
+                 LOG_S("server", c->hello.name), LOG_S("address", c->address), LOG_S("it_is", reason));
+        conn_end(c, UV_ECONNABORTED);
+        c = p->conns; /* its owner may have closed others */
+    }
+}

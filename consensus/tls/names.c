@@ -1,0 +1,177 @@
+#include "consensus/tls/names.h"
+
+#include <openssl/x509v3.h>
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+
+/* How well a certificate names a member. Less is better. */
+enum fit { FIT_COMMON_NAME, FIT_DNS_NAME, FIT_WITH_DOMAIN, FIT_NONE };
+
+/* The names in a certificate, one after another. */
+struct listed {
+    const X509_NAME *subject;
+    GENERAL_NAMES *alternatives;
+    int next;
+    const char *text; /* not terminated */
+    size_t len;
+    bool is_common_name;
+};
+
+bool member_names_add(struct member_names *m, const char *name)
+{
+    for (unsigned i = 0; i < m->count; i++)
+        if (strcmp(m->names[i], name) == 0)
+            return false;
+    if (m->count < MEMBER_NAMES_MAX)
+        snprintf(m->names[m->count++], SERVER_ID_SIZE, "%s", name);
+    return true;
+}
+
+/* The caller frees `alternatives`. Each walk works on a copy. */
+static struct listed open_listed(const X509 *certificate)
+{
+    return (struct listed){.subject = X509_get_subject_name(certificate),
+                           .alternatives = X509_get_ext_d2i(certificate, NID_subject_alt_name, NULL, NULL)};
+}
+
+static const ASN1_STRING *find_name_at(const struct listed *l, int index)
+{
+    if (l->is_common_name) {
+        const X509_NAME_ENTRY *entry = X509_NAME_get_entry(l->subject, index);
+        return OBJ_obj2nid(X509_NAME_ENTRY_get_object(entry)) == NID_commonName ? X509_NAME_ENTRY_get_data(entry)
+                                                                                : NULL;
+    }
+    const GENERAL_NAME *name = sk_GENERAL_NAME_value(l->alternatives, index - X509_NAME_entry_count(l->subject));
+    return name->type == GEN_DNS ? name->d.dNSName : NULL;
+}
+
+static bool next_name(struct listed *l)
+{
+    const int in_subject = X509_NAME_entry_count(l->subject);
+    const int count = in_subject + (l->alternatives != NULL ? sk_GENERAL_NAME_num(l->alternatives) : 0);
+    while (l->next < count) {
+        l->is_common_name = l->next < in_subject;
+        const ASN1_STRING *name = find_name_at(l, l->next++);
+        if (name == NULL || ASN1_STRING_length(name) <= 0)
+            continue;
+        l->text = (const char *)ASN1_STRING_get0_data(name);
+        l->len = (size_t)ASN1_STRING_length(name);
+        if (memchr(l->text, '\0', l->len) == NULL) /* else comparisons would end early */
+            return true;
+    }
+    return false;
+}
+
+/* ---- which member ---- */
+
+/* Whether the current name is NAME.DOMAIN. In DNS, case does not count. */
+static bool has_domain_behind(const struct listed *l, const char *name)
+{
+    const size_t len = strlen(name);
+    return l->len > len + 1 && l->text[len] == '.' && strncasecmp(l->text, name, len) == 0 &&
+           memchr(l->text, '*', l->len) == NULL;
+}
+
+static bool is_full_name_of(const struct listed *l, const char *name, const struct member_names *members)
+{
+    if (!has_domain_behind(l, name))
+        return false;
+    for (unsigned i = 0; i < members->count; i++)
+        if (strlen(members->names[i]) > strlen(name) && has_domain_behind(l, members->names[i]))
+            return false;
+    return true;
+}
+
+/* Takes any domain, so that members with different domains cannot take one certificate for different members. */
+static enum fit find_fit(struct listed l, const char *name, const struct member_names *members)
+{
+    enum fit best = FIT_NONE;
+    while (next_name(&l)) {
+        enum fit fit = FIT_NONE;
+        if (l.len == strlen(name) && memcmp(l.text, name, l.len) == 0)
+            fit = l.is_common_name ? FIT_COMMON_NAME : FIT_DNS_NAME;
+        else if (is_full_name_of(&l, name, members))
+            fit = FIT_WITH_DOMAIN;
+        best = fit < best ? fit : best;
+    }
+    return best;
+}
+
+/* ---- which domain ---- */
+
+static bool is_own_domain(struct listed own, const char *own_name, const char *domain, size_t len)
+{
+    const size_t at = strlen(own_name);
+    while (next_name(&own))
+        if (has_domain_behind(&own, own_name) && own.len - at == len && strncasecmp(own.text + at, domain, len) == 0)
+            return true;
+    return false;
+}
+
+static bool check_domain(const struct names_judge *judge, struct listed l, const char *name,
+                         const struct member_names *members, char reason[NAMES_REASON_SIZE])
+{
+    const struct listed own = open_listed(judge->own);
+    const size_t at = strlen(name);
+    bool is_found = false;
+    while (!is_found && next_name(&l)) {
+        if (!is_full_name_of(&l, name, members))
+            continue;
+        is_found = is_own_domain(own, judge->own_name, l.text + at, l.len - at);
+        snprintf(reason, NAMES_REASON_SIZE, "for %.*s, which is in another domain than the certificate of %.40s",
+                 l.len < 100 ? (int)l.len : 100, l.text, judge->own_name);
+    }
+    GENERAL_NAMES_free(own.alternatives);
+    return is_found;
+}
+
+/* ---- the verdict ---- */
+
+static void explain_no_fit(struct listed l, const char *name, char reason[NAMES_REASON_SIZE])
+{
+    bool is_first = true;
+    snprintf(reason, NAMES_REASON_SIZE, "not for %s: it lists", name);
+    for (; next_name(&l); is_first = false) {
+        const size_t at = strlen(reason);
+        snprintf(reason + at, NAMES_REASON_SIZE - at, "%s %.*s", is_first ? "" : ",", (int)l.len, l.text);
+    }
+    if (is_first)
+        snprintf(reason, NAMES_REASON_SIZE, "not for %s: it has no common name and no DNS name", name);
+}
+
+static bool check(const struct names_judge *judge, struct listed l, const char *name, char reason[NAMES_REASON_SIZE])
+{
+    struct member_names members = *judge->members;
+    (void)member_names_add(&members, judge->own_name);
+    (void)member_names_add(&members, name);
+    const enum fit fit = find_fit(l, name, &members);
+    const char *rival = NULL;
+    enum fit rivals_fit = FIT_NONE;
+    for (unsigned i = 0; i < members.count; i++) {
+        const enum fit its = strcmp(members.names[i], name) != 0 ? find_fit(l, members.names[i], &members) : FIT_NONE;
+        if (its < rivals_fit) {
+            rivals_fit = its;
+            rival = members.names[i];
+        }
+    }
+    if (rival != NULL && rivals_fit <= fit) {
+        if (rivals_fit == fit)
+            snprintf(reason, NAMES_REASON_SIZE, "for both %.64s and %.64s: give each member its own", name, rival);
+        else
+            snprintf(reason, NAMES_REASON_SIZE, "not for %.64s, but for %.64s: give each member its own", name, rival);
+        return false;
+    }
+    if (fit == FIT_NONE)
+        explain_no_fit(l, name, reason);
+    return fit == FIT_WITH_DOMAIN ? check_domain(judge, l, name, &members, reason) : fit != FIT_NONE;
+}
+
+bool names_check(const struct names_judge *judge, const X509 *certificate, const char *name,
+                 char reason[NAMES_REASON_SIZE])
+{
+    const struct listed l = open_listed(certificate);
+    const bool is_for = check(judge, l, name, reason);
+    GENERAL_NAMES_free(l.alternatives);
+    return is_for;
+}
