@@ -61,7 +61,7 @@ def main():
     expect(run_on(f"close_range={errno.EINVAL},landlock_create_ruleset,seccomp,subreaper"),  # as in qemu-user
            ("lvl=warn", "all files", "Linux 5.13"), ("lvl=warn", "all system calls", "CONFIG_SECCOMP_FILTER"))
     expect(run_on(f"close_range,landlock_create_ruleset={errno.EOPNOTSUPP}"), ("lvl=warn", "all files", "lsm="))
-    for version in (v for v in (1, 4, 9) if v <= landlock_version()):
+    for version in (v for v in (1, 3, 4, 8, 9) if v <= landlock_version()):
         lines = run_on(f"landlock={version}")
         missing = [text for since, text in PARTS.items() if since > version]
         expect(lines, *([("lvl=info", *missing)] if missing else []))
