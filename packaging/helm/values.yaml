@@ -13,7 +13,6 @@ replicas: 3
 startActive: false
 
 # Flags of op-conductor (docs/configuration.md). They replace those that the chart sets.
-# If the pods use IPv6, set consensus.addr, rpc.addr and metrics.addr to "::".
 options:
   healthcheck.interval: 1
   healthcheck.unsafe-interval: 10

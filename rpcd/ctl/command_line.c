@@ -87,7 +87,7 @@ static const struct command commands[] = {
     {"pki issue", "NAME[,HOST...] [DIR]", 1, 2, 0, METHOD_COUNT, ctl_pki_issue,
      "make or renew a member's certificate; with hosts, that of its RPC port"},
     {"invite", "NAME [DIR]", 1, 2, 0, METHOD_COUNT, ctl_invite,
-     "print what packaging/install --join needs on a new machine"},
+     "print what op-conductor-install --join needs on a new machine"},
     {"call", "METHOD [PARAMS-JSON]", 1, 2, 0, METHOD_COUNT, NULL, "call any RPC method, for example conductor_leader"},
 };
 #define COMMAND_COUNT (sizeof commands / sizeof commands[0])

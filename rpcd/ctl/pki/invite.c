@@ -1,8 +1,9 @@
-/* conductorctl invite: prints all that a new member needs. packaging/install --join reads it.
+/* conductorctl invite: prints all that a new member needs. op-conductor-install --join reads it.
  *
  * The new member's key is made here and not kept. The CA's key stays here. */
 #include "rpcd/ctl/conductorctl.h"
 #include "rpcd/ctl/pki/pki.h"
+#include "shared/base/hide.h"
 #include "shared/config/worker_config.h"
 #include "shared/payload/hex.h"
 
@@ -60,7 +61,7 @@ static bool read_file(const char *path, BIO *ret)
     size_t len = file != NULL ? fread(data, 1, sizeof data, file) : 0;
     bool is_read = len > 0 && len < sizeof data && BIO_write(ret, data, (int)len) == (int)len;
     if (!is_read)
-        fprintf(stderr, "conductorctl: cannot read %s: %s\n", path,
+        fprintf(stderr, "conductorctl: cannot read %s: %s\n", SHOWN(SECRET_OR_PATH, path),
                 file == NULL ? strerror(errno)
                 : len == 0   ? "it is empty"
                              : "it is too large");
@@ -86,7 +87,7 @@ static bool find_address(char *ret, size_t size)
         return true;
     fprintf(stderr,
             "conductorctl: " CTL_CONFIGURATION " does not say where this node is reached: run this as root on a "
-            "member that packaging/install has set up\n");
+            "member that the installer has set up\n");
     return false;
 }
 
