@@ -73,13 +73,14 @@ endif()
 # For the archive and the .rpm: the programs use the loader and the libraries that come with them. An RPATH, unlike a
 # RUNPATH, also holds for the libraries of libraries.
 option(OC_OWN_LIBRARIES "Link for the archive (set by packaging/package)" OFF)
+add_library(oc_own_libraries OBJECT archive/own_libraries.c) # both in every build, so that the linters see them
+add_library(oc_launch OBJECT archive/launch.c)
 if(OC_OWN_LIBRARIES)
-  add_library(oc_own_libraries OBJECT archive/own_libraries.c)
   foreach(program op-conductor conductorctl op-conductor-consensus op-conductor-healthd op-conductor-rpcd op-conductor-relay)
     target_link_libraries(${program} PRIVATE oc_own_libraries)
     target_link_options(${program} PRIVATE LINKER:--dynamic-linker=/usr/lib/op-conductor/ld.so,--disable-new-dtags)
     set_target_properties(${program} PROPERTIES BUILD_WITH_INSTALL_RPATH ON INSTALL_RPATH /usr/lib/op-conductor)
   endforeach()
-  add_executable(launch archive/launch.c)
+  add_executable(launch $<TARGET_OBJECTS:oc_launch>)
   target_link_options(launch PRIVATE -static-pie -s)
 endif()

@@ -5,9 +5,16 @@ set_target_properties(print-env-file PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE
 
 function(oc_add_installer_test name)
   add_test(NAME installer.${name} COMMAND python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}.py ${ARGN})
+  add_custom_target(installer.${name} DEPENDS print-env-file conductorctl op-conductor op-conductor-consensus
+                    op-conductor-healthd op-conductor-rpcd op-conductor-relay) # for tests/mutants
   set_tests_properties(installer.${name} PROPERTIES TIMEOUT 240 SKIP_RETURN_CODE 77)
 endfunction()
 oc_add_installer_test(env_files $<TARGET_FILE:print-env-file>)
-oc_add_installer_test(settings ${CMAKE_SOURCE_DIR}/build/release/bin)
+# It starts the programs hundreds of times, which is slow with sanitizers.
+if(OC_SANITIZE)
+  oc_add_installer_test(settings ${CMAKE_SOURCE_DIR}/build/release/bin)
+else()
+  oc_add_installer_test(settings ${CMAKE_BINARY_DIR}/bin)
+endif()
 oc_add_installer_test(deploy_rules)
 oc_add_installer_test(other_distribution)

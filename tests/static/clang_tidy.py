@@ -18,7 +18,7 @@ import sys
 import time
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-PRODUCT = ("supervisor", "consensus", "healthd", "rpcd", "shared")
+PRODUCT = ("supervisor", "consensus", "healthd", "rpcd", "shared", "packaging")
 # The analyzer walks through a large heap. It is a fifth faster if malloc takes that in large steps and huge pages.
 TUNABLES = "glibc.malloc.hugetlb=1:glibc.malloc.top_pad=67108864:glibc.malloc.mmap_threshold=33554432"
 
