@@ -2,6 +2,7 @@
 
 #include "shared/base/err.h"
 #include "shared/base/hide.h"
+#include "shared/base/known_secrets.h"
 #include "shared/payload/hex.h"
 
 #include <errno.h>
@@ -15,6 +16,7 @@ struct rpc_call {
     struct http_call *request;
     rpc_done_fn done;
     void *ctx;
+    char url[];
 };
 
 static void read_object(const cJSON *root, struct rpc_answer *ret)
@@ -58,9 +60,12 @@ static void on_reply(void *ctx, const struct http_reply *reply)
         else
             answer.text = "the answer is not a JSON-RPC object";
     }
-    /* op-node's errors quote the URLs of L1 and of the conductor, and would reach the status and the events. */
-    if (strstr(answer.text, "://") != NULL) {
-        hide_in_text(answer.text, strlen(answer.text), message, sizeof message);
+    /* Errors reach the status and the events. op-node's quote the URLs of L1 and of the conductor, a proxy's our key.
+     */
+    if (answer.rc != NODE_OK) {
+        struct known_secrets secrets = {.count = 0};
+        known_secrets_find_in_path(&secrets, call->url);
+        known_secrets_cover(&secrets, message, hide_in_text(answer.text, strlen(answer.text), message, sizeof message));
         answer.text = message;
     }
     call->done(call->ctx, &answer);
@@ -73,7 +78,7 @@ struct rpc_call *rpc_start(struct http *h, const char *url, const char *method, 
 {
     static const char format[] = "{\"jsonrpc\":\"2.0\",\"id\":1,\"method\":\"%s\",\"params\":%s}";
     size_t size = sizeof format + strlen(method) + strlen(params);
-    struct rpc_call *call = calloc(1, sizeof *call);
+    struct rpc_call *call = calloc(1, sizeof *call + strlen(url) + 1);
     char *body = malloc(size);
     if (call == NULL || body == NULL) {
         free(call);
@@ -81,6 +86,7 @@ struct rpc_call *rpc_start(struct http *h, const char *url, const char *method, 
         return NULL;
     }
     int len = snprintf(body, size, format, method, params);
+    memcpy(call->url, url, strlen(url) + 1);
     call->done = done;
     call->ctx = ctx;
     call->request = http_start(h, url, body, (size_t)len, timeout_ms, on_reply, call);

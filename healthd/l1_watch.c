@@ -3,7 +3,9 @@
 #include "healthd/jsonrpc.h"
 #include "healthd/l1_heads.h"
 #include "shared/base/clock.h"
+#include "shared/base/known_secrets.h"
 #include "shared/base/log.h"
+#include "shared/base/url.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -57,13 +59,22 @@ static void finish(struct l1_watch *w, enum l1_endpoint state)
         w->chain_id = 0;
 }
 
-/* A provider's own error message may repeat the key in the URL. */
+/* A provider's own error message may repeat the key in the URL, and libcurl's the host, which may be a key, too. */
 static void fail(struct l1_watch *w, const struct rpc_answer *a)
 {
-    if (!w->has_warned)
-        LOG_WARN("--l1.rpc gives no usable answer", LOG_S("err", a->rc == NODE_OK        ? "the result is malformed"
-                                                                 : a->rc == NODE_REFUSED ? "a JSON-RPC error"
-                                                                                         : a->text));
+    if (!w->has_warned) {
+        const struct url_server server = url_find_server(w->url);
+        struct known_secrets host = {.count = 0};
+        char text[256];
+        snprintf(text, sizeof text, "%s",
+                 a->rc == NODE_OK        ? "the result is malformed"
+                 : a->rc == NODE_REFUSED ? "a JSON-RPC error"
+                                         : a->text);
+        if (!url_server_is_address(&server))
+            known_secrets_add(&host, server.host, strlen(server.host));
+        known_secrets_cover(&host, text, strlen(text));
+        LOG_WARN("--l1.rpc gives no usable answer", LOG_S("err", text));
+    }
     w->has_warned = true;
     w->chain_id = 0;
 }

@@ -48,6 +48,8 @@ static int run(struct options *opts, const struct config_file *config, const str
         return EXIT_SUCCESS;
     case OPTIONS_RUN:
         options_log_warnings(opts);
+        if (opts->slip != NULL)
+            LOG_WARN("A setting looks like a mistake", LOG_S("flag", opts->slipped_flag), LOG_S("it", opts->slip));
         return runtime_run(opts, config, out);
     default:
         LOG_CRIT("Application failed", LOG_S("message", report->error));

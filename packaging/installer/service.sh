@@ -11,9 +11,11 @@ is_well() {
     ctl leader > /dev/null 2>&1 || return
     case $(text_of ready_reason) in ready|witness) ;; paused|drained|held_down) [ "$(text_of healthy)" = true ] ;; *) false ;; esac
 }
+# The earlier releases do not say theirs. The first shares a cluster with no other, so a node is alone after that step.
+level() { if is_first_unit "$unit_file"; then echo 1; else text_of level | grep '[3-9]\|..' || echo 2; fi; }
 look_at_service() {
     [ $dry -eq 0 ] && has_systemd && is_active || return 0
-    was_active=1 began=$(date +%s)
+    was_active=1 began=$(date +%s) level_before=$(level)
     ! is_well || was_well=1
 }
 set_deadline() { deadline=$(($(date +%s) + wait_s)); }
@@ -99,9 +101,10 @@ join_cluster() {
     say "$ID is now a voter; the leader is $(ctl --rpc "$leader" leader 2> /dev/null | sed -n 's/ .*//p')"
 }
 
-# New programs that run are never taken back: they may have moved the cluster to a level that the old ones do not know.
+# Once the cluster is at another level, the old programs cannot follow it.
 give_up() {
-    if ! is_active || { [ $was_well -eq 1 ] && [ $replaced -eq 0 ] && ! is_well; }; then fail "$1"; fi
+    is_active || fail "$1"
+    if [ $was_well -eq 1 ] && ! is_well && { [ $replaced -eq 0 ] || [ "$(level)" = "$level_before" ]; }; then fail "$1"; fi
     die "$1; for more, run: sudo conductorctl doctor"
 }
 # A new cluster is paused until an operator resumes it, so there a healthy node is enough.

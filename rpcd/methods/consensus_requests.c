@@ -85,6 +85,10 @@ void change_member(struct rpc_call *call)
     if ((verb == MEMBER_ADD_VOTER || verb == MEMBER_ADD_NONVOTER) &&
         !rpc_take_string(call, next++, op.addr, sizeof op.addr))
         return;
+    if (strchr(op.addr, '@') != NULL) { /* before the events get it, with its password */
+        rpc_reply_error(call, JSONRPC_INVALID_PARAMS, "invalid argument 1: want HOST:PORT of consensus, not a URL");
+        return;
+    }
     (void)rpc_take_u64(call, next, &op.version); /* null leaves 0 */
     op.is_forced = rpc_take_flag(call, next + 1);
     op.deadline_mono_ns = clock_mono_ns() + (MEMBER_TIMEOUT_MS - MARGIN_MS) * UINT64_C(1000000);

@@ -91,7 +91,8 @@ static void put_url(struct out *out, const char *at, const char *end)
 
 static bool is_whole_path(const char *value)
 {
-    const bool has_start = *value == '/' || strncmp(value, "./", 2) == 0 || strncmp(value, "../", 3) == 0;
+    const bool has_start =
+        (*value == '/' && value[1] != '/') || strncmp(value, "./", 2) == 0 || strncmp(value, "../", 3) == 0;
     return has_start && strpbrk(value, "= \t\r\n") == NULL && strstr(value, SCHEME_END) == NULL;
 }
 
@@ -174,11 +175,22 @@ static bool ends_hidden(const char *url, const char *end)
     return (size_t)(end - url) >= strlen(HIDDEN) && memcmp(end - strlen(HIDDEN), HIDDEN, strlen(HIDDEN)) == 0;
 }
 
+/* In a list. */
+static bool is_next_url(const char *at, const char *end)
+{
+    const char *scheme_end = at + 1;
+    while (*at == ',' && scheme_end < end && scheme_end - at <= SCHEME_MAX_CHARS && isalpha((unsigned char)*scheme_end))
+        scheme_end++;
+    return *at == ',' && (size_t)(end - scheme_end) >= SCHEME_END_LEN &&
+           memcmp(scheme_end, SCHEME_END, SCHEME_END_LEN) == 0;
+}
+
 /* Go writes & as \u0026. Any other backslash escapes what ends the URL. */
 static const char *find_url_end(const char *url, const char *end)
 {
     const char *at = url;
-    while (at < end && (unsigned char)*at > ' ' && *at != '"' && (*at != '\\' || (end - at > 1 && at[1] == 'u')))
+    while (at < end && !is_next_url(at, end) && (unsigned char)*at > ' ' && *at != '"' &&
+           (*at != '\\' || (end - at > 1 && at[1] == 'u')))
         at++;
     const bool is_bracketed = memchr(url, '[', (size_t)(at - url)) != NULL;
     while (at > url && strchr(is_bracketed ? ").,:;'>" : ").,:;'>]", at[-1]) != NULL && !ends_hidden(url, at))

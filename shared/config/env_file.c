@@ -170,6 +170,8 @@ static void blame_beginning(struct reader *r)
         blame(r->file, r->line, "systemd ignores a line that begins with \"export\": remove that word");
     else if (r->broken_end != NULL)
         blame(r->file, r->end_line, r->broken_end);
+    else if (is_at(r, "-"))
+        blame(r->file, r->line, "it looks like a flag: end the line before it with a backslash");
 }
 
 static int read_entry(struct reader *r)

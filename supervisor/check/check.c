@@ -56,7 +56,9 @@ int check_run(struct options *opts, const struct config_file *config, const stru
         LOG_CRIT(options_error_cause(report));
         return EXIT_FAILURE;
     }
-    if (check_setup(opts, config->at_start.envp, error, sizeof error) == 0)
+    if (opts->slip != NULL)
+        snprintf(error, sizeof error, "--%s %s", opts->slipped_flag, opts->slip);
+    else if (check_setup(opts, config->at_start.envp, error, sizeof error) == 0)
         return dprintf(STDOUT_FILENO, "The settings of %s are valid.\n", opts->server_id) > 0 ? 0 : EXIT_FAILURE;
     config_file_add_line(config, opts, NULL, error, sizeof error);
     if (*error != '\0')

@@ -159,14 +159,16 @@ static int check_url(const struct check *c, const char *flag, const char *what, 
         return FAIL_CONFIG(c, "%s: \"%.200s\" of --%s must start with http:// or https://", what, FLAG_SHOWN(flag, url),
                            flag);
     if (*host == '\0' || *host == '/' || strpbrk(url, " \t\r\n") != NULL)
-        return FAIL_CONFIG(c, "%s: \"%.200s\" of --%s has no host or contains a blank", what, FLAG_SHOWN(flag, url),
-                           flag);
+        return FAIL_CONFIG(c, "%s: \"%.200s\" of --%s has no host or contains a blank or a line end", what,
+                           FLAG_SHOWN(flag, url), flag);
     return 0;
 }
 
 /* For JSON-RPC, which also works over WebSocket and IPC. */
 static int check_endpoint(const struct check *c, const char *flag, const char *what, char *url, bool required)
 {
+    if (*url != '\0' && strchr("\"' \t", *url) != NULL) /* the message below would hide this */
+        return FAIL_CONFIG(c, "%s: --%s begins with a quote or a blank", what, flag);
     if (*url == '\0' || strncmp(url, "http://", 7) == 0 || strncmp(url, "https://", 8) == 0)
         return check_url(c, flag, what, url, required);
     const char *problem = options_check_endpoint(url);
@@ -364,7 +366,7 @@ static int check_file_names(const struct check *c)
         const char *text = c->given->text[i];
         if (text != NULL && flag_secrecy(&flag_table[i]) == SECRET_OR_PATH &&
             strcmp(SHOWN(SECRET_OR_PATH, text), HIDDEN) == 0 && access(text, F_OK) != 0)
-            return FAIL_CONFIG(c, "--%s names no file: give the path of the file, not what is in it",
+            return FAIL_CONFIG(c, "--%s names no file that exists. Give its path, not what is in it",
                                flag_table[i].name);
     }
     return 0;
@@ -501,5 +503,6 @@ int options_check(struct options *opts, const struct given *given, char *err, si
         return OC_ESYNTAX;
     options_read_safe_lag(opts, given);
     options_read_sync_mode(opts, given);
+    options_find_slip(opts, given);
     return 0;
 }

@@ -118,6 +118,7 @@ struct options {
     /* What each flag of flag_table was set to when these options were parsed; NULL: not set. Borrowed. */
     const char *given[FLAG_COUNT_MAX];
 
+    const char *slipped_flag, *slip; /* a valid setting that nobody means, and why; NULL: none */
     unsigned warning_count;
     struct options_warning warnings[OPTIONS_WARNINGS_MAX];
 };

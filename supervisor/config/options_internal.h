@@ -33,6 +33,9 @@ int options_check(struct options *opts, const struct given *given, char *err, si
  * options_check. */
 int options_read_members(struct options *opts, const struct given *given, char *err, size_t err_size);
 
+/* Sets opts->slip. */
+void options_find_slip(struct options *opts, const struct given *given);
+
 /* Reads --rpc.allowed-origins. Returns like options_check. */
 int options_read_origins(struct options *opts, const struct given *given, char *err, size_t err_size);
 

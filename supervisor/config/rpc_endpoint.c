@@ -14,7 +14,7 @@ static bool is_path(const char *text)
 {
     const size_t len = strlen(text);
     if (url_is_ipc(text))
-        return true;
+        return text[1] != '/'; /* a URL that has lost its scheme */
     return strchr(text, ':') == NULL && (text[0] == '.' || (len > 4 && strcmp(text + len - 4, ".ipc") == 0));
 }
 

@@ -4,8 +4,8 @@
 #ifndef OC_SUPERVISOR_OUTPUT_CHILD_LINE_H
 #define OC_SUPERVISOR_OUTPUT_CHILD_LINE_H
 
+#include "shared/base/known_secrets.h"
 #include "shared/base/log.h"
-#include "supervisor/output/known_secrets.h"
 #include "supervisor/output/node_log.h"
 #include "supervisor/output/standard_output.h"
 

@@ -22,6 +22,9 @@ def valid(bin_dir):
         assert (done.returncode, done.stdout) == (0, "The settings of seq-1 are valid.\n"), done
         assert re.fullmatch("op-conductor: warning: Unknown env var.*LOG_LEVL.*\n", done.stderr), done
         assert list(c.dir.iterdir()) == [c.file], "the check has made a file"
+        c.write(CHECK="true", RAFT_STORAGE_DIR=f"{c.dir}/raft # disk")
+        with c.running():
+            assert "looks like a mistake" in c.logged(), "what a release started with must still start, with a warning"
         c.write(CHECK="true")
         with c.running(OP_CONDUCTOR_CHECK="true"):
             port = re.search(r"Listening for RPC.* port=(\d+)", c.logged())[1]
@@ -41,6 +44,13 @@ def mistakes(bin_dir):
                 ({"RPC_TLS_CERT": c.dir / "none", "RPC_TLS_KEY": c.file}, "--rpc.tls.cert", here),
                 ({"NODE_COMMAND": "no-such-program"}, "no-such-program", here),
                 ({"NODE_USER": "no-such-user", "NODE_COMMAND": "sleep 1"}, "no-such-user", here),
+                ({"NODE_COMMAND": "sleep 1 \\", "LOG_LEVEL": "info"}, "swallowed the next setting", here),
+                ({"NODE_COMMAND": "sleep \\\n # --old \\\n 1"}, "has a comment", here),
+                ({"NODE_COMMAND": "sleep\n --new=1"}, "looks like a flag", "line 2"),
+                ({"NODE_COMMAND": "sleep 1\u00a0--new"}, "no-break space", here),
+                ({"RAFT_STORAGE_DIR": f"{c.dir} # disk"}, "has a comment", here),
+                ({"NODE_RPC": "http://127.0.0.1:9545x"}, "no valid host and port", here),
+                ({"NODE_RPC": "' http://127.0.0.1'"}, "a quote or a blank", here),
                 ({"RPC_ADDR": "example"}, "numeric address", here),
                 ({"RPC_ADDR": "203.0.113.1"}, "does not have that address", here),
                 ({"CONSENSUS_ADDR": "203.0.113.1"}, "--consensus.addr"),

@@ -39,6 +39,7 @@ def mistakes(bin_dir):
                         {"NODE_COMMAND": f"\"'op-node --password={PASSWORD}'\""},
                         {"NODE_CMD": f"op-node --p2p.sequencer.key={KEY}", "NODE_RPC": None},
                         {"NODE_RPC": f"'http://user:{PASSWORD}@127.0.0.1:1 '"},
+                        {"NODE_RPC": f"//user:{PASSWORD}@127.0.0.1:1/{PROVIDER_KEY}"},
                         {"RPC_JWT_SECRET": KEY},
                         {"RPC_TLS_KEY": f"'-----BEGIN PRIVATE KEY-----\n{PASSWORD}'", "RPC_TLS_CERT": c.file},
                         {"RPC_ADDR": KEY},
@@ -61,16 +62,37 @@ class Refuser(http.server.BaseHTTPRequestHandler):
 
     def do_POST(self):
         self.rfile.read(int(self.headers["Content-Length"]))
-        body = json.dumps({"error": {"code": -1, "message": f'Post "https://l1.example/{PROVIDER_KEY}": EOF'}}).encode()
+        body = json.dumps({"error": {"code": -1, "message": self.server.message}}).encode()
         self.wfile.write(b"HTTP/1.0 200 OK\r\nContent-Length: %d\r\n\r\n%s" % (len(body), body))
 
 
 @contextlib.contextmanager
-def refusing_op_node():
+def refusing_op_node(message=f'Post "https://l1.example/{PROVIDER_KEY}": EOF'):
     with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Refuser) as server:
+        server.message = message
         threading.Thread(target=server.serve_forever, args=(0.02,), daemon=True).start()
         yield f"127.0.0.1:{server.server_port}"
         server.shutdown()
+
+
+def repeated(bin_dir):
+    """Other programs repeat what they were given."""
+    with conductor(bin_dir) as c, refusing_op_node(f"invalid API key {PROVIDER_KEY}") as node:
+        program, other, block = c.dir / "op-node", KEY[::-1], "0x" + "b10c" * 16
+        program.write_text('#!/bin/sh\necho unknown "$@" $GENESIS_HASH http://a:1,http://b:1; exec sleep 60\n')
+        program.chmod(0o755)
+        words = f"'--p2p.sequencer.key {KEY}' --key:{other}. --l1=l1.example/{PROVIDER_KEY} --l2=u:{2 * PASSWORD}@el"
+        c.write(f"GENESIS_HASH={block}\n", NODE_COMMAND=f'"{program} {words}"', METRICS_ENABLED="true",
+                METRICS_ADDR="127.0.0.1", METRICS_PORT=0, NODE_RPC=f"http://{node}/{PROVIDER_KEY}",
+                L1_RPC=f"http://{PASSWORD}.localhost:{c.dead_port}")
+        with c.running():
+            for text in (f"{block} http://a:1,http://b:1", "--l1.rpc gives no usable answer"):
+                wait_for(text, lambda: text in c.logged())
+            wait_for("the proxy's error", lambda: "invalid API key" in c.ctl("--json", "status").stdout)
+            done = c.ctl("add-voter", "b", f"http://a:{PASSWORD}@127.0.0.1:1")
+            assert done.returncode != 0, done
+            expect_no_secret(outputs_of(c) + done.stdout + done.stderr, other[:12])
+    print("no secret shows that another program repeats")
 
 
 def outputs_of(c):
@@ -111,4 +133,4 @@ def running(bin_dir):
 
 
 if __name__ == "__main__":
-    sys.exit(run_cases({"mistakes": mistakes, "running": running}, sys.argv))
+    sys.exit(run_cases({"mistakes": mistakes, "running": running, "repeated": repeated}, sys.argv))

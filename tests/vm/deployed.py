@@ -19,6 +19,7 @@ import env_files  # noqa: E402
 
 ETC = "/etc/op-conductor"
 LOOK = f"cat {ETC}/op-conductor.env {ETC}/jwt.hex; systemctl show -p MainPID op-conductor"
+DEAD_PORT = 9
 UNIT = "usr/lib/systemd/system/op-conductor.service"
 
 
@@ -197,6 +198,10 @@ def play_upgrade(c, files):
     c.wait_ready(*c.vms)
     c.wait_moving()
     broken_release(c, operator, "v0.1.0")
+    operator.common = f"SET=node.rpc=http://127.0.0.1:{DEAD_PORT}"
+    said = misses_no_block(c, "the new programs run, but are not ready", lambda: operator.deploy("--wait", "8", code=1))
+    assert "went back to the earlier programs" in said and all(vm.status()["version"] == "v0.1.0" for vm in c.vms), said
+    operator.common = ""
     said = misses_no_block(c, "deploy upgrades by the archive", operator.deploy)
     say(steps.last_lines(said))
     for vm in c.vms:

@@ -71,7 +71,7 @@ static void causes_are_named(void **state)
         {"# a \\\nb \\\n  A = 1", "254", 2},
         {"A=op-node \\\r\n  --l1=x", "CRLF", 1},
         {"A=op-node \\\n --a \\ \t\n  --b", "blanks follow", 2},
-        {"A=x \\ \nB=1\n--b", "no '='", 3},
+        {"A=x \\ \nB=1\n--b", "looks like a flag", 3},
     };
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {

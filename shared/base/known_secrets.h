@@ -1,7 +1,7 @@
-/* The secrets in op-node's command and environment. op-node logs some of them outside of URLs: it prints a misspelt
+/* Secrets that we have given to another program, which may repeat them outside of URLs: op-node prints a misspelt
  * variable with its value, and a provider's error may repeat the key. Pure. */
-#ifndef OC_SUPERVISOR_OUTPUT_KNOWN_SECRETS_H
-#define OC_SUPERVISOR_OUTPUT_KNOWN_SECRETS_H
+#ifndef OC_SHARED_BASE_KNOWN_SECRETS_H
+#define OC_SHARED_BASE_KNOWN_SECRETS_H
 
 #include <stddef.h>
 
@@ -16,6 +16,9 @@ struct known_secrets {
 };
 
 void known_secrets_add(struct known_secrets *k, const char *text, size_t len);
+
+/* Adds what looks like a key behind the host. No word of a sentence is that long. */
+void known_secrets_find_in_path(struct known_secrets *k, const char *url);
 
 /* Adds what looks secret in a list of arguments or variables, which ends with NULL. The list may be NULL. */
 void known_secrets_find(struct known_secrets *k, char *const entries[]);

@@ -1,4 +1,4 @@
-#include "supervisor/output/known_secrets.h"
+#include "shared/base/known_secrets.h"
 
 #include "shared/base/hide.h"
 
@@ -34,42 +34,67 @@ static void add_rows(struct known_secrets *k, const char *at, const char *charac
     }
 }
 
+static bool has_word(const char *entry, const char *word)
+{
+    char name[128];
+    snprintf(name, sizeof name, "%.*s", (int)strcspn(entry, "= "), entry);
+    return strcasestr(name, word) != NULL;
+}
+
 static bool names_a_secret(const char *entry)
 {
     static const char *const words[] = {"key", "secret", "password", "token", "header", "mnemonic"};
-    char name[128];
-    snprintf(name, sizeof name, "%.*s", (int)strcspn(entry, "="), entry);
     for (size_t i = 0; i < sizeof words / sizeof words[0]; i++)
-        if (strcasestr(name, words[i]) != NULL)
+        if (has_word(entry, words[i]))
             return true;
     return false;
 }
 
+static const char *skip_scheme(const char *url)
+{
+    const char *end = strstr(url, "://");
+    return end != NULL ? end + strlen("://") : url;
+}
+
+void known_secrets_find_in_path(struct known_secrets *k, const char *url)
+{
+    url = skip_scheme(url);
+    add_rows(k, url + strcspn(url, "/?"), KEY_CHARACTERS, URL_KEY_MIN_CHARS, strlen(url));
+}
+
+static void find_password(struct known_secrets *k, const char *url)
+{
+    url = skip_scheme(url);
+    const char *user_end = strrchr(url, '@');
+    const char *colon = user_end != NULL ? memchr(url, ':', (size_t)(user_end - url)) : NULL;
+    if (colon != NULL && user_end - colon > NAMED_MIN_CHARS)
+        known_secrets_add(k, colon + 1, (size_t)(user_end - colon - 1));
+}
+
 static void find_in_value(struct known_secrets *k, const char *name, const char *value)
 {
-    const char *url = strstr(value, "://");
-    if (url == NULL && hide_looks_like_path(value))
+    const bool has_scheme = strstr(value, "://") != NULL;
+    if (*value == '/' || *value == '.' || strncmp(value, "enode:", strlen("enode:")) == 0)
         return;
-    if (url == NULL && names_a_secret(name) && strlen(value) >= NAMED_MIN_CHARS)
+    if (!has_scheme && !hide_looks_like_path(value) && names_a_secret(name) && strlen(value) >= NAMED_MIN_CHARS)
         known_secrets_add(k, value, strlen(value));
-    add_rows(k, value, HEX_DIGITS, KEY_DIGITS_MIN, KEY_DIGITS_MAX);
-    if (url != NULL && strncmp(value, "enode:", strlen("enode:")) != 0) {
-        url += strlen("://");
-        add_rows(k, url + strcspn(url, "/?"), KEY_CHARACTERS, URL_KEY_MIN_CHARS, strlen(url));
-    }
+    find_password(k, value);
+    if (has_scheme || value[strcspn(value, "./")] == '.') /* a URL may have lost its scheme */
+        known_secrets_find_in_path(k, value);
 }
 
 void known_secrets_find(struct known_secrets *k, char *const entries[])
 {
     for (const char *flag = ""; entries != NULL && *entries != NULL; entries++) {
-        const char *entry = *entries, *equals = strchr(entry, '=');
-        if (*flag != '\0' && *entry != '-')
-            find_in_value(k, flag, entry);
-        else if (equals != NULL)
-            find_in_value(k, entry, equals + 1);
-        else if (*entry != '-')
-            find_in_value(k, "", entry);
-        flag = *entry == '-' && equals == NULL ? entry : "";
+        const char *entry = *entries, *gap = strpbrk(entry, *entry == '-' ? "= " : "=");
+        const bool is_value = *entry != '-' && (*flag != '\0' || gap == NULL);
+        const char *name = is_value ? flag : entry;
+        /* A key counts wherever it stands: op-node repeats an argument that it does not understand. */
+        if (!has_word(name, "hash"))
+            add_rows(k, entry, HEX_DIGITS, KEY_DIGITS_MIN, KEY_DIGITS_MAX);
+        if (is_value || gap != NULL)
+            find_in_value(k, name, is_value ? entry : gap + 1);
+        flag = *entry == '-' && gap == NULL ? entry : "";
     }
 }
 

@@ -1,0 +1,58 @@
+/* Finds settings that are valid, but that nobody means. Earlier releases started with them, so a start only warns. */
+#include "supervisor/config/options_internal.h"
+
+#include "shared/base/url.h"
+#include "supervisor/config/env.h"
+#include "supervisor/config/flags_and_defaults.h"
+
+#include <string.h>
+
+#define NO_BREAK_SPACE "\xc2\xa0"
+#define EN_DASH "\xe2\x80\x93"
+#define EM_DASH "\xe2\x80\x94"
+
+static bool starts_with(const char *text, const char *prefix)
+{
+    return strncmp(text, prefix, strlen(prefix)) == 0;
+}
+
+static const char *judge_word(const char *word)
+{
+    if (starts_with(word, ENV_PREFIX) && strchr(word, '=') != NULL)
+        return "has swallowed the next setting: remove the backslash at the end of its last line";
+    if (*word == '#')
+        return "has a comment, which op-node would get as arguments: remove it";
+    if (strstr(word, NO_BREAK_SPACE "-") != NULL || starts_with(word, NO_BREAK_SPACE) || starts_with(word, EN_DASH) ||
+        starts_with(word, EM_DASH))
+        return "has a no-break space or a long dash, as web pages have them: type that place again";
+    return NULL;
+}
+
+static const char *judge_value(const struct flag *flag, const char *text)
+{
+    const enum secrecy secrecy = flag_secrecy(flag);
+    if (secrecy == SECRET_ALWAYS || (flag->traits & FLAG_UNUSED) != 0) /* a command may have anything */
+        return NULL;
+    if (strstr(text, " #") != NULL || strstr(text, "\t#") != NULL)
+        return "has a comment, which counts as a part of the value: put it on a line of its own";
+    if (secrecy == SECRET_IN_URL && starts_with(text, "http") && url_find_server(text).port == 0)
+        return "has no valid host and port (in a password, write %40 for @ and %2F for /)";
+    return NULL;
+}
+
+static void note(struct options *opts, const char *flag_name, const char *slip)
+{
+    if (slip == NULL || opts->slipped_flag != NULL)
+        return;
+    opts->slipped_flag = flag_name;
+    opts->slip = slip;
+}
+
+void options_find_slip(struct options *opts, const struct given *given)
+{
+    for (char *const *word = opts->command_words; word != NULL && *word != NULL; word++)
+        note(opts, "node.command", judge_word(*word));
+    for (unsigned i = 0; i < flag_count; i++)
+        if (given->text[i] != NULL)
+            note(opts, flag_table[i].name, judge_value(&flag_table[i], given->text[i]));
+}
