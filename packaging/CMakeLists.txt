@@ -28,8 +28,6 @@ if(OC_DEBIAN_PACKAGE)
   endif()
   install(FILES systemd/op-conductor.service DESTINATION lib/systemd/system)
   install(FILES systemd/op-conductor.sysusers DESTINATION lib/sysusers.d RENAME op-conductor.conf)
-  install(FILES debian/op-conductor.env DESTINATION /etc/op-conductor
-          PERMISSIONS OWNER_READ OWNER_WRITE GROUP_READ)
 
   file(READ installer/env_file.sh reader)
   file(READ debian/postrm postrm)
@@ -61,7 +59,7 @@ if(OC_DEBIAN_PACKAGE)
   set(CPACK_DEBIAN_PACKAGE_DEPENDS "systemd | systemd-standalone-sysusers")
   set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
   set(CPACK_DEBIAN_PACKAGE_CONTROL_STRICT_PERMISSION ON)
-  set(CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA ${scripts} ${CMAKE_CURRENT_SOURCE_DIR}/debian/conffiles)
+  set(CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA ${scripts})
   set(CPACK_STRIP_FILES ON)
   include(CPack)
 

@@ -64,9 +64,11 @@ check_draft() {
     path=$(with_entry "$draft_env" '' 'print values["PATH"]')
     set -- "PATH=${path:-/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin}"
     [ -n "$(with_entry "$draft_env" RAFT_STORAGE_DIR 'if (from) print "set"')" ] || set -- "$@" OP_CONDUCTOR_RAFT_STORAGE_DIR=$state_dir
-    said=$({ cd $state_dir 2> /dev/null || cd /; } && env -i "$@" "$tools/op-conductor" --check --config "$draft/checked.env" 2>&1) && return
-    printf '%s\n' "$said" | sed -e "s|$draft/checked.env|$env_file|g" -e "s|$draft|$etc|g" >&2
-    die "op-conductor would not start with these settings. Nothing was changed"
+    is_valid=0
+    said=$({ cd $state_dir 2> /dev/null || cd /; } && env -i "$@" "$tools/op-conductor" --check --config "$draft/checked.env" 2>&1) && is_valid=1
+    # Its warnings count, too. The installer has its own words about L1.
+    printf '%s\n' "$said" | sed -e '/ are valid\.$/d' -e '/cannot ask L1/d' -e "s|$draft/checked.env|$env_file|g" -e "s|$draft|$etc|g" >&2
+    [ $is_valid -eq 1 ] || die "op-conductor would not start with these settings. Nothing was changed"
 }
 
 is_same_file() { [ -e "$2" ] && [ "$(sha256sum < "$1")" = "$(sha256sum < "$2" 2> /dev/null)" ]; }
@@ -75,7 +77,7 @@ put_file() { # put_file CONTENTS PATH
     target=$(readlink -f "$2")
     if [ -e "$target" ]; then cp -p "$target" "$target.new"; else (umask 077 && : > "$target.new"); fi &&
         cat "$1" > "$target.new" && sync "$target.new" && mv "$target.new" "$target" && return
-    rm -f "$target.new"
+    rm -f "$target.new" 2> /dev/null
     return 1
 }
 # Only op-conductor knows which flags may be secret. So this shows a value only if it has no room for a key.
@@ -105,14 +107,15 @@ apply_draft() {
         ! is_same_file "$draft/$name" "$etc/$name" || continue
         [ ! -e "$etc/$name" ] || cat "$etc/$name" > "$work/before/$name"
         case $name in tls/*) install -d -m 755 "$etc/tls" ;; *) changed=1 ;; esac # it watches its certificates
-        applied="$name $applied"
         put_file "$draft/$name" "$etc/$name" || { take_draft_back; die "cannot write $etc/$name. Nothing was changed"; }
+        applied="$name $applied"
         own_keys
     done
 }
 applied=''
 take_draft_back() {
     for name in $applied; do
-        if [ -e "$work/before/$name" ]; then put_file "$work/before/$name" "$etc/$name"; else rm -f "$etc/$name"; fi
+        if [ -e "$work/before/$name" ]; then put_file "$work/before/$name" "$etc/$name"; else rm -f "$etc/$name"; fi ||
+            complain "cannot put $etc/$name back"
     done
 }

@@ -16,6 +16,8 @@ find_installed() {
         owner=script before=$(cat "$installed_parts/version")
     else
         owner='' before=''
+        # To purge what dpkg still knows of a removed package would delete the keys of another installation.
+        ! dpkg-query -W -f='${db:Status-Abbrev}' op-conductor 2> /dev/null | grep -q '^.c' || owner=dpkg
     fi
 }
 apt() {
@@ -60,7 +62,7 @@ get_programs() {
         [ -z "$checkout$archive" ] || say "op-conductor $before is installed (--upgrade replaces it with this one, --deb FILE with a package)"
     elif [ -n "$rpm" ]; then
         has rpm || die "--rpm: this machine has no rpm"
-        [ "$owner" != dpkg ] || die "op-conductor was installed from a .deb: give --deb FILE, or use the archive"
+        [ "${before:+$owner}" != dpkg ] || die "op-conductor was installed from a .deb: give --deb FILE, or use the archive"
         [ "$(rpm -qp --qf '%{NAME}' "$rpm" 2> /dev/null)" = op-conductor ] || die "--rpm $rpm is no package of op-conductor"
     elif [ -n "$deb" ]; then
         has dpkg-deb || die "--deb: this machine has no dpkg"
@@ -93,7 +95,8 @@ find_tools() {
 can_check() { "$1/op-conductor" --help 2> /dev/null | grep -q -- ' --check\( \|$\)'; }
 # The configuration of a new machine.
 find_template() {
-    for template in "$work/package$env_file" "$parts/../op-conductor.env" "$parts/../debian/op-conductor.env"; do
+    for template in "$work/package$env_file" "$work/package${installed_parts%/*}/op-conductor.env" \
+        "$parts/../op-conductor.env" "$parts/../debian/op-conductor.env"; do
         [ ! -r "$template" ] || return 0
     done
     template=/dev/null
@@ -110,13 +113,14 @@ is_option() {
 copy_files() {
     paths=$(paths_in "$1")
     for path in $paths; do
+        [ -e "$1/$path" ] || continue # somebody has deleted it from the installed ones
         if [ -x "$1/$path" ]; then rights=755; else rights=644; fi
         install -D -m $rights "$1/$path" "/$path.new" && sync "/$path.new" && continue
         for copy in $paths; do rm -f "/$copy.new"; done
         return 1
     done
     if [ -e "$file_list" ]; then paths_in '' | grep -vxF "$paths" | remove_files; fi
-    for path in $paths; do mv -f "/$path.new" "/$path" || return; done
+    for path in $paths; do [ ! -e "$1/$path" ] || mv -f "/$path.new" "/$path" || return; done
     "$installed_parts/postinst" configure "$before"
 }
 remove_files() {
@@ -155,7 +159,7 @@ is_installed_already() {
 }
 # There is no such way for rpm: to make a package takes rpmbuild.
 keep_old_programs() {
-    case $owner in
+    case ${before:+$owner} in
         dpkg) dpkg-query -L op-conductor | sed -n 's|^/\(usr/\)|\1|p' ;;
         script) paths_in '' ;;
         *) return 0 ;;
@@ -165,7 +169,11 @@ keep_old_programs() {
         [ ! -f "/$path" ] || (umask 022 && cd / && cp --parents --preserve=mode "$path" "$work/old") || return
     done < "$work/paths"
 }
-has_old_programs() { [ -d "$work/old" ]; }
+are_old_programs_there() {
+    while read -r path; do
+        [ ! -f "$work/old/$path" ] || is_same_file "$work/old/$path" "/$path" || return
+    done < "$work/paths"
+}
 restore_programs() {
     if [ "$owner" = dpkg ]; then
         pack "$work/old" "$(cat "$work/old-control")" "$work/old-" && install_deb "$work/old.deb"
@@ -191,9 +199,9 @@ replace_programs() {
     fi
     if [ $dry -eq 1 ]; then say "would install op-conductor${before:+ in place of $before}"; return; fi
     [ $was_active -eq 0 ] || say "replacing the programs (the running conductor hands leadership over first)"
-    quietly keep_old_programs && { [ "$owner" != dpkg ] || quietly keep_old_package; } || return
+    quietly keep_old_programs && { [ "${before:+$owner}" != dpkg ] || quietly keep_old_package; } || return
     replaced=1
-    # A package takes over what the archive has installed, but knows nothing of its libraries.
+    # The package of an earlier release knows nothing of what the archive has installed.
     [ "$owner" != script ] || paths_in '' > "$work/of-archive"
     if [ -n "$rpm" ]; then
         quietly rpm -U --replacepkgs --replacefiles --oldpackage "$rpm" || return
@@ -211,7 +219,7 @@ replace_programs() {
 remove_own_files() { "$installed_parts/prerm" remove && paths_in '' | remove_files && { ! has_systemd || systemctl daemon-reload; }; }
 uninstall() {
     name=$(configured RAFT_SERVER_ID)
-    case $owner in
+    case ${before:+$owner} in
         dpkg) run_quietly apt remove op-conductor ;;
         rpm) run_quietly rpm -e op-conductor ;;
         script) run_quietly remove_own_files ;;

@@ -11,6 +11,7 @@ prompt() {
         value=$value$line$NEWLINE
         printf '%s\n' "$line" | grep -q '\\[[:space:]]*$' || break
     done
+    [ -n "$value" ] || die "no answer. Nothing was changed"
     value=$(printf '%s' "$value" | tidy)
 }
 ask() { # ask NAME ENV "question" DEFAULT
@@ -53,6 +54,8 @@ ask_identity() {
     fi
     [ -n "$mode" ] || [ $is_new -eq 0 ] ||
         die "use --members or --bootstrap to start a new cluster, or --join to join one (see --help)"
+    [ -n "$mode$(configured RAFT_SERVER_ID)" ] ||
+        say "$ID has a Raft log, but no configuration. If its cluster has certificates, give --join FILE, or --members with --keys"
     [ "$mode" != bootstrap ] || [ $is_new -eq 1 ] || [ -n "$(configured RAFT_SERVER_ID)" ] ||
         die "$storage is the storage of a member: use --join with an invitation. If its cluster is gone, delete it first"
 }
@@ -118,6 +121,7 @@ check_answers() {
     esac
     case $join in
         ''|https://*|http://*:*) ;;
+        [!h]*@*/*) die "--join: give a file, HOST, HOST:PORT, or a URL that begins with http" ;;
         [!h]*/*) die "--join $join: there is no such file" ;;
         http://*) join=$join:$RPC_PORT ;;
         *']':*) join=http://$join ;;

@@ -1,22 +1,31 @@
 # shellcheck shell=sh
 # Starts the service and waits for it. If it does not come up, goes back to what ran before.
 
-was_active=0 was_well=0
+was_active=0 pid_before='' began=''
+# How far a node is up: 0 not at all, 1 op-node answers, 2 it does its part in a cluster.
+grade_before=0
 
 ctl() { OP_CONDUCTOR_RPC_JWT_SECRET=$(configured RPC_JWT_SECRET) CONDUCTORCTL_RPC='' /usr/bin/conductorctl "$@"; }
-text_of() { ctl status --json 2> /dev/null | sed -n 's/^[[:space:]]*"'"$1"'":[[:space:]]*"\{0,1\}\([^",]*\).*/\1/p' | head -n 1; }
+text_of() { printf '%s\n' "$status" | sed -n 's/^[[:space:]]*"'"$1"'":[[:space:]]*"\{0,1\}\([^",]*\).*/\1/p' | head -n 1; }
 is_active() { systemctl is-active --quiet op-conductor; }
-is_set_aside() { case $(text_of ready_reason) in paused|drained) ;; *) false ;; esac; }
-is_well() {
-    ctl leader > /dev/null 2>&1 || return
-    case $(text_of ready_reason) in ready|witness) ;; paused|drained|held_down) [ "$(text_of healthy)" = true ] ;; *) false ;; esac
+main_pid() { systemctl show -p MainPID op-conductor | cut -d= -f2; }
+# Sets $status, $reason and $grade.
+look() {
+    status=$(ctl status --json 2> /dev/null) || status=''
+    reason=$(text_of ready_reason) grade=1
+    case $(text_of health_reason) in ''|unknown|node_unreachable) grade=0 ;; esac
+    case $reason:$(text_of healthy) in
+        ready:*|witness:*|paused:true|drained:true|held_down:true) [ -z "$(text_of id)" ] || grade=2 ;; # the leader's
+    esac
 }
 # The earlier releases do not say theirs. The first shares a cluster with no other, so a node is alone after that step.
 level() { if is_first_unit "$unit_file"; then echo 1; else text_of level | grep '[3-9]\|..' || echo 2; fi; }
 look_at_service() {
-    [ $dry -eq 0 ] && has_systemd && is_active || return 0
-    was_active=1 began=$(date +%s) level_before=$(level)
-    ! is_well || was_well=1
+    [ $dry -eq 0 ] && has_systemd || return 0
+    began=$(date +%s)
+    is_active || return 0
+    look
+    was_active=1 pid_before=$(main_pid) grade_before=$grade level_before=$(level)
 }
 set_deadline() { deadline=$(($(date +%s) + wait_s)); }
 time_left() { [ "$(date +%s)" -lt "$deadline" ]; }
@@ -26,56 +35,80 @@ show_last_words() {
     words=$(printf '%s\n' "$log" | sed -n '/lvl=error\|lvl=crit\|^op-conductor: /p')
     printf '%s\n' "${words:-$log}" | tail -n 4 >&2 || true
 }
-restart() { systemctl reset-failed op-conductor 2> /dev/null; systemctl restart op-conductor 2> /dev/null; }
+restart() {
+    systemctl reset-failed op-conductor 2> /dev/null || true
+    systemctl restart op-conductor 2> /dev/null
+}
 # fail WHY: goes back if something ran before, and ends.
 fail() {
+    trap '' INT TERM
     if [ $was_active -eq 0 ] || [ $keep -eq 1 ] || { [ -z "$applied" ] && [ $replaced -eq 0 ]; }; then
-        has_systemd || take_draft_back
+        if has_systemd && [ $was_active -eq 0 ] && ! is_active; then systemctl stop op-conductor || true; fi # else it would loop
         die "$1; journalctl -u op-conductor shows more"
     fi
     complain "$1"
     what=settings
-    if [ $replaced -eq 1 ] && has_old_programs; then
-        what="programs and settings"
-        systemctl stop op-conductor || true
-        quietly restore_programs || die "could not go back to op-conductor $before: install it again"
-    elif [ $replaced -eq 1 ]; then
+    if [ $replaced -eq 1 ] && [ "$owner" = rpm ]; then
         complain "rpm cannot go back by itself. If the programs are the cause, give the package of $before with --rpm"
+    elif [ $replaced -eq 1 ] && ! are_old_programs_there; then
+        systemctl stop op-conductor || true
+        if quietly restore_programs; then what="programs and settings"; else complain "could not go back to $before: install it again"; fi
     fi
     take_draft_back
-    [ "${2:-}" = untouched ] && is_active || restart || die "the service does not start with the earlier $what either"
+    if [ "$(main_pid)" = "$pid_before" ]; then
+        ctl reload > /dev/null 2>&1 || true
+    else
+        restart || die "the service does not start with the earlier $what either"
+    fi
     set_deadline
-    while [ $was_well -eq 1 ] && ! is_well && time_left; do sleep 0.2; done
-    [ $was_well -eq 0 ] || is_well || die "went back to the earlier $what, but $ID is not ready yet: run sudo conductorctl doctor"
+    until look && [ "$grade" -ge "$grade_before" ]; do
+        time_left || die "went back to the earlier $what, but $ID is not ready yet: run sudo conductorctl doctor"
+        sleep 0.2
+    done
     die "went back to the earlier $what, and $ID runs as before. --keep keeps a change in any case; --wait waits longer"
 }
+# give_up WHY: goes back if the node is worse off than before. Old programs cannot follow a cluster to another level.
+give_up() {
+    is_active || fail "$1"
+    look
+    if [ "$grade" -lt "$grade_before" ] && { [ $replaced -eq 0 ] || [ "$(level)" = "$level_before" ]; }; then fail "$1"; fi
+    die "$1. ${applied:+The new settings stay. }For more, run: sudo conductorctl doctor"
+}
 
-# Fails if a change needs more than that, and with an earlier release.
-reload_service() {
-    if answer=$(ctl call conductor_reload '[]' 2>&1); then
-        printf '%s' "$answer" | tr -d ' \t\n' | grep -qF '"needs_restart":[],"notes":[]'
+# Asks the running conductor even if no file has changed now, because an earlier run may have been killed.
+needs_restart() {
+    case $(readlink "/proc/$pid_before/exe") in *'(deleted)') return 0 ;; esac
+    if ! answer=$(ctl call conductor_reload '[]' 2>&1); then
+        # It has read the files with its own rights, so a start would fail as well. Earlier releases cannot reload.
+        case $answer in *'ermission denied'*) fail "the service cannot use the settings: ${answer#conductorctl: }" ;; esac
+        [ $changed -eq 1 ]
         return
     fi
-    # The running conductor has read the files with its own rights, so a start would fail as well.
-    case $answer in *'ermission denied'*) fail "the service cannot use the new settings: ${answer#conductorctl: }" untouched ;; esac
-    false
+    case $changed$(printf '%s' "$answer" | tr -d ' \t\n') in
+        0*'"needs_restart":[]'*) false ;;
+        1*'"needs_restart":[],"notes":[]'*) say "the changed configuration is in effect, without a restart" && false ;;
+    esac
 }
 bring_into_effect() {
-    if [ $was_active -eq 0 ]; then restart; return; fi
-    if [ $replaced -eq 1 ]; then is_active; return; fi # postinst has restarted it
-    [ $changed -eq 1 ] || return 0
-    if reload_service; then say "the changed configuration is in effect, without a restart"; return; fi
-    say "restarting with the changed configuration (the conductor hands leadership over first)"
-    restart
+    if [ $was_active -eq 0 ]; then
+        restart
+    elif [ $replaced -eq 1 ] && [ "$(main_pid)" != "$pid_before" ]; then
+        is_active # postinst has restarted it
+    elif needs_restart; then
+        say "restarting with the changed configuration (the conductor hands leadership over first)"
+        restart
+    fi
 }
+check_running() { is_active || { show_last_words; fail "the service has ended. Its last messages are above"; }; }
 start_service() {
     run systemctl --quiet enable op-conductor
     [ $dry -eq 0 ] || return 0
     bring_into_effect || { show_last_words; fail "the service did not start. Its last messages are above"; }
+    trap 'give_up "interrupted before $ID was ready"' INT TERM
     set_deadline
     until ctl call conductor_active > /dev/null 2>&1; do
-        is_active || { show_last_words; fail "the service has ended. Its last messages are above"; }
-        time_left || fail "op-conductor did not answer within $wait_s s"
+        check_running
+        time_left || give_up "op-conductor did not answer within $wait_s s"
         sleep 0.2
     done
 }
@@ -101,41 +134,44 @@ join_cluster() {
     say "$ID is now a voter; the leader is $(ctl --rpc "$leader" leader 2> /dev/null | sed -n 's/ .*//p')"
 }
 
-# Once the cluster is at another level, the old programs cannot follow it.
-give_up() {
-    is_active || fail "$1"
-    if [ $was_well -eq 1 ] && ! is_well && { [ $replaced -eq 0 ] || [ "$(level)" = "$level_before" ]; }; then fail "$1"; fi
-    die "$1; for more, run: sudo conductorctl doctor"
+is_listed() { [ "$mode" = members ] || [ -n "$(configured RAFT_INITIAL_MEMBERS)" ]; }
+# Whether the node is as far up as it can be without an operator. A new cluster is paused until somebody resumes it.
+has_come_up() {
+    [ "$grade" -ge "$grade_before" ] || return
+    case $reason:$grade in ready:2|witness:2) return 0 ;; esac
+    [ "$(text_of paused)" = true ] || [ "$reason" = drained ] || return
+    if is_listed; then # the other members may not run yet
+        [ "$grade" -ge 1 ] || [ -z "$NODE_COMMAND" ]
+    else
+        [ "$(text_of healthy)" = true ] || [ "$(configured RAFT_WITNESS)" = true ]
+    fi
 }
-# A new cluster is paused until an operator resumes it, so there a healthy node is enough.
 wait_for_node() {
     if [ $is_new -eq 1 ] && [ -z "$NODE_COMMAND" ] && [ -n "$(configured RPC_JWT_SECRET)" ] && [ "$(configured RAFT_WITNESS)" != true ]; then
         say "$ID runs. op-node takes part when it is started like this (sudo conductorctl token node prints TOKEN):"
         say "    OP_NODE_CONDUCTOR_RPC=http://any:TOKEN@127.0.0.1:$RPC_PORT op-node --sequencer.enabled --sequencer.stopped --rpc.enable-admin --conductor.enabled ..."
-    elif [ -n "$(configured RAFT_INITIAL_MEMBERS)" ] && [ $was_well -eq 0 ] && [ "$(text_of paused)" = true ]; then
-        for _ in 1 2 3 4 5 6 7 8 9 10; do # by then it has asked the others
-            ! ctl leader > /dev/null 2>&1 || break
-            sleep 0.2
-        done
-        outside=$(text_of outside)
-        say "$ID runs${outside:+, but is not a member yet: $outside}"
-    elif [ "$(ctl call conductor_paused '[]' 2> /dev/null)" = true ] || is_set_aside; then
-        until [ "$(text_of healthy)" = true ] && { [ $was_well -eq 0 ] || is_well; }; do
-            time_left || { problem="$ID is not healthy after $wait_s s: $(text_of health_text) (an old head is normal on a new chain)"; return; }
-            sleep 0.5
-        done
-        say "$ID runs, and is $(text_of ready_reason). A new cluster starts paused: when all nodes have joined, run here: sudo conductorctl resume"
-    elif problem=$(ctl wait-ready --timeout $((deadline > $(date +%s) ? deadline - $(date +%s) + 1 : 1)) 2>&1); then
-        problem=''
-        say "$ID runs and is ready"
+        look
+        return
     fi
+    until look && has_come_up; do
+        check_running
+        if ! time_left; then
+            why=$(text_of outside)
+            why=${why:-$(text_of health_text)}
+            [ -n "$(text_of id)" ] || reason="$reason, and it knows no leader"
+            problem="$ID is not ready after $wait_s s: $reason${why:+: $why}"
+            return
+        fi
+        sleep 0.2
+    done
+    if [ -z "$(text_of id)" ]; then say "$ID runs, and waits for the other members"; else say "$ID runs and is $reason"; fi
 }
 name_next_steps() {
     say "configuration: $env_file   log: journalctl -u op-conductor   status: sudo conductorctl status"
     [ $is_new -eq 1 ] || return 0
-    if [ -n "$(configured RAFT_INITIAL_MEMBERS)" ]; then
-        [ "$(configured RAFT_START_ACTIVE)" = true ] || [ "$(text_of paused)" != true ] ||
-            say "a new cluster starts paused: when all members run, run on one of them: sudo conductorctl resume"
+    [ "$(configured RAFT_START_ACTIVE)" = true ] || [ "$(text_of paused)" != true ] ||
+        say "a new cluster starts paused: when all members run, run on one of them: sudo conductorctl resume"
+    if is_listed; then
         [ -z "$KEYS" ] || [ ! -e "$KEYS/ca.key" ] || say "keep one copy of $KEYS in a safe place, for new machines. This one no longer needs it"
         return
     fi
@@ -155,8 +191,7 @@ name_next_steps() {
 finish() {
     problem=''
     wait_for_node
-    problem=$(printf '%s' "$problem" | tail -n 1)
-    is_active || { show_last_words; fail "the service has ended. Its last messages are above"; }
+    check_running
     if [ -z "$problem" ] || [ $is_new -eq 1 ]; then name_next_steps; fi
-    [ -z "$problem" ] || give_up "${problem#conductorctl: }"
+    [ -z "$problem" ] || give_up "$problem"
 }

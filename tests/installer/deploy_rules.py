@@ -1,28 +1,26 @@
 """How deploy reads its list, which host it takes next, and when it must not restart one."""
-import importlib.machinery
 import json
 import pathlib
 import sys
 import tempfile
-import types
 
 PACKAGING = pathlib.Path(__file__).resolve().parents[2] / "packaging"
-deploy = sys.modules["deploy"] = types.ModuleType("deploy")
-deploy.__file__ = str(PACKAGING / "deploy")
-importlib.machinery.SourceFileLoader("deploy", deploy.__file__).exec_module(deploy)
+sys.path.insert(0, str(PACKAGING))
+from deploying import rules  # noqa: E402
+from deploying.hosts import Failure, Host, read_hosts  # noqa: E402
 
 
 def read(text):
     with tempfile.NamedTemporaryFile() as file:
         pathlib.Path(file.name).write_bytes(text.encode())
         try:
-            return deploy.read_hosts(pathlib.Path(file.name))
-        except deploy.Failure as e:
+            return read_hosts(pathlib.Path(file.name))
+        except Failure as e:
             return str(e)
 
 
 def check_lists():
-    hosts = deploy.read_hosts(PACKAGING / "archive/cluster.ini")
+    hosts = read_hosts(PACKAGING / "archive/cluster.ini")
     assert [host.address for host in hosts] == [f"10.0.0.{n}:50050" for n in (1, 2, 3)]
     a, b = read('\ufeffSET=x=1\r\nRPC_PORT = 1\r\n[a]\r\n ADDRESS=fd00::1\r\nNODE_COMMAND="x \\ \r\n --y"\r\n'
                 "SET=y=2\r\n[b]\r\nADDRESS=[fd00::1]:7\r\nRPC_PORT=2")
@@ -35,13 +33,13 @@ def check_lists():
         assert words in read(text) and "hidden" not in read(text), (text, read(text))
 
 
-def cluster(*reasons, members="abc"):
+def cluster(*reasons, members="abc", standbys=""):
     """a leads. None: no answer; "": it knows no leader."""
-    hosts = [deploy.Host(name) for name in "abc"]
+    hosts = [Host(name) for name in "abc"]
     for host, reason in zip(hosts, reasons):
         status = {"leader": {"id": "a" if reason else ""}, "ready_reason": reason, "sequencer_active": host.name == "a"}
         host.facts = {"status": "" if reason is None else json.dumps(status),
-                      "members": json.dumps({"servers": [{"id": name} for name in members]})}
+                      "members": json.dumps({"servers": [{"id": n, "suffrage": int(n in standbys)} for n in members]})}
     return hosts
 
 
@@ -64,13 +62,15 @@ ORDER = (
 def check_order():
     for reasons, left, first, words in ORDER:
         hosts = cluster(*reasons)
-        host = deploy.choose_next([host for host in hosts if host.name in left])
-        obstacle = deploy.obstacle_to_restart(host, hosts)
+        host = rules.choose_next([host for host in hosts if host.name in left])
+        obstacle = rules.obstacle_to_restart(host, hosts)
         assert host.name == first and words in obstacle and bool(words) == bool(obstacle), (reasons, host, obstacle)
+    hosts = cluster("ready", "ready", "ready", standbys="c")
+    assert ["no majority" in rules.obstacle_to_restart(host, hosts) for host in hosts] == [True, True, False]
     hosts = cluster("ready", "ready", "ready", members="abcd")
-    assert "d is not in the list" in deploy.obstacle_to_restart(hosts[1], hosts)
-    assert "a, is not in the list" in deploy.obstacle_to_restart(hosts[1], hosts[1:])
-    assert "a, is not in the list" in deploy.obstacle_to_restart(hosts[1], hosts[1:2])
+    assert "d is not in the list" in rules.obstacle_to_restart(hosts[1], hosts)
+    assert "a, is not in the list" in rules.obstacle_to_restart(hosts[1], hosts[1:])
+    assert "a, is not in the list" in rules.obstacle_to_restart(hosts[1], hosts[1:2])
 
 
 if __name__ == "__main__":

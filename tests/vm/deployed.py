@@ -28,7 +28,7 @@ class Operator:
 
     def __init__(self, c, files):
         self.c, self.home = c, release_files.unpack(files.archive, c.scratch / "operator")
-        self.key, self.common = c.scratch / "ssh-key", ""
+        self.key, self.common, self.node_flags = c.scratch / "ssh-key", "", ""
         subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", self.key], check=True, timeout=60)
         for vm in c.vms:
             vm.start()
@@ -38,8 +38,8 @@ class Operator:
         say(c.vms[0].shell(". /etc/os-release; echo $PRETTY_NAME, $(systemctl --version | head -n 1)").strip())
 
     def deploy(self, *flags, code=0, vms=None):
-        hosts = "".join(f"[{vm.name}]\nADDRESS = {vm.address}\nNODE_COMMAND={self.c.node_command(vm)}\n"
-                        .replace(" --", " \\\n    --") for vm in vms or self.c.vms)
+        hosts = "".join(f"[{vm.name}]\nADDRESS = {vm.address}\nNODE_COMMAND={self.c.node_command(vm)}"
+                        f"{self.node_flags}\n" for vm in vms or self.c.vms).replace(" --", " \\\n    --")
         (self.home / "cluster.ini").write_text(
             f"SSH_OPTIONS=-F /dev/null -l admin -i {self.key} -o StrictHostKeyChecking=no -o LogLevel=error "
             f"-o UserKnownHostsFile=/dev/null\n{self.common}\n{hosts}", newline="\r\n")
@@ -129,6 +129,49 @@ def wrong_settings(c, operator):
         assert vm.shell(f"cat {ETC}/op-conductor.env") == file
 
 
+def accidents(c, operator):
+    print("== accidents", flush=True)
+    vm = next(vm for vm in c.vms if vm is not cl.wait_for(c.leader, 20, "a leader"))
+    file = vm.shell(f"cat {ETC}/op-conductor.env")
+    said = vm.shell("(sleep 3; op-conductor-install --yes) & ! timeout -s INT 6 op-conductor-install --yes "
+                    "--node-command 'op-node-sim --no-such-flag'")
+    assert "another installer runs" in said and "went back" in said, said
+    assert vm.shell(f"cat {ETC}/op-conductor.env") == file
+    say("Ctrl-C takes a change back, and a second installer has to wait")
+
+    before = vm.shell(LOOK)
+    vm.shell(f"echo OP_CONDUCTOR_RAFT_SNAPSHOT_THRESHOLD=300 >> {ETC}/op-conductor.env")
+    vm.shell("op-conductor-install --yes --set raft.snapshot-threshold=300")
+    assert vm.shell(LOOK).splitlines()[-1] != before.splitlines()[-1], "what a killed run has left is not in effect"
+
+    vm.shell(f"conductorctl drain {vm.name}")
+    slow = c.node_command(vm).replace(steps.SIM, "sh -c \\\"sleep 2; exec op-node-sim") + '\\"'
+    assert "is drained" in vm.shell(f'op-conductor-install --yes --wait 20 --node-command "{slow}"')
+    vm.shell(f"conductorctl undrain {vm.name}")
+    operator.deploy()
+
+    operator.change_file(UNIT, lambda text: text + "# another\n")
+    before = vm.shell(LOOK)
+    vm.shell("mount --bind -o ro /usr/libexec /usr/libexec")
+    assert "could not be installed" in operator.deploy("--force", code=1, vms=[vm])
+    assert vm.shell(LOOK) == before, "a disk that takes no files has stopped the node"
+    vm.shell("umount /usr/libexec")
+
+    operator.node_flags = f" --conductor.rpc=http://127.0.0.1:{DEAD_PORT}"
+    said = operator.deploy("--wait", "15", code=1)
+    assert "no other member has built blocks" in said and said.count(": upgrading") == 2, said
+    c.wait_moving()
+    say("members that are ready but cannot commit keep deploy from the last one")
+    operator.node_flags = ""
+    operator.deploy()
+    c.wait_ready(*c.vms)
+
+    vm = next(vm for vm in c.vms if vm is not cl.wait_for(c.leader, 20, "a leader"))
+    vm.shell(f"op-conductor-install --uninstall && rm -r {ETC}")
+    misses_no_block(c, "a member has lost its configuration", operator.deploy)
+    assert f"OP_CONDUCTOR_RPC_JWT_SECRET={ETC}/jwt.hex" in vm.shell(f"cat {ETC}/op-conductor.env")
+
+
 def broken_release(c, operator, version):
     print("== a release that does not start", flush=True)
     operator.break_release()
@@ -144,6 +187,7 @@ def play(c, files):
     set_up(c, operator)
     compare_with_systemd(c.vms[0])
     wrong_settings(c, operator)
+    accidents(c, operator)
     broken_release(c, operator, c.vms[0].status()["version"])
 
     print("== an upgrade; first with a list that lacks a member", flush=True)

@@ -23,7 +23,8 @@ def prepare(scratch, plain, files):
     for name, what in (("apt", "/root/ours.deb"), ("dnf", "dnf rpm"), ("cloud", "cloud-init")):
         with roots.overlay(scratch / name, [plain]) as root:
             shutil.copy(files.deb, root / "root/ours.deb")
-            roots.enter(root, ["sh", "-ec", "! grep -r backports /etc/apt/sources.list*; apt-get update; apt-get -y "
+            roots.enter(root, ["sh", "-ec", "grep -r backports /etc/apt/sources.list* && exit 1; apt-get update; "
+                               "DEBIAN_FRONTEND=noninteractive apt-get -y "
                                f"-o APT::Sandbox::User=root --no-install-recommends install {what}"], name, 600)
         layers.append(scratch / name / "upper")
     return layers
@@ -112,3 +113,12 @@ def play(c, files):
     shutil.copy(roots.ROOT / "packaging/install", by_apt.root / "root/install")
     by_apt.shell("op-conductor-install --uninstall")
     deployed.misses_no_block(c, "--deb", lambda: by_apt.shell("./install --yes --deb ours.deb"))
+
+    print("== apt takes over from the archive, and the archive from a package that was removed", flush=True)
+    by_apt.shell("cp -a /etc/op-conductor kept && apt-get -y purge op-conductor && cp -a kept /etc/op-conductor && "
+                 "tar -xzf archive.tar.gz && op-conductor-*/install --yes")
+    before = by_apt.shell(deployed.LOOK)
+    deployed.misses_no_block(c, "apt", lambda: by_apt.shell("apt-get -y -o APT::Sandbox::User=root install ./ours.deb"))
+    assert by_apt.shell(deployed.LOOK) != before and not (by_apt.root / "usr/lib/op-conductor").exists()
+    by_apt.shell("op-conductor-install --uninstall && op-conductor-*/install --yes && apt-get -y purge '~c'")
+    assert (by_apt.root / "etc/op-conductor/jwt.hex").exists(), "to purge old packages has deleted the keys"

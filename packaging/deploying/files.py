@@ -1,0 +1,95 @@
+"""What a host gets: the files of a release, and its keys."""
+from __future__ import annotations
+
+import hashlib
+import pathlib
+import platform
+import re
+import secrets
+import shutil
+import subprocess
+import sys
+import tempfile
+
+from deploying.hosts import Failure, Host
+from deploying.ssh import CALL_TIMEOUT_S
+
+HERE = pathlib.Path(__file__).resolve().parents[1]
+MACHINE_FILE = "files/usr/share/op-conductor/installer/machine"
+READER_FILE = "files/usr/share/op-conductor/installer/env_file.sh"
+DEBIAN_ARCH = {"x86_64": "amd64", "aarch64": "arm64"}
+
+
+class Release:
+    """The archives by their processor, and the packages."""
+
+    def __init__(self, files: list[pathlib.Path], scratch: pathlib.Path) -> None:
+        self.packages = [file for file in files if file.suffix in (".deb", ".rpm")]
+        places = [HERE] if (HERE / MACHINE_FILE).exists() else []
+        for file in files:
+            if not file.is_file():
+                raise Failure(f"there is no file {file}")
+            if file not in self.packages:
+                place = tempfile.mkdtemp(dir=scratch)
+                subprocess.run(["tar", "-xzof", file, "-C", place, "--strip-components=1"], timeout=CALL_TIMEOUT_S)
+                if not pathlib.Path(place, MACHINE_FILE).exists():
+                    raise Failure(f"{file} is no archive of op-conductor")
+                places.append(pathlib.Path(place))
+        self.archives = {(place / MACHINE_FILE).read_text(encoding="ascii").strip(): place for place in places}
+        if not places:
+            raise Failure("run this in the unpacked archive of a release, or name one after the list of hosts")
+        self.reader = (places[0] / READER_FILE).read_text(encoding="ascii")
+
+    def archive_for(self, host: Host) -> pathlib.Path:
+        machine = host.facts["machine"]
+        if machine not in self.archives:
+            raise Failure(f"{host.name} is {machine}: name the archive for {DEBIAN_ARCH.get(machine, machine)} "
+                          "after the list of hosts")
+        return self.archives[machine]
+
+    def package_for(self, host: Host) -> pathlib.Path | None:
+        """Only for a host that has a package of this kind. The archive can replace a .deb, but no .rpm."""
+        machine, owner = host.facts["machine"], host.facts.get("owner")
+        ending = f"{DEBIAN_ARCH.get(machine)}.deb" if owner == "deb" else f"{machine}.rpm"
+        for package in self.packages if owner else []:
+            system = re.search(r"_(debian\d+)_", package.name)
+            if package.name.endswith(ending) and (not system or system[1] == host.facts.get("system")):
+                return package
+        if owner == "rpm":
+            raise Failure(f"{host.name} has op-conductor from an .rpm: name the new one after the list of hosts")
+        return None
+
+    def pki(self, *words: str | pathlib.Path) -> None:
+        own = self.archives.get(platform.machine()) if sys.platform == "linux" else None
+        program = str(own / "bin/conductorctl") if own else shutil.which("conductorctl")
+        if not program:
+            raise Failure("no conductorctl runs on this machine to make keys: use Linux, and name its archive")
+        done = subprocess.run([program, "pki", *words], capture_output=True, text=True, timeout=CALL_TIMEOUT_S)
+        if done.returncode != 0:
+            raise Failure(done.stderr.strip())
+
+
+def prepare_keys(keys: pathlib.Path, hosts: list[Host], release: Release, scratch: pathlib.Path) -> pathlib.Path:
+    """Returns a copy of the directory, with a certificate for each new host."""
+    copy = scratch / "keys"
+    old = [host for host in hosts if not host.is_new]
+    if keys.exists():
+        shutil.copytree(keys, copy)
+    elif old:
+        raise Failure(f"{keys} does not exist, and {old[0].name} would not accept new keys: point KEYS to those of "
+                      "the cluster. If it has none, add SET=consensus.tls.ca=")
+    else:
+        release.pki("init", copy)
+        (copy / "jwt.hex").touch(0o600)
+        (copy / "jwt.hex").write_text(secrets.token_hex(32), encoding="ascii")
+    for name, place in (("ca.crt", "tls/ca.crt"), ("jwt.hex", "jwt.hex")):
+        if not (copy / name).is_file():
+            raise Failure(f"{keys} has no {name}")
+        digest = hashlib.sha256((copy / name).read_bytes()).hexdigest()
+        if old and all(host.facts.get(name) != digest for host in old) and (name in old[0].facts or name == "ca.crt"):
+            raise Failure(f"{keys / name} is not what the members have: copy /etc/op-conductor/{place} "
+                          f"of {old[0].name} there")
+    for host in hosts:
+        if host.is_new and not all((copy / f"{host.name}.{kind}").exists() for kind in ("crt", "key")):
+            release.pki("issue", host.name, copy)
+    return copy
