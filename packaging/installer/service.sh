@@ -72,6 +72,7 @@ give_up() {
     is_active || fail "$1"
     look
     if [ "$grade" -lt "$grade_before" ] && { [ $replaced -eq 0 ] || [ "$(level)" = "$level_before" ]; }; then fail "$1"; fi
+    [ $was_active -eq 1 ] || applied=''
     die "$1. ${applied:+The new settings stay. }For more, run: sudo conductorctl doctor"
 }
 
@@ -135,12 +136,13 @@ join_cluster() {
 }
 
 is_listed() { [ "$mode" = members ] || [ -n "$(configured RAFT_INITIAL_MEMBERS)" ]; }
+is_outside() { [ "$reason" = not_a_member ] && [ "$mode" != join ]; }
 # Whether the node is as far up as it can be without an operator. A new cluster is paused until somebody resumes it.
 has_come_up() {
     [ "$grade" -ge "$grade_before" ] || return
     case $reason:$grade in ready:2|witness:2) return 0 ;; esac
-    [ "$(text_of paused)" = true ] || [ "$reason" = drained ] || return
-    if is_listed; then # the other members may not run yet
+    [ "$(text_of paused)" = true ] || [ "$reason" = drained ] || is_outside || return
+    if is_listed || is_outside; then # the other members may not run yet, or must add it
         [ "$grade" -ge 1 ] || [ -z "$NODE_COMMAND" ]
     else
         [ "$(text_of healthy)" = true ] || [ "$(configured RAFT_WITNESS)" = true ]
@@ -164,7 +166,9 @@ wait_for_node() {
         fi
         sleep 0.2
     done
-    if [ -z "$(text_of id)" ]; then say "$ID runs, and waits for the other members"; else say "$ID runs and is $reason"; fi
+    if [ -n "$(text_of id)" ] && ! is_outside; then say "$ID runs and is $reason"; return; fi
+    why=$(text_of outside)
+    say "$ID runs, and waits for the other members${why:+: $why}"
 }
 name_next_steps() {
     say "configuration: $env_file   log: journalctl -u op-conductor   status: sudo conductorctl status"

@@ -216,6 +216,10 @@ def play(c, files):
     assert "jwt.hex is not what the members have" in operator.deploy(code=1)
     (operator.home / "keys/jwt.hex").write_text(lead.shell(f"cat {ETC}/jwt.hex"))
     misses_no_block(c, f"{gone.name} is set up anew", operator.deploy)
+    assert "INITIAL_MEMBERS=\n" in gone.shell(f"cat {ETC}/op-conductor.env"), "it could found a second cluster"
+    lead = cl.wait_for(c.leader, 20, "a leader")
+    lead.shell(f"conductorctl --yes remove {next(vm.name for vm in c.vms if vm is not lead)}")
+    misses_no_block(c, "a listed host that is no member is added", operator.deploy)
     servers = json.loads(lead.shell("conductorctl members --json"))["servers"]
     assert [server["suffrage"] for server in servers] == [0, 0, 0], servers
 
