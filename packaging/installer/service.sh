@@ -31,7 +31,7 @@ set_deadline() { deadline=$(($(date +%s) + wait_s)); }
 time_left() { [ "$(date +%s)" -lt "$deadline" ]; }
 
 show_last_words() {
-    log=$(journalctl -q -u op-conductor ${began:+--since "@$began"} -n 200 -o cat)
+    log=$(journalctl -q -u op-conductor ${began:+--since "@$began"} -n 200 -o cat) || true
     words=$(printf '%s\n' "$log" | sed -n '/lvl=error\|lvl=crit\|^op-conductor: /p')
     printf '%s\n' "${words:-$log}" | tail -n 4 >&2 || true
 }
