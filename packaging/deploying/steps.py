@@ -35,7 +35,11 @@ class Job:
     keys: pathlib.Path | None
     wait_s: int
     force: bool
-    has_cluster: bool = False
+    members: list[Host] = dataclasses.field(default_factory=list)  # of a cluster that was there before
+
+    def list_for(self, host: Host) -> list[Host]:
+        """Beside a cluster, a new host's list has no other new host: together they could form a second one."""
+        return [other for other in self.hosts if not self.members or other is host or other in self.members]
 
     def survey(self) -> None:
         survey(self.hosts, self.release.reader)
@@ -45,9 +49,7 @@ class Job:
                    *(f"SET={setting}" for setting in host.settings)]
         files = {name: self.release.archive_for(host) / name for name in OF_ARCHIVE}
         if host.is_new:  # a member keeps its list and its keys
-            answers.append("MEMBERS=" + ",".join(f"{other.name}={other.address}" for other in self.hosts))
-        if host.is_new and self.has_cluster:  # else new hosts that cannot reach it would form a second one
-            answers.append("SET=raft.initial-members=")
+            answers.append("MEMBERS=" + ",".join(f"{other.name}={other.address}" for other in self.list_for(host)))
         if host.is_new and host.has_keys and self.keys:
             answers.append("KEYS=keys")
             own = ("ca.crt", "jwt.hex", f"{host.name}.crt", f"{host.name}.key")
@@ -114,13 +116,10 @@ def add_members(job: Job) -> None:
     """Those who found a cluster are members by themselves, and so is a host that replaces one."""
     job.wait_for(lambda: "" if find_leader(job.hosts) else "no leader")
     leader = find_leader(job.hosts)
-    for host in job.hosts if leader else []:
-        server = servers(leader).get(host.name)
-        if leader and not server:
+    for host in job.hosts:
+        if leader and host.name not in servers(leader) and host.json("status"):
             say(f"{host.name}: joins as a voter")
             remote(leader, '/usr/bin/conductorctl add-voter "$@"', host.name, host.address)
-        elif server and server["addr"] != host.address:
-            say(f"{host.name}: keeps its address in the cluster, {server['addr']} (to change it: docs/migrate.md)")
 
 
 def carry_out(job: Job) -> None:
@@ -129,13 +128,18 @@ def carry_out(job: Job) -> None:
     for host in job.hosts:
         if host.is_new:
             job.change(host)
+    if job.members and find_leader(members):  # first, so that a lone member has others to hand over to
+        add_members(job)
     change_members(job, members)
-    if job.has_cluster:
+    if job.members:
         add_members(job)
     if obstacle := job.wait_for(lambda: obstacle_to_finish(job.hosts, was_sequencing)):
         raise Failure(f"all hosts are set up, but the cluster does not work. {obstacle}")
     for host in job.hosts:
         say(f"{host.name}: {host.json('status')['version']}, {host.reason}{', leads' * (host.leader == host.name)}")
+        address = servers(find_leader(job.hosts)).get(host.name, {}).get("addr", host.address)
+        if address != host.address:
+            say(f"{host.name}: keeps its address in the cluster, {address} (to change it: docs/migrate.md)")
     if any(host.json("status").get("halt") for host in job.hosts):
         say("the chain is halted: sudo conductorctl status says why")
     elif all(host.reason in ("paused", "witness") for host in job.hosts):

@@ -13,9 +13,12 @@ main_pid() { systemctl show -p MainPID op-conductor | cut -d= -f2; }
 look() {
     status=$(ctl status --json 2> /dev/null) || status=''
     reason=$(text_of ready_reason) grade=1
-    case $(text_of health_reason) in ''|unknown|node_unreachable) grade=0 ;; esac
-    case $reason:$(text_of healthy) in
-        ready:*|witness:*|paused:true|drained:true|held_down:true) [ -z "$(text_of id)" ] || grade=2 ;; # the leader's
+    health=$(text_of health_reason)
+    case $health in ''|unknown|node_unreachable) grade=0 ;; esac
+    # A pause hides how op-node is. While the chain stands, every head is old.
+    case $reason:$health in
+        ready:*|witness:*|paused:ok|paused:unsafe_lag|drained:ok|drained:unsafe_lag|held_down:ok)
+            [ -z "$(text_of id)" ] || grade=2 ;; # the leader's
     esac
 }
 # The earlier releases do not say theirs. The first shares a cluster with no other, so a node is alone after that step.
@@ -145,7 +148,7 @@ has_come_up() {
     if is_listed || is_outside; then # the other members may not run yet, or must add it
         [ "$grade" -ge 1 ] || [ -z "$NODE_COMMAND" ]
     else
-        [ "$(text_of healthy)" = true ] || [ "$(configured RAFT_WITNESS)" = true ]
+        [ "$grade" -eq 2 ] || [ "$health" = ok ] || [ "$(configured RAFT_WITNESS)" = true ]
     fi
 }
 wait_for_node() {
@@ -159,8 +162,9 @@ wait_for_node() {
         check_running
         if ! time_left; then
             why=$(text_of outside)
-            why=${why:-$(text_of health_text)}
-            [ -n "$(text_of id)" ] || reason="$reason, and it knows no leader"
+            if [ -z "$why" ] || [ "$grade" -eq 0 ]; then why=$(text_of health_text); fi
+            [ "$grade" -gt 0 ] || [ -z "$NODE_COMMAND" ] || reason="op-node does not answer (sudo conductorctl node logs)"
+            [ -n "$(text_of id)" ] || [ "$grade" -eq 0 ] || reason="$reason, and it knows no leader"
             problem="$ID is not ready after $wait_s s: $reason${why:+: $why}"
             return
         fi

@@ -216,7 +216,6 @@ def play(c, files):
     assert "jwt.hex is not what the members have" in operator.deploy(code=1)
     (operator.home / "keys/jwt.hex").write_text(lead.shell(f"cat {ETC}/jwt.hex"))
     misses_no_block(c, f"{gone.name} is set up anew", operator.deploy)
-    assert "INITIAL_MEMBERS=\n" in gone.shell(f"cat {ETC}/op-conductor.env"), "it could found a second cluster"
     lead = cl.wait_for(c.leader, 20, "a leader")
     lead.shell(f"conductorctl --yes remove {next(vm.name for vm in c.vms if vm is not lead)}")
     misses_no_block(c, "a listed host that is no member is added", operator.deploy)
@@ -259,3 +258,39 @@ def play_upgrade(c, files):
     for vm in c.vms:
         assert not (vm.root / "usr/lib/op-conductor").exists()
         assert f"OP_CONDUCTOR_RAFT_SERVER_ID={vm.name}\n" in vm.shell(f"cat {ETC}/op-conductor.env")
+
+
+def play_growth(c, files):
+    print("== a paused cluster grows from one host to three", flush=True)
+    operator = Operator(c, files)
+    first, second, third = c.vms
+    operator.node_flags = " --no-such-flag"
+    assert "op-node does not answer" in operator.deploy("--wait", "4", code=1, vms=[first])
+    operator.node_flags = ""
+    operator.deploy(vms=[first])
+    operator.common = "SET=raft.snapshot-threshold=300"
+    operator.deploy()
+    assert third.address not in second.shell(f"grep ^OP_CONDUCTOR_RAFT_INITIAL_MEMBERS {ETC}/op-conductor.env")
+    gone = next(vm for vm in c.vms if vm.status()["leader"]["id"] != vm.name)
+    gone.shell(f"op-conductor-install --uninstall && rm -r {ETC} /var/lib/op-conductor*")
+    operator.deploy()
+    time.sleep(3)  # in which nothing may happen
+    assert c.head() == 0 and all(vm.status()["paused"] for vm in c.vms), "the chain has started without a resume"
+
+    before = looks(c)
+    command = c.node_command(gone).replace(steps.SIM, "sh -c 'sleep 2; exec op-node-sim") + " --no-such-flag'"
+    assert "went back" in gone.shell(f'! op-conductor-install --yes --wait 6 --node-command "{command}"')
+    assert [look.splitlines()[:-1] for look in looks(c)] == [look.splitlines()[:-1] for look in before]
+    say("it stays paused, and a paused node takes a wrong op-node command back")
+    first.shell("conductorctl resume")
+    c.wait_ready(*c.vms)
+    c.wait_moving()
+
+    print("== a lone sequencer gets two members and another setting at once", flush=True)
+    lead = cl.wait_for(c.leader, 20, "a leader")
+    for vm in (vm for vm in c.vms if vm is not lead):
+        lead.shell(f"conductorctl --yes remove {vm.name}")
+        shutil.copy(vm.root / "var/lib/op-conductor-node/op-node/journal.jsonl", c.scratch / f"{vm.name}.former.jsonl")
+        vm.shell(f"op-conductor-install --uninstall && rm -r {ETC} /var/lib/op-conductor*")
+    operator.common = "SET=raft.snapshot-threshold=400"
+    misses_no_block(c, "deploy", operator.deploy)
