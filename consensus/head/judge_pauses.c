@@ -3,14 +3,25 @@
 /* The next block may have been on its way when the sequencer was stopped. */
 #define BLOCKS_THAT_SHOW_IT 2
 
+static struct seen_sequencer see_sequencer(const struct pause_case *c, const struct pause_memory *memory)
+{
+    return c->sequences ? (struct seen_sequencer){.id = c->leader_id, .term = c->term} : memory->sequencer;
+}
+
+/* In a term between the one that was seen and this one, any member may have led. */
+static bool may_have_sequenced_last(const struct pause_case *c, const struct seen_sequencer *seen, uint64_t id)
+{
+    return seen->id == 0 || seen->id == id || seen->term + 1 < c->term;
+}
+
 /* Returns how many voters are paused, or 0 if that is not all of them. A member that is down cannot be paused, so it
- * does not count. But unless this leader has sequenced, it may be the last leader, which has only been restarted. */
-static unsigned count_paused(const struct pause_case *c, bool has_sequenced)
+ * does not count. But if it may have sequenced last, the chain may stand only because it is being restarted. */
+static unsigned count_paused(const struct pause_case *c, const struct seen_sequencer *seen)
 {
     unsigned voters = 0, paused = 0;
     for (const struct pause_report *m = c->members; m < c->members + c->count; m++) {
         const bool is_aside = m->word == WORD_PAUSE || m->word == WORD_ASIDE;
-        if (m->is_voter && !is_aside && (m->is_heard || !has_sequenced))
+        if (m->is_voter && !is_aside && (m->is_heard || may_have_sequenced_last(c, seen, m->id)))
             return 0;
         voters += m->is_voter;
         paused += m->is_voter && m->word == WORD_PAUSE;
@@ -31,10 +42,15 @@ static struct pause_verdict judge_prepared(const struct pause_case *c, struct pa
     return (struct pause_verdict){.verb = goes_on ? VERB_END_HALT : VERB_OPEN, .member = i};
 }
 
+void follow_pauses(const struct pause_case *c, struct pause_memory *memory)
+{
+    *memory = (struct pause_memory){.sequencer = see_sequencer(c, memory)};
+}
+
 struct pause_verdict judge_pauses(const struct pause_case *c, const struct halt *halt, struct pause_memory *memory)
 {
-    memory->has_sequenced |= c->sequences;
-    const unsigned paused = count_paused(c, memory->has_sequenced);
+    memory->sequencer = see_sequencer(c, memory);
+    const unsigned paused = count_paused(c, &memory->sequencer);
     memory->are_all_paused = paused > 0;
     if (halt->kind != HALT_PREPARED)
         memory->ends_at_number = 0;

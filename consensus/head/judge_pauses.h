@@ -19,6 +19,7 @@
 
 /* A member's last report, however old. All zero: there was none. */
 struct pause_report {
+    uint64_t id;
     bool is_voter, is_heard;
     enum pause_word word;
     uint64_t lifts_halt;
@@ -27,14 +28,20 @@ struct pause_report {
 struct pause_case {
     unsigned count;
     struct pause_report members[CLUSTER_SERVERS_MAX];
+    uint64_t term, leader_id;
     bool is_paused, sequences, saw_both_steps; /* the leader */
     bool has_head;
     uint64_t head_number;
 };
 
-/* What the leader remembers of its term. */
+struct seen_sequencer {
+    uint64_t id, term; /* id 0: none */
+};
+
 struct pause_memory {
-    bool has_sequenced, are_all_paused;
+    struct seen_sequencer sequencer; /* the last leader that this member has seen sequencing */
+    /* What the leader remembers of its term: */
+    bool are_all_paused;
     uint64_t ends_at_number; /* this block will show that the chain has gone on; 0: none */
 };
 
@@ -45,5 +52,7 @@ struct pause_verdict {
 };
 
 struct pause_verdict judge_pauses(const struct pause_case *c, const struct halt *halt, struct pause_memory *memory);
+/* Instead of that, while this member does not lead. */
+void follow_pauses(const struct pause_case *c, struct pause_memory *memory);
 
 #endif

@@ -162,19 +162,24 @@ static void take_reports(const struct node *n, struct pause_case *ret)
 {
     const struct membership *all = node_membership(n);
     const struct block_id *head = window_head(n->window);
-    *ret = (struct pause_case){
-        .count = all->count, .has_head = head != NULL, .head_number = head != NULL ? head->number : 0};
+    const struct driver_view view = node_view(n);
+    *ret = (struct pause_case){.count = all->count,
+                               .term = view.term,
+                               .leader_id = view.leader_id,
+                               .has_head = head != NULL,
+                               .head_number = head != NULL ? head->number : 0};
     for (unsigned i = 0; i < all->count; i++) {
         struct pause_report *m = &ret->members[i];
         struct msg_self_record record;
         uint64_t age_ms;
+        m->id = all->members[i].id;
         m->is_voter = all->members[i].role == MEMBER_VOTER;
-        if (!peers_get_record(n->peers, all->members[i].id, clock_mono_ms(), &record, &age_ms))
+        if (!peers_get_record(n->peers, m->id, clock_mono_ms(), &record, &age_ms))
             continue;
         m->is_heard = age_ms <= RECORD_MAX_AGE_MS;
         m->word = record_pause_word(&record);
         m->lifts_halt = record.lifts_halt;
-        if (all->members[i].id != n->raft_id)
+        if (m->id != view.leader_id)
             continue;
         ret->is_paused = m->word == WORD_PAUSE;
         ret->sequences = record.sequencing != 0 || record.is_building != 0; /* op-node may only be silent */
@@ -217,12 +222,12 @@ void order_look(struct node *n)
     struct standing_orders scratch;
     struct pause_case c;
     uint64_t index, term;
+    take_reports(n, &c);
     if (check_leader(n) != 0) {
-        n->pauses = (struct pause_memory){0};
+        follow_pauses(&c, &n->pauses);
         return;
     }
     struct standing_orders orders = *find_newest(n, &scratch);
-    take_reports(n, &c);
     const struct pause_verdict verdict = judge_pauses(&c, &orders.halt, &n->pauses);
     if (node_level(n) >= LEVEL_ORDERS &&
         (verdict.verb != VERB_OPEN ? follow_verdict(n, &c, &verdict, &orders) : open_level(n, &orders)))

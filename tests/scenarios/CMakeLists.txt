@@ -27,7 +27,7 @@ oc_add_scenarios(useless_leader paused_node_with_the_longest_log stopped_node_wi
 oc_add_scenarios(operating rolling_restart tokens_on_a_running_cluster witness_and_two_sequencers removed_leader_is_added_again
                  not_the_leader_while_shutting_down)
 oc_add_scenarios(orders an_ordered_halt_outlasts_everything a_halt_by_pauses_outlasts_everything
-                 a_halt_by_pauses_just_after_a_member_has_died
+                 a_halt_by_pauses_just_after_a_member_has_died a_halt_by_pauses_that_the_next_leader_completes
                  a_sequencer_started_by_hand_in_a_halt a_drained_node_does_not_lead pauses_alone_halt_nothing
                  a_halt_by_pauses_that_the_leader_has_not_seen)
 oc_add_scenarios(elections election_on_slow_disks transfer_on_slow_disks leader_answer_after_a_freeze

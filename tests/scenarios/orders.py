@@ -190,6 +190,27 @@ def a_halt_by_pauses_just_after_a_member_has_died(s):
 
 
 @scenario()
+def a_halt_by_pauses_that_the_next_leader_completes(s):
+    """A member has just died, and the leader hands over before it has missed that one. Its heir has never sequenced."""
+    wait_level(s)
+    lead = s.c.wait_sequencer()
+    away, heir = s.others(lead)
+    s.wait_moving(2)
+    away.kill_tree()
+    for n in (lead, heir):
+        n.call("conductor_pause")
+    s.wait_seen(heir, "paused")
+    lead.node_call("admin_stopSequencer")
+    since_ms = wall_ms()
+    lead.call("conductor_transferLeaderToServer", heir.name, heir.consensus_addr)
+    wait_halt("paused", lead, heir)
+    s.start(away)
+    wait_halt("paused", away)
+    time.sleep(1.5)
+    assert not s.starts(since_ms), f"started in a halt: {s.starts(since_ms)}"
+
+
+@scenario()
 def pauses_alone_halt_nothing(s):
     """One pause ends at a restart. So do the pauses of all, if the chain goes on."""
     wait_level(s)

@@ -16,10 +16,15 @@ static struct pause_case describe(const char *members, bool sequences)
 {
     static const enum pause_word words[] = {['p'] = WORD_PAUSE,  ['s'] = WORD_ASIDE,  ['a'] = WORD_NONE,
                                             ['r'] = WORD_RESUME, ['l'] = WORD_RESUME, ['o'] = WORD_RESUME};
-    struct pause_case c = {
-        .is_paused = members[0] == 'p', .sequences = sequences, .has_head = true, .head_number = 100};
+    struct pause_case c = {.term = 1,
+                           .leader_id = 1,
+                           .is_paused = members[0] == 'p',
+                           .sequences = sequences,
+                           .has_head = true,
+                           .head_number = 100};
     for (const char *m = members; *m != '\0'; m++)
-        c.members[c.count++] = (struct pause_report){.is_voter = true,
+        c.members[c.count++] = (struct pause_report){.id = (uint64_t)(m - members) + 1,
+                                                     .is_voter = true,
                                                      .is_heard = islower(*m) != 0,
                                                      .word = words[tolower(*m)],
                                                      .lifts_halt = *m == 'l' ? SERIAL : *m == 'o'};
@@ -82,10 +87,38 @@ static void test_a_member_is_missed_only_after_the_stop(void **state)
     assert_int_equal(judge_pauses(&missed, &none, &memory).verb, VERB_PREPARE);
 }
 
+/* Member 1 follows in term 1, and leads later. Member 3 is silent by then. */
+static void test_a_new_leader_knows_who_sequenced_last(void **state)
+{
+    static const struct {
+        uint64_t old_leader, term;
+        bool sequenced;
+        enum order_verb verb;
+    } rows[] = {
+        {2, 2, true, VERB_PREPARE},
+        {3, 2, true, VERB_OPEN},
+        {2, 3, true, VERB_OPEN}, /* member 3 may have led in term 2 */
+        {2, 2, false, VERB_OPEN},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        struct pause_case before = describe("aaa", rows[i].sequenced), after = describe("ppA", false);
+        struct pause_memory memory = {0};
+        before.leader_id = rows[i].old_leader;
+        follow_pauses(&before, &memory);
+        before.sequences = false;
+        follow_pauses(&before, &memory);
+        after.term = rows[i].term;
+        if (judge_pauses(&after, &(struct halt){0}, &memory).verb != rows[i].verb)
+            fail_msg("row %zu", i);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_the_table),
                                        cmocka_unit_test(test_a_member_is_missed_only_after_the_stop),
+                                       cmocka_unit_test(test_a_new_leader_knows_who_sequenced_last),
                                        cmocka_unit_test(test_a_restart_ends_the_pauses_if_blocks_go_on)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
