@@ -17,6 +17,7 @@ Release = types.SimpleNamespace
 RELEASES = [
     Release(commit="57e24bf", level=1, shares_cluster=False),
     Release(commit="ce5626a", level=2, shares_cluster=True),
+    Release(commit="dec5e6c", level=4, shares_cluster=True),
 ]
 
 

@@ -143,6 +143,11 @@ def patch(path, offset, data):
         file.write(data)
 
 
+def record_offsets(log):
+    data = log.open("rb").read(1 << 22)
+    return [at for at in range(0, len(data), BLOCK) if data[at:at + 4] == data[:4]]
+
+
 def opens_whole(bin_dir):
     for release in RELEASES:
         with cluster(bin_dir, release) as c:
@@ -168,7 +173,7 @@ def format_3_comes_with_level_3(bin_dir):
         assert all(knows[key] == c.told["knowledge"][key] for key in ("head", "window", "payload")), knows
         cl.wait_for(lambda: node.status()["kept"]["blocks"] >= knows["window"]["payloads"], 20, "the kept blocks")
 
-    with cluster(bin_dir, RELEASES[-1], flags=[*SNAPSHOTS, "--raft.max-level=3"]) as c:
+    with cluster(bin_dir, RELEASES[1], flags=[*SNAPSHOTS, "--raft.max-level=3"]) as c:
         voters, first = c.nodes[:3], c.nodes[0]
         start(*voters)
         assert all(knowledge(n) and format_of(n) == 1 for n in voters)
@@ -188,7 +193,7 @@ def format_3_comes_with_level_3(bin_dir):
 
 def format_4_comes_with_level_4(bin_dir):
     """From format 3. The blocks stay whole, and a backup has the halt."""
-    with cluster(bin_dir, RELEASES[-1], flags=SNAPSHOTS) as c:
+    with cluster(bin_dir, RELEASES[1], flags=SNAPSHOTS) as c:
         voters, first = c.nodes[:3], c.nodes[0]
         for level in (3, 4):
             for n in voters:
@@ -231,16 +236,14 @@ def losses_are_noticed(bin_dir):
 
 def a_cut_log_elects_no_shorter_one(bin_dir):
     """Format 1 does not say how much was cut off. The second member stands for one that lagged by three entries."""
-    for release, size in ((RELEASES[0], 0), (RELEASES[0], 2 * BLOCK + 100), (RELEASES[-1], 0)):
+    for release, size in ((RELEASES[0], 0), (RELEASES[0], 2 * BLOCK + 100), *((r, 0) for r in RELEASES[1:])):
         with cluster(bin_dir, release) as c:
             cut, lagging, whole = c.nodes[:3]
             os.truncate(max(storage(cut).glob("*.log")), size)
             if release is RELEASES[0]:
                 assert "checked" not in cut.ctl("backup", storage(cut), c.dir / "copy")
             log = max(storage(lagging).glob("*.log"))
-            data = log.open("rb").read(1 << 22)
-            records = [at for at in range(0, len(data), BLOCK) if data[at:at + 4] == data[:4]]
-            patch(log, records[-3], bytes(len(data) - records[-3]))
+            patch(log, record_offsets(log)[-3], bytes(1 << 20))
             start(cut, lagging)
 
             def awaited():
@@ -307,7 +310,8 @@ def backups_are_restored(bin_dir):
             assert all(knows[key] == c.told["knowledge"][key] for key in ("head", "window", "payload")), knows
             assert "in use" in node.ctl("backup", storage(node), c.dir / "copy", code=1)
             node.stop()
-            patch(min(backup.glob("*.log")), 4096 + 70, b"damage")
+            log = min(backup.glob("*.log"))  # from format 3 on, recovery skips the entries that a snapshot covers
+            patch(log, record_offsets(log)[1 if release.level < 3 else -3] + 70, b"damage")
             shutil.rmtree(storage(node))
             said = node.ctl("restore", backup, storage(node), code=1)
             assert "damaged" in said and f"copy of {backup} " in said, said
