@@ -21,7 +21,7 @@ int driver_open(const struct driver_options *options, const struct driver_io *io
         free(d);
         return -ENOMEM;
     }
-    d->raft.tracer = NULL; /* the default one formats every line, even if nothing prints it */
+    libraft_disable_tracing(&d->raft);
     raft_seed(&d->raft, (unsigned)(options->random_seed ^ options->random_seed >> 32));
     raft_set_election_timeout(&d->raft, options->election_timeout_ms);
     raft_set_heartbeat_timeout(&d->raft, 0); /* driver_tick decides when the leader ticks */

@@ -4,6 +4,7 @@
 
 #include "consensus/entries/configuration.h"
 #include "consensus/raft/driver.h"
+#include "consensus/raft/libraft_workarounds.h"
 #include "consensus/raft/log_cache.h"
 
 #include <raft.h>
@@ -190,8 +191,6 @@ bool driver_describe_snapshot(struct driver *d, const struct snapshot *s, struct
 /* ---- votes.c ---- */
 /* Whether this server accepts this kind of message from that sender. */
 bool driver_listens_to(const struct driver *d, uint64_t from, const struct wire_msg *m);
-/* Call before the core's timeout. */
-void driver_return_to_pre_vote(struct driver *d);
 /* Whether this candidate may ask for votes although a leader is known. */
 bool driver_may_disrupt(const struct driver *d, uint64_t candidate);
 /* Whether to vote although the core would not: this server is not a voter in its configuration, or stepped down. */

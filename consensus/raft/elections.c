@@ -164,7 +164,7 @@ static void step_timeout(struct driver *d)
     if (d->raft.state == RAFT_FOLLOWER && d->now_ms >= raft_timeout(&d->raft) &&
         configuration_has_sole_voter(&d->latest, d->options.self_id) && raft_voted_for(&d->raft) != d->options.self_id)
         vote_for_self(d);
-    driver_return_to_pre_vote(d);
+    libraft_retry_with_pre_vote(&d->raft, d->now_ms);
     if (!d->failed)
         driver_step_or_fail(d, &event, "timeout");
 }
@@ -279,8 +279,7 @@ static void tick_as_leader(struct driver *d)
     d->next_tick_ms = d->now_ms + tick_interval_ms(d);
     if (driver_end_fruitless_term(d))
         return;
-    if (raft_transferee(&d->raft) != 0)
-        d->raft.leader_state.transfer_start = d->now_ms < d->transfer_end_ms ? d->now_ms : 0;
+    libraft_apply_transfer_deadline(&d->raft, d->now_ms, d->transfer_end_ms);
     /* A voter that was not needed for the election may still be writing its vote, and be needed now. */
     if (d->ready_term != raft_current_term(&d->raft) ||
         d->now_ms < d->vote.end_ms + limit_first_entry_ms(driver_election_ms(d)))

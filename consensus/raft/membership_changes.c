@@ -169,15 +169,10 @@ int driver_catch_up_start(struct driver *d, uint64_t now_ms, uint64_t id)
     return rc;
 }
 
-/* The core has no event for this. It would refuse all changes until its last round has timed out. */
 void driver_catch_up_cancel(struct driver *d)
 {
-    if (!driver_is_leader(d))
-        return;
-    d->raft.leader_state.promotee_id = 0;
-    d->raft.leader_state.round_number = 0;
-    d->raft.leader_state.round_index = 0;
-    d->raft.leader_state.round_start = 0;
+    if (driver_is_leader(d))
+        libraft_cancel_catch_up(&d->raft);
 }
 
 enum catch_up_state driver_catch_up_state(const struct driver *d, uint64_t id)

@@ -98,8 +98,7 @@ static void end_term(struct driver *d, uint64_t wanted_id)
     /* Before its first commit, a leader may not know where the heir's log ends. Most often, where its own did. */
     const uint64_t index =
         limit_longer(driver_match_of(d, d->ended.heir_id), driver_last_needed_index(d, d->ended.term));
-    /* The core steps down only if no majority has answered since this time. That needs no write to the disk. */
-    d->raft.election_timer_start = d->now_ms + 1;
+    libraft_force_step_down(&d->raft, d->now_ms);
     driver_step_or_fail(d, &event, "step down");
     if (d->ended.heir_id != 0 && !d->failed)
         ask_heir_to_stand(d, index);

@@ -22,17 +22,6 @@ bool driver_listens_to(const struct driver *d, uint64_t from, const struct wire_
     }
 }
 
-/* When a candidate's election times out, it starts again with a pre-vote, like a follower. The core would start one
- * election after the other. So a server that is cut off or removed would raise its term again and again, and depose the
- * leader with it later. */
-void driver_return_to_pre_vote(struct driver *d)
-{
-    if (d->raft.state != RAFT_CANDIDATE || d->now_ms < raft_timeout(&d->raft))
-        return;
-    d->raft.candidate_state.disrupt_leader = false;
-    d->raft.candidate_state.in_pre_vote = true;
-}
-
 /* Candidates may disrupt a leader only if it hands over to them. The leader knows its target. The other servers can
  * only check that the candidate is a voter. */
 bool driver_may_disrupt(const struct driver *d, uint64_t candidate)

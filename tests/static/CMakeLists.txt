@@ -6,6 +6,7 @@ add_test(NAME static.clang_tidy_test COMMAND python3 -B ${here}/clang_tidy_test.
 add_test(NAME static.cppcheck COMMAND ${in_background} sh ${here}/cppcheck.sh)
 add_test(NAME static.shellcheck COMMAND sh ${here}/shellcheck.sh)
 add_test(NAME static.dialect COMMAND python3 ${here}/dialect.py)
+add_test(NAME static.libraft_fields COMMAND python3 ${here}/libraft_fields.py)
 add_test(NAME static.python COMMAND python3 ${here}/python_files.py)
 add_test(NAME static.python_test COMMAND python3 -B ${here}/python_files_test.py)
 add_test(NAME static.architecture COMMAND python3 ${here}/architecture.py ${CMAKE_SOURCE_DIR}/build/release/bin)

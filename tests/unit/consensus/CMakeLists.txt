@@ -8,6 +8,8 @@ include(head/tests.cmake)
 foreach(name driver lost_log_end turn trust foreign_member vote lease step_down disk_pace)
   oc_add_unit_test(consensus_${name} SOURCES raft/${name}_test.c raft/driver_rig.c LIBS oc_consensus_core)
 endforeach()
+oc_add_unit_test(consensus_libraft_workarounds SOURCES raft/libraft_workarounds_test.c
+                 LIBS oc_consensus_core PkgConfig::RAFT)
 oc_add_unit_test(consensus_snapshot SOURCES raft/snapshot_test.c raft/driver_rig.c disk/storage_support.c
                  LIBS oc_consensus_core)
 
