@@ -108,6 +108,8 @@ static int start_core(struct driver *d, const struct driver_recovered *r, struct
         }
         event.start.metadata = &metadata;
     }
+    d->saved.term = r->term;
+    d->saved.voted_for = r->voted_for;
     d->last_state = RAFT_FOLLOWER;
     int rv = driver_step(d, &event);
     if (rv != 0)

@@ -59,6 +59,7 @@ struct driver {
     uint64_t bytes_since_snapshot; /* applied */
     uint64_t snapshot_backoff_ms;  /* how long the next one waits because the last one failed; 0: it did not fail */
 
+    uint64_t commit_index; /* after the previous step; only for the invariants */
     uint64_t applied;
     bool applying;
     uint64_t ready_term;      /* the last term in which this server was a ready leader (see struct driver_view) */
@@ -84,6 +85,10 @@ struct driver {
         uint64_t term, candidate;
         bool granting, unsaved; /* in this step */
     } guest_vote;
+
+    struct { /* what the disk holds; only for the invariants */
+        uint64_t term, voted_for;
+    } saved;
 
     uint64_t elections;
     int last_state;

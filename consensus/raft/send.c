@@ -2,6 +2,7 @@
  * Nothing large is sent again while the first copy may still be on its way.
  */
 #include "consensus/raft/driver_internal.h"
+#include "shared/base/invariant.h"
 
 #define SNAPSHOT_RESEND_MS 2000
 #define REFILL_PATIENCE_MS 10000
@@ -184,6 +185,8 @@ static void send_vote_result(struct driver *d, uint64_t to, const struct raft_re
         m.term = raft_current_term(&d->raft);
     if (r->pre_vote && m.vote_result.granted)
         driver_note_pre_vote(d, to);
+    INVARIANT(r->pre_vote || !m.vote_result.granted || (d->saved.term == m.term && d->saved.voted_for == to),
+              "a vote is durable before it is sent", LOG_U("term", m.term), LOG_U("candidate", to));
     m.vote_result.features = r->features;
     m.vote_result.capacity = r->capacity;
     send(d, to, &m);

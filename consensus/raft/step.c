@@ -3,6 +3,7 @@
  */
 #include "consensus/raft/driver_internal.h"
 #include "shared/base/err.h"
+#include "shared/base/invariant.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -106,6 +107,12 @@ static int save_term_vote(struct driver *d)
     d->guest_vote.unsaved = false;
     if (term == d->vote.term && voted_for == d->vote.voted_for) /* a candidate has asked again */
         return 0;
+    INVARIANT(term >= d->saved.term, "the term never falls", LOG_U("before", d->saved.term), LOG_U("term", term));
+    INVARIANT(term > d->saved.term || d->saved.voted_for == 0 || voted_for == d->saved.voted_for,
+              "a server casts one vote per term", LOG_U("term", term), LOG_U("first", d->saved.voted_for),
+              LOG_U("second", voted_for));
+    d->saved.term = term;
+    d->saved.voted_for = voted_for;
     d->vote.voted_for = voted_for;
     d->vote.terms_in_a_row += term != d->vote.term;
     d->vote.term = term;
@@ -157,6 +164,10 @@ int driver_step(struct driver *d, struct raft_event *event)
     int rv = raft_step(&d->raft, event, &update);
     if (rv != 0)
         return rv;
+    const uint64_t commit_index = raft_commit_index(&d->raft);
+    INVARIANT(commit_index >= d->commit_index, "the commit index never falls", LOG_U("before", d->commit_index),
+              LOG_U("commit_index", commit_index));
+    d->commit_index = commit_index;
     handle_update(d, &update);
     return 0;
 }

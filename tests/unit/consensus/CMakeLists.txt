@@ -10,6 +10,8 @@ foreach(name driver lost_log_end turn trust foreign_member vote lease step_down 
 endforeach()
 oc_add_unit_test(consensus_libraft_workarounds SOURCES raft/libraft_workarounds_test.c
                  LIBS oc_consensus_core PkgConfig::RAFT)
+oc_add_unit_test(consensus_invariants SOURCES raft/invariants_test.c raft/driver_rig.c
+                 LIBS oc_consensus_core PkgConfig::RAFT)
 oc_add_unit_test(consensus_snapshot SOURCES raft/snapshot_test.c raft/driver_rig.c disk/storage_support.c
                  LIBS oc_consensus_core)
 
