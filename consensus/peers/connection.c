@@ -255,6 +255,14 @@ static bool report_progress(const struct peer *peer)
     return true;
 }
 
+/* Earlier releases name no duration. They withhold their vote according to their own election timeout, which may be
+ * shorter than ours while an operator changes it node by node. */
+static void complete_lease_grant(const struct conn *c, struct wire_msg *m)
+{
+    if (m->kind == WIRE_APPEND_RESULT && wire_msg_is_lease(m) && m->append_result.grant_ms == 0)
+        m->append_result.grant_ms = limit_silence_ms(c->hello.election_timeout_ms);
+}
+
 /* Only members get and give kept blocks. */
 static int on_kept(const struct conn *c, const struct frame *f)
 {
@@ -314,6 +322,7 @@ static int on_frame(struct conn *c, struct frame *f)
     } else if (f->kind == FRAME_CALL) {
         return on_call(c, &f->call);
     } else {
+        complete_lease_grant(c, &f->msg);
         p->sender = c;
         int rc = p->events.receive(p->events.ctx, c->hello.raft_id, &f->msg);
         p->sender = NULL;

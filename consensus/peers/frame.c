@@ -231,6 +231,8 @@ static void msg_fields(bool is_writing, struct frame_fields *f, struct wire_msg 
     case WIRE_APPEND_RESULT:
         FIELD(a, append_result.rejected);
         FIELD(b, append_result.last_log_index);
+        FIELD(c, append_result.grant_ms);
+        FIELD(d, append_result.has_other_grant);
         FIELD(e, append_result.features);
         FIELD(f, append_result.capacity);
         break;

@@ -48,8 +48,6 @@ void driver_close(struct driver *d)
 
 bool driver_enter(struct driver *d, uint64_t now_ms)
 {
-    if (driver_is_leader(d) && now_ms > d->now_ms + d->options.election_timeout_ms)
-        d->woke_ms = now_ms;
     if (now_ms > d->now_ms)
         d->now_ms = now_ms;
     return d->started && !d->failed;
@@ -70,6 +68,8 @@ void driver_leave(struct driver *d)
     driver_maybe_snapshot(d);
     if (driver_is_leader(d))
         driver_note_backlogs(d);
+    if (d->lease.term > d->lease.exclusive_term && driver_has_exclusive_quorum(d))
+        d->lease.exclusive_term = d->lease.term;
     struct driver_view v = driver_view(d);
     const uint64_t now[DRIVER_NOTIFIED_COUNT] = {v.state,
                                                  v.term,
@@ -195,6 +195,7 @@ int driver_start(struct driver *d, uint64_t now_ms, const struct driver_recovere
 {
     struct driver_recovered r = *recovered;
     d->now_ms = d->leaderless_ms = d->snapshot_ms = now_ms;
+    driver_start_lease(d, r.term);
     int rc = start(d, &r);
     snapshot_unref(r.snapshot);
     return rc;
@@ -208,6 +209,12 @@ bool driver_is_member(const struct driver *d, uint64_t id)
 bool driver_is_leader(const struct driver *d)
 {
     return d->raft.state == RAFT_LEADER;
+}
+
+bool driver_is_ready(const struct driver *d)
+{
+    const uint64_t term = raft_current_term(&d->raft);
+    return driver_is_leader(d) && d->ready_term == term && d->lease.exclusive_term == term;
 }
 
 /* The core of a non-voter never forgets its leader. So the driver does that. */
@@ -258,7 +265,7 @@ struct driver_view driver_view(const struct driver *d)
     if (d->failed || !d->started)
         return v;
     v.state = roles[d->raft.state];
-    v.leader_ready = driver_is_leader(d) && d->ready_term == v.term;
+    v.leader_ready = driver_is_ready(d);
     v.transferring = driver_is_leader(d) && raft_transferee(&d->raft) != 0;
     v.asked = driver_is_leader(d) && d->asked_term == v.term;
     /* After a follower has voted in a new term, the core still names the leader of the old one. */

@@ -37,11 +37,16 @@ struct wire_msg {
             uint16_t capacity;
         } vote_result;
         struct {
-            uint64_t prev_log_index, prev_log_term, leader_commit;
+            uint64_t prev_log_index, prev_log_term;
+            union {
+                uint64_t leader_commit;
+                uint64_t round_trip_ms; /* in a lease request */
+            };
             struct entry *entry; /* NULL: a heartbeat. driver_io.send borrows it, driver_receive takes it over. */
         } append;
         struct {
             uint64_t rejected, last_log_index;
+            uint64_t grant_ms, has_other_grant; /* in a lease grant */
             uint32_t features;
             uint16_t capacity;
         } append_result;
@@ -59,6 +64,10 @@ struct wire_msg {
 
 /* Releases the message's entry or snapshot, and clears the message. */
 void wire_msg_clear(struct wire_msg *m);
+
+/* No log reaches this index. A message with such an index requests, grants or releases the leader lease (lease.c). */
+#define LEASE_INDEX_BASE (UINT64_C(1) << 61)
+bool wire_msg_is_lease(const struct wire_msg *m);
 
 /* ---- callbacks. They must not call the driver, except for driver_limit_log, driver_note_vote_written and those
  * under "state" below. ---- */
@@ -85,7 +94,8 @@ struct driver_io {
     int (*restore)(void *ctx, const struct snapshot *s);
     /* Adds the present state to an empty snapshot. A negative code: no snapshot this time. */
     int (*take)(void *ctx, struct snapshot *s);
-    /* Something in driver_view changed: term, state, leader, membership or readiness. */
+    /* Something in driver_view changed: term, state, leader, membership or readiness. Also called when the
+     * lease is given up, before any peer learns of that. */
     void (*changed)(void *ctx);
     /* The driver stopped for good. Called once; `why` is for the log. */
     void (*failed)(void *ctx, int rc, const char *why);
@@ -205,7 +215,7 @@ int driver_accept_loss(struct driver *d);
 
 struct driver_view {
     enum raft_role state;
-    bool leader_ready; /* leader, and has applied an entry of its own term */
+    bool leader_ready; /* leader, has applied an entry of its own term, and all earlier leaders' leases have ended */
     bool transferring;
     bool asked; /* leader because an operator transferred leadership to this server */
     uint64_t term;
@@ -228,8 +238,8 @@ bool driver_is_stuck(const struct driver *d, uint64_t now_ms, uint64_t peer_id);
 /* How long a durable write takes lately: the median of the last few, or the time of the one that is under way if that
  * is longer. 0 if there was none lately. */
 uint64_t driver_disk_ms(const struct driver *d, uint64_t now_ms);
-/* A leader's lease ends one election timeout after a majority last answered; 0: it has none. The core may take twice
- * as long to step down, and another server may lead by then. Commits do not depend on this: the log decides. */
+/* When the lease ends for the relay and /leader; 0: there is none. That is half an election timeout before a quorum's
+ * grants expire, and conductor_leader uses the remainder too. The lease is valid only together with leader_ready. */
 uint64_t driver_lease_end_ms(const struct driver *d);
 /* Whether lost_index waits for this voter, which has not reported yet where its log ends. If all voters have reported:
  * whether its log is longer than ours. */

@@ -41,6 +41,16 @@ struct driver_peer {
         uint64_t term, match, since_ms;
         bool is_behind;
     } backlog;
+    struct {            /* the lease grant that this leader holds from the peer */
+        uint64_t round; /* next_tick_ms at the last request; 0: none was sent */
+        uint64_t end_ms;
+        uint64_t round_trips_ms[2];
+        bool is_exclusive; /* the peer has no grant to an earlier leader */
+    } grant_from;
+    struct {                  /* the lease grant that this server gave to the peer */
+        uint64_t term, index; /* of the newest request */
+        uint64_t end_ms;
+    } grant_to;
 };
 
 struct driver {
@@ -62,7 +72,7 @@ struct driver {
     uint64_t commit_index; /* after the previous step; only for the invariants */
     uint64_t applied;
     bool applying;
-    uint64_t ready_term;      /* the last term in which this server was a ready leader (see struct driver_view) */
+    uint64_t ready_term;      /* the last term in which this server led and applied an entry of its own */
     bool transfer_asked;      /* an operator chose the target of the transfer under way */
     uint64_t transfer_end_ms; /* when that transfer has failed */
     uint64_t asked_term;      /* the term of the election that such a transfer to this server begins */
@@ -90,10 +100,16 @@ struct driver {
         uint64_t term, voted_for;
     } saved;
 
+    struct {
+        uint64_t term;             /* in which this server requests grants; 0: it does not */
+        uint64_t exclusive_term;   /* the last term in which it learned that all earlier leases have ended */
+        uint64_t released_ms;      /* grants for requests up to this time are void */
+        uint64_t forgotten_end_ms; /* a grant from before the restart may last until then */
+    } lease;
+
     uint64_t elections;
     int last_state;
     uint64_t next_tick_ms;    /* as leader */
-    uint64_t woke_ms;         /* when it last went on as leader after it had stood still */
     uint64_t leader_heard_ms; /* last append or snapshot from the leader */
     uint64_t leader_heard_term;
     uint64_t leaderless_ms; /* since when no leader is known; 0: one is known */
@@ -139,6 +155,7 @@ bool driver_enter(struct driver *d, uint64_t now_ms);
 void driver_leave(struct driver *d);
 uint64_t driver_leader_id(const struct driver *d);
 bool driver_is_leader(const struct driver *d);
+bool driver_is_ready(const struct driver *d); /* see leader_ready in struct driver_view */
 bool driver_is_member(const struct driver *d, uint64_t id);
 bool driver_is_voter(const struct driver *d, uint64_t id);
 /* The term of a log entry; 0: unknown. */
@@ -151,6 +168,19 @@ const struct driver_peer *driver_find_peer(const struct driver *d, uint64_t id);
 uint64_t driver_match_of(const struct driver *d, uint64_t peer_id);
 /* A connection began or ended: what was sent on the old one may be lost. */
 struct driver_peer *driver_forget_connection(struct driver *d, uint64_t peer_id);
+
+/* ---- lease.c ---- */
+void driver_start_lease(struct driver *d, uint64_t term);
+/* Call after each step, before its messages are sent. Releases the lease if this server may no longer hold it. */
+void driver_update_lease(struct driver *d);
+/* Sends a request, at most once in each round of heartbeats. */
+void driver_request_lease(struct driver *d, struct driver_peer *p);
+/* Answers a request, after the core has taken it as a heartbeat. */
+void driver_grant_lease(struct driver *d, struct driver_peer *p, const struct wire_msg *request);
+/* Takes a grant or a release. */
+void driver_receive_lease(struct driver *d, uint64_t from, const struct wire_msg *m);
+/* Whether a quorum has confirmed to this leader that it has no grant to another server. */
+bool driver_has_exclusive_quorum(const struct driver *d);
 
 /* ---- step.c ----
  * Steps the core and carries out its update. If the core returns an error, driver_step returns that code and has

@@ -135,8 +135,10 @@ static uint64_t timeout_end_ms(const struct driver *d)
     uint64_t et = d->options.election_timeout_ms;
     /* A payload that is still arriving shows that the leader is alive. It may take longer than any timeout. */
     uint64_t progress = leader != NULL ? leader->progress_ms : 0;
-    if (waits_for_its_turn(d)) /* it hears nothing while it writes a term */
-        return limit_longer(limit_longer(progress, d->leader_heard_ms), d->vote.end_ms) + limit_silence_ms(et);
+    if (waits_for_its_turn(d)) { /* it hears nothing while it writes a term */
+        const uint64_t heard_ms = limit_longer(limit_longer(progress, d->leader_heard_ms), d->vote.end_ms);
+        return limit_longer(heard_ms + limit_silence_ms(et), leader != NULL ? leader->grant_to.end_ms : 0);
+    }
     uint64_t end = limit_longer(raft_timeout(&d->raft), awaits_result(d) ? election_end_ms(d) : 0);
     return progress > 0 && progress + et > end ? progress + et : end;
 }
@@ -260,6 +262,7 @@ void driver_peer_gone(struct driver *d, uint64_t now_ms, uint64_t peer_id)
         return;
     struct driver_peer *p = driver_forget_connection(d, peer_id);
     p->progress_ms = p->answered_ms = 0;
+    p->grant_from.end_ms = p->grant_to.end_ms = 0; /* a process that has ended neither keeps a grant nor uses one */
     driver_give_leader_up(d, peer_id);
 }
 

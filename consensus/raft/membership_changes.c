@@ -54,15 +54,14 @@ void driver_confirm_membership(struct driver *d, const struct membership *m)
 /* ---- changes ---- */
 
 /* Enters the driver and copies the latest configuration for a change. OC_ECHANGING: that configuration is not committed
- * yet, or no entry of this leader's term is. ret_member: the member with that id; for id 0, the place for a new one. */
+ * yet, or this leader is not ready. ret_member: the member with that id; for id 0, the place for a new one. */
 static int begin(struct driver *d, uint64_t now_ms, uint64_t id, struct membership *ret_next,
                  struct member **ret_member)
 {
     int rc = driver_enter_as_leader(d, now_ms);
     if (rc != 0)
         return rc;
-    if (d->ready_term != raft_current_term(&d->raft) || d->raft.configuration_uncommitted_index != 0 ||
-        d->raft.leader_state.promotee_id != 0)
+    if (!driver_is_ready(d) || d->raft.configuration_uncommitted_index != 0 || d->raft.leader_state.promotee_id != 0)
         return OC_ECHANGING;
     *ret_next = d->latest;
     *ret_member = ret_next->members;

@@ -237,6 +237,13 @@ int driver_receive(struct driver *d, uint64_t now_ms, uint64_t from_id, struct w
         wire_msg_clear(m);
         return rc;
     }
+    /* The core must not see a grant: it would take the rejection for a log mismatch. */
+    const bool is_lease = wire_msg_is_lease(m);
+    if (is_lease && m->kind != WIRE_APPEND) {
+        driver_receive_lease(d, from_id, m);
+        driver_leave(d);
+        return 0;
+    }
     if (!driver_listens_to(d, from_id, m)) {
         wire_msg_clear(m);
         return driver_is_member(d, from_id) ? 0 : OC_EUNKNOWN;
@@ -279,6 +286,8 @@ int driver_receive(struct driver *d, uint64_t now_ms, uint64_t from_id, struct w
         d->leader_heard_ms = d->now_ms;
         if (m->term == raft_current_term(&d->raft))
             d->leader_heard_term = m->term;
+        if (is_lease)
+            driver_grant_lease(d, p, m);
     }
     driver_leave(d);
     return 0;

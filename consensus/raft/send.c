@@ -161,6 +161,8 @@ static void send_append_result(struct driver *d, uint64_t to, const struct raft_
 {
     struct wire_msg m = {.kind = WIRE_APPEND_RESULT, .term = r->term, .version = r->version};
     m.append_result.rejected = r->rejected;
+    if (wire_msg_is_lease(&m)) /* driver_grant_lease answers instead */
+        return;
     /* The core does not set last_log_index when it rejects an append of an old term. */
     m.append_result.last_log_index = r->rejected > 0 ? raft_last_index(&d->raft) : r->last_log_index;
     m.append_result.features = r->features;
@@ -209,6 +211,7 @@ void driver_send_messages(struct driver *d, const struct raft_message *messages,
             continue;
         switch (m->type) {
         case RAFT_APPEND_ENTRIES:
+            driver_request_lease(d, driver_peer(d, m->server_id));
             send_append(d, m->server_id, &m->append_entries);
             break;
         case RAFT_APPEND_ENTRIES_RESULT:
@@ -221,6 +224,7 @@ void driver_send_messages(struct driver *d, const struct raft_message *messages,
             send_vote_result(d, m->server_id, &m->request_vote_result);
             break;
         case RAFT_INSTALL_SNAPSHOT:
+            driver_request_lease(d, driver_peer(d, m->server_id));
             send_snapshot(d, m->server_id, &m->install_snapshot);
             break;
         case RAFT_TIMEOUT_NOW:

@@ -15,9 +15,13 @@ add_test(NAME unit.raft_sim_lost_end COMMAND ${in_background} $<TARGET_FILE:lost
 # Faults that last: slow disks, long round trips, and a leader whose entries are lost.
 add_executable(lasting_faults lasting_faults.c ${world})
 add_test(NAME unit.raft_sim_lasting_faults COMMAND ${in_background} $<TARGET_FILE:lasting_faults> 10)
-set_tests_properties(unit.raft_sim_lost_end unit.raft_sim_lasting_faults PROPERTIES TIMEOUT 3600)
 
-foreach(name raft_sim lost_log_end lasting_faults)
+# Failovers that the old leader does not notice.
+add_executable(lease_faults lease_faults.c ${world})
+add_test(NAME unit.raft_sim_lease COMMAND ${in_background} $<TARGET_FILE:lease_faults> 10)
+set_tests_properties(unit.raft_sim_lost_end unit.raft_sim_lasting_faults unit.raft_sim_lease PROPERTIES TIMEOUT 3600)
+
+foreach(name raft_sim lost_log_end lasting_faults lease_faults)
   target_link_libraries(${name} PRIVATE oc_simulation)
   set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
 endforeach()

@@ -1,6 +1,8 @@
 /* The invariants: what must hold in every run. */
 #include "raft_sim.h"
 
+#include "shared/base/time_limits.h"
+
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -98,6 +100,8 @@ void sim_check_view(struct sim *s, struct sim_node *n)
         sim_fail(s, "node %" PRIu64 " is in term %" PRIu64 " and its disk in %" PRIu64, n->id, v.term, n->disk.term);
     if (v.state != RAFT_ROLE_LEADER)
         return;
+    if (v.leader_ready && v.term > s->ready_term)
+        s->ready_term = v.term;
     const char *wrong = agreement_note_leader(&s->agreement, v.term, n->id);
     if (wrong != NULL)
         sim_fail(s, "node %" PRIu64 " leads term %" PRIu64 ": %s", n->id, v.term, wrong);
@@ -108,4 +112,19 @@ void sim_check_members(struct sim *s, struct sim_node *n)
     const char *wrong = sim_disk_check_members(&n->disk, n->driver);
     if (wrong != NULL)
         sim_fail(s, "node %" PRIu64 ": %s", n->id, wrong);
+}
+
+bool sim_claims_leadership(const struct sim *s, const struct sim_node *n)
+{
+    const uint64_t spare_ms = limit_silence_ms(SIM_ET_MS) - SIM_ET_MS;
+    return n->driver != NULL && s->now_ms - spare_ms < driver_lease_end_ms(n->driver) &&
+           driver_view(n->driver).leader_ready;
+}
+
+void sim_check_leases(struct sim *s)
+{
+    for (const struct sim_node *n = s->nodes; n < s->nodes + s->node_count; n++)
+        if (sim_claims_leadership(s, n) && driver_view(n->driver).term < s->ready_term)
+            sim_fail(s, "node %" PRIu64 " holds a lease although term %" PRIu64 " has a ready leader", n->id,
+                     s->ready_term);
 }

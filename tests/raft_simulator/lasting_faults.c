@@ -57,6 +57,13 @@ static struct sim_node *after(struct sim *s, const struct sim_node *n, unsigned 
     return &s->nodes[((unsigned)(n - s->nodes) + steps) % s->node_count];
 }
 
+static void expect_lease(struct sim *s)
+{
+    const struct sim_node *leader = sim_leader(s);
+    if (leader == NULL || driver_lease_end_ms(leader->driver) <= s->now_ms)
+        sim_fail(s, "the lease of a healthy leader has lapsed");
+}
+
 /* No faster than the slowest disk writes. */
 static void expect_commits(struct sim *s, const struct play *p, struct sim_node *leader, unsigned count)
 {
@@ -64,7 +71,8 @@ static void expect_commits(struct sim *s, const struct play *p, struct sim_node 
     for (unsigned i = 0; i < count; i++) {
         const uint64_t index = sim_propose(s, leader);
         const unsigned writes = p->event == TRANSFER_AND_DIE ? 3 : 2; /* the slow voter's vote comes first */
-        sim_run_ms(s, ET + writes * p->write_ms + 4 * p->delay_ms, NULL);
+        /* During the first commit, the leader may still be measuring a link or waiting for that vote. */
+        sim_run_ms(s, ET + writes * p->write_ms + 4 * p->delay_ms, i > 0 ? expect_lease : NULL);
         if (index == 0 || leader->last_applied < index || driver_view(leader->driver).term != term)
             sim_fail(s, "%s: node %" PRIu64 " does not go on committing", p->name, leader->id);
     }

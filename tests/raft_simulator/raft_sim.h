@@ -64,7 +64,8 @@ struct sim {
     struct agreement agreement;
     uint64_t max_acknowledged, acknowledged_count, changes_count;
     uint64_t fork;
-    bool hides_disks; /* as an earlier release does: no node reports how slow its disk is */
+    uint64_t ready_term; /* the highest term that has had a ready leader */
+    bool hides_disks;    /* as an earlier release does: no node reports how slow its disk is */
     bool verbose;
 };
 
@@ -114,6 +115,10 @@ void sim_fail(struct sim *s, const char *format, ...) __attribute__((format(prin
 void sim_check_applied(struct sim *s, struct sim_node *n, uint64_t index, uint64_t term, struct entry *e);
 void sim_check_restored(struct sim *s, struct sim_node *n, const struct snapshot *snapshot);
 void sim_check_view(struct sim *s, struct sim_node *n);
+/* Whether this node would answer conductor_leader with true. rpcd does that even while consensus is frozen. */
+bool sim_claims_leadership(const struct sim *s, const struct sim_node *n);
+/* Once a leader is ready, no leader of an earlier term claims leadership. */
+void sim_check_leases(struct sim *s);
 /* After every step: it goes by the newest configuration in its log. */
 void sim_check_members(struct sim *s, struct sim_node *n);
 

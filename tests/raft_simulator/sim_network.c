@@ -47,7 +47,7 @@ static bool is_large(const struct wire_msg *msg)
 static uint64_t arrival_ms(struct network *n, uint64_t now_ms, unsigned from, unsigned to, const struct wire_msg *msg)
 {
     uint64_t *newest_ms = &n->newest_ms[from][to][is_large(msg)],
-             at_ms = now_ms + n->delay_ms + 1 + dice_below(n->dice, 3);
+             at_ms = now_ms + n->delay_ms + n->queue_ms[to] + 1 + dice_below(n->dice, 3);
     if (dice_chance(n->dice, n->slow_percent))
         at_ms += dice_below(n->dice, 150);
     if (dice_below(n->dice, 1000) < late_permille(n, msg))
@@ -58,7 +58,7 @@ static uint64_t arrival_ms(struct network *n, uint64_t now_ms, unsigned from, un
     return at_ms;
 }
 
-void network_send(struct network *n, uint64_t now_ms, unsigned from, unsigned to, const struct wire_msg *msg)
+static void enqueue(struct network *n, uint64_t now_ms, unsigned from, unsigned to, const struct wire_msg *msg)
 {
     count(n, now_ms, from, to);
     if (n->cut[from][to] || (n->loses_large[from] && is_large(msg)) || dice_chance(n->dice, n->loss_percent))
@@ -77,6 +77,16 @@ void network_send(struct network *n, uint64_t now_ms, unsigned from, unsigned to
             end = &(*end)->next;
         *end = p;
     }
+}
+
+/* A lease message is written together with the next message and shares its fate, so both get the same random numbers.
+ */
+void network_send(struct network *n, uint64_t now_ms, unsigned from, unsigned to, const struct wire_msg *msg)
+{
+    const struct dice before = *n->dice;
+    enqueue(n, now_ms, from, to, msg);
+    if (wire_msg_is_lease(msg))
+        *n->dice = before;
 }
 
 struct packet *network_take(struct network *n, uint64_t now_ms)

@@ -23,6 +23,7 @@ struct network {
     bool cut[NETWORK_NODES_MAX][NETWORK_NODES_MAX]; /* each direction by itself */
     bool loses_large[NETWORK_NODES_MAX];            /* no entry or snapshot from this node arrives */
     unsigned delay_ms;                              /* each message takes this much longer */
+    unsigned queue_ms[NETWORK_NODES_MAX];           /* a further delay for each message to this node */
     unsigned loss_percent, slow_percent, duplicate_percent;
     unsigned late_permille; /* arrives seconds later */
     bool reorders;

@@ -255,6 +255,7 @@ void sim_run_ms(struct sim *s, uint64_t ms, void (*every_ms)(struct sim *s))
                 driver_tick(n->driver, s->now_ms);
             sim_check_members(s, n);
         }
+        sim_check_leases(s);
         if (every_ms != NULL)
             every_ms(s);
     }

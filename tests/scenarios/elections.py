@@ -142,3 +142,44 @@ def reset_connections_on_a_long_link(s):
             s.leads_for(lead, 1)
         assert term(lead) == before
         s.c.stop()
+
+
+def ramp_up(set_delay, delay_ms):
+    """A sudden delay would look like silence and cause an election."""
+    for ms in range(0, delay_ms + 1, 50):
+        set_delay(ms)
+        time.sleep(0.1)
+
+
+@scenario(form=False, block_time_ms=2000)
+def delayed_replies_do_not_extend_the_lease(s):
+    """Replies reach the leader 1.5 s late, and then its own packets stop getting out. Once another node answers
+    conductor_leader with true, the old leader does not, although it still receives replies."""
+    with contextlib.closing(links.ProxyLinks(s.c, cl.free_ports(3))) as net:
+        s.begin()
+        old = s.c.wait_sequencer()
+        ramp_up(lambda ms: net.set_incoming(old.name, delay_ms=ms), 1500)
+        net.set_outgoing(old.name, blocked=True)
+        cl.wait_for(lambda: any(cl.answers(n, "conductor_leader") for n in s.others(old)), 10, "a new leader")
+
+        def has_stepped_down():
+            assert old.call("conductor_leader") is False, "two nodes claim leadership"
+            return old.call("conductor_status")["role"] != "leader"
+
+        cl.wait_for(has_stepped_down, 10, "the old leader to step down")
+        net.heal()
+        s.wait_caught_up(old)
+        s.c.stop()
+
+
+@scenario(form=False, block_time_ms=2000)
+def lease_holds_on_a_long_link(s):
+    """The round trip grows to 500 ms, which is longer than the usual lease. The leader keeps its lease."""
+    with contextlib.closing(links.ProxyLinks(s.c, cl.free_ports(3))) as net:
+        s.begin()
+        with s.no_handover() as lead:
+            ramp_up(lambda ms: net.set_around(lead.name, delay_ms=ms), 250)
+            s.wait_moving(2)
+            s.leads_for(lead, 4)
+        net.heal()
+        s.c.stop()

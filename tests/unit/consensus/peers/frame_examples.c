@@ -133,6 +133,8 @@ static struct wire_msg make_msg(enum example which)
         m.kind = WIRE_APPEND_RESULT;
         m.append_result.rejected = 5;
         m.append_result.last_log_index = 99;
+        m.append_result.grant_ms = 450;
+        m.append_result.has_other_grant = 1;
         m.append_result.features = 3;
         m.append_result.capacity = 9;
         break;

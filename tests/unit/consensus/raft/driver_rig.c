@@ -51,6 +51,11 @@ static void on_send(void *ctx, uint64_t to, const struct wire_msg *m)
 {
     struct world *w = ctx;
     check_vote(w, to, m);
+    if (wire_msg_is_lease(m)) {
+        assert_true(m->kind != WIRE_TIMEOUT_NOW || w->published_lease_ms == 0);
+        w->lease[to % CLUSTER_SERVERS_MAX] = *m;
+        return;
+    }
     if (w->sent_count == SENT_MAX) {
         memmove(w->sent, w->sent + 1, (SENT_MAX - 1) * sizeof w->sent[0]);
         w->sent_count--;
@@ -90,7 +95,8 @@ static int on_take(void *ctx, struct snapshot *s)
 }
 static void on_changed(void *ctx)
 {
-    (void)ctx;
+    struct world *w = ctx;
+    w->published_lease_ms = driver_lease_end_ms(w->driver);
 }
 static void on_failed(void *ctx, int rc, const char *why)
 {
@@ -210,11 +216,21 @@ struct world *start_leader(void)
     return w;
 }
 
+struct wire_msg grant_for(struct wire_msg request)
+{
+    return (struct wire_msg){.kind = WIRE_APPEND_RESULT,
+                             .term = request.term,
+                             .append_result = {.rejected = request.append.prev_log_index, .grant_ms = 3 * ET / 2}};
+}
+
 void acknowledge(struct world *w, uint64_t from, uint64_t index)
 {
     struct wire_msg m = {.kind = WIRE_APPEND_RESULT, .term = driver_view(w->driver).term, .version = 2};
     m.append_result.last_log_index = index;
     m.append_result.features = 1;
+    const struct wire_msg request = w->lease[from % CLUSTER_SERVERS_MAX];
+    if (request.kind == WIRE_APPEND)
+        assert_int_equal(receive(w, from, grant_for(request)), 0);
     assert_int_equal(receive(w, from, m), 0);
 }
 

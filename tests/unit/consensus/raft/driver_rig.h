@@ -16,6 +16,7 @@ struct world {
     struct snapshot *written;
     uint64_t saved_term, saved_vote; /* on_send looks whether what is said of votes was saved before */
     uint64_t applied;
+    uint64_t published_lease_ms; /* at the last `changed`; on_send requires 0 for a release */
     unsigned failures, saves;
     int refusal; /* what its state machine says of what others send */
     /* the latest messages sent, newest last */
@@ -26,6 +27,7 @@ struct world {
         uint64_t entry_term;
     } sent[SENT_MAX];
     unsigned sent_count;
+    struct wire_msg lease[CLUSTER_SERVERS_MAX]; /* the last lease message to each ID; these are not in `sent` */
 };
 
 struct membership members(unsigned count);
@@ -41,6 +43,9 @@ void answer_votes(struct world *w, uint64_t from);
 struct world *start_leader(void);
 struct wire_msg vote(uint64_t term, uint64_t candidate, uint64_t index, uint64_t index_term, bool pre_vote);
 struct wire_msg append(uint64_t term, uint64_t prev, uint64_t prev_term, struct entry *e);
+/* What a follower answers to this lease request. */
+struct wire_msg grant_for(struct wire_msg request);
+/* Also grants the last lease request. */
 void acknowledge(struct world *w, uint64_t from, uint64_t index);
 
 #endif

@@ -1,0 +1,176 @@
+/* The leader lease, which lets a leader claim leadership without a round trip. Commits never depend on it.
+ *
+ * 1. With each round of heartbeats, the leader sends a lease request that carries its own clock. A follower echoes that
+ *    timestamp and grants a duration. The follower counts it from the arrival of the request and the leader from the
+ *    timestamp, so no delay can make the leader's end the later one. The lease lasts while a quorum's grants do.
+ * 2. A new leader is not ready until a quorum has confirmed that it has no unexpired grant to another server. That
+ *    quorum intersects every earlier leader's, so all earlier leases have ended.
+ * 3. A leader releases its grants when it steps down or sends TimeoutNow, so that its successor need not wait.
+ *
+ * A follower does not time out while its grant lasts, so rule 2 normally costs nothing. It covers the elections that
+ * bypass that timeout. For example, a transfer is aborted, the leader renews its lease, and then the delayed TimeoutNow
+ * arrives. Or a follower grants a lease, restarts, and votes at once because it has forgotten its leader.
+ *
+ * The messages are Raft messages whose log index is LEASE_INDEX_BASE plus the timestamp. Earlier releases therefore
+ * take part in rule 1 without knowing it:
+ *
+ *   request  an empty AppendEntries. Any follower resets its election timer and rejects the index.
+ *   grant    that rejection, which repeats the index. It never waits for a log write.
+ *   release  a TimeoutNow. Any follower ignores it, because its log does not end there.
+ */
+#include "consensus/raft/driver_internal.h"
+#include "shared/base/time_limits.h"
+
+#include <stdlib.h>
+
+/* On a slower link op-node's commits time out, and a longer grant would only delay the failover. */
+#define ROUND_TRIP_MAX_MS PACE_ANSWER_MS
+#define CLOCK_DRIFT_PERCENT 1
+#define BOOTSTRAP_TERM 1 /* it never has a leader */
+
+bool wire_msg_is_lease(const struct wire_msg *m)
+{
+    return (m->kind == WIRE_APPEND && m->append.entry == NULL && m->append.prev_log_index >= LEASE_INDEX_BASE) ||
+           (m->kind == WIRE_APPEND_RESULT && m->append_result.rejected >= LEASE_INDEX_BASE) ||
+           (m->kind == WIRE_TIMEOUT_NOW && m->timeout_now.last_log_index >= LEASE_INDEX_BASE);
+}
+
+/* A grant is one round trip old when it reaches the leader. A long link therefore needs a longer one, or the lease
+ * would lapse between renewals and op-node would refuse to start. Short links keep their failover time. */
+static uint64_t grant_duration_ms(uint64_t election_ms, uint64_t round_trip_ms)
+{
+    const uint64_t included_ms = election_ms / 4;
+    const bool is_extended = round_trip_ms > included_ms && round_trip_ms <= ROUND_TRIP_MAX_MS;
+    return limit_silence_ms(election_ms) + (is_extended ? round_trip_ms - included_ms : 0);
+}
+
+/* ---- follower ---- */
+
+void driver_start_lease(struct driver *d, uint64_t term)
+{
+    d->lease.released_ms = d->now_ms;
+    if (term > BOOTSTRAP_TERM)
+        d->lease.forgotten_end_ms = d->now_ms + limit_silence_ms(d->options.election_timeout_ms);
+}
+
+static bool has_other_grant(const struct driver *d, uint64_t leader_id)
+{
+    for (unsigned i = 0; i < d->peer_count; i++)
+        if (d->peers[i].id != leader_id && d->now_ms < d->peers[i].grant_to.end_ms)
+            return true;
+    return d->now_ms < d->lease.forgotten_end_ms;
+}
+
+void driver_grant_lease(struct driver *d, struct driver_peer *p, const struct wire_msg *request)
+{
+    struct wire_msg m = {.kind = WIRE_APPEND_RESULT, .term = request->term};
+    const uint64_t index = request->append.prev_log_index;
+    const uint64_t duration_ms = grant_duration_ms(d->options.election_timeout_ms, request->append.round_trip_ms);
+    /* A request can be read after its sender was found dead. A grant would only make the successor wait. */
+    if (d->failed || m.term != raft_current_term(&d->raft) || (d->early.leader_id == p->id && !d->early.is_silence))
+        return;
+    p->grant_to.index = p->grant_to.term == m.term ? limit_longer(p->grant_to.index, index) : index;
+    p->grant_to.term = m.term;
+    p->grant_to.end_ms = limit_longer(p->grant_to.end_ms, d->now_ms + duration_ms);
+    m.append_result.rejected = index;
+    m.append_result.last_log_index = d->log.last;
+    m.append_result.grant_ms = duration_ms;
+    m.append_result.has_other_grant = has_other_grant(d, p->id);
+    d->io.send(d->io.ctx, p->id, &m);
+}
+
+/* After an aborted transfer, the release may arrive behind a newer request, whose grant must stay. */
+static void receive_release(struct driver_peer *p, const struct wire_msg *m)
+{
+    if (m->term == p->grant_to.term && m->timeout_now.last_log_index >= p->grant_to.index)
+        p->grant_to.end_ms = 0;
+}
+
+/* ---- leader ---- */
+
+void driver_request_lease(struct driver *d, struct driver_peer *p)
+{
+    struct wire_msg m = {.kind = WIRE_APPEND, .term = d->lease.term};
+    if (d->lease.term == 0 || p->grant_from.round == d->next_tick_ms)
+        return;
+    p->grant_from.round = d->next_tick_ms;
+    m.append.prev_log_index = LEASE_INDEX_BASE + d->now_ms;
+    m.append.prev_log_term = m.term;
+    /* A single late reply shows a pause, not a long link. */
+    m.append.round_trip_ms = limit_shorter(p->grant_from.round_trips_ms[0], p->grant_from.round_trips_ms[1]);
+    d->io.send(d->io.ctx, p->id, &m);
+}
+
+static void receive_grant(const struct driver *d, struct driver_peer *p, const struct wire_msg *m)
+{
+    const uint64_t sent_ms = m->append_result.rejected - LEASE_INDEX_BASE;
+    /* The term alone is not enough: earlier releases answer a request of a past term in their current one. */
+    if (m->term != d->lease.term || sent_ms <= d->lease.released_ms || sent_ms > d->now_ms)
+        return;
+    const uint64_t duration_ms =
+        limit_shorter(m->append_result.grant_ms, grant_duration_ms(d->options.election_timeout_ms, ROUND_TRIP_MAX_MS));
+    const uint64_t end_ms = sent_ms + duration_ms * (100 - CLOCK_DRIFT_PERCENT) / 100;
+    p->grant_from.end_ms = limit_longer(p->grant_from.end_ms, end_ms);
+    p->grant_from.is_exclusive |= m->append_result.has_other_grant == 0;
+    p->grant_from.round_trips_ms[1] = p->grant_from.round_trips_ms[0];
+    p->grant_from.round_trips_ms[0] = d->now_ms - sent_ms;
+}
+
+void driver_receive_lease(struct driver *d, uint64_t from, const struct wire_msg *m)
+{
+    if (driver_find_peer(d, from) == NULL)
+        return;
+    if (m->kind == WIRE_TIMEOUT_NOW)
+        receive_release(driver_peer(d, from), m);
+    else
+        receive_grant(d, driver_peer(d, from), m);
+}
+
+void driver_update_lease(struct driver *d)
+{
+    struct wire_msg release = {.kind = WIRE_TIMEOUT_NOW, .term = d->lease.term};
+    d->lease.term = driver_is_leader(d) && !d->raft.leader_state.transferring ? raft_current_term(&d->raft) : 0;
+    if (release.term == 0 || release.term == d->lease.term)
+        return;
+    d->lease.released_ms = d->now_ms;
+    d->io.changed(d->io.ctx); /* The claim must be withdrawn first: this process may freeze right after sending. */
+    release.timeout_now.last_log_index = LEASE_INDEX_BASE + d->now_ms;
+    for (struct driver_peer *p = d->peers; p < d->peers + d->peer_count; p++) {
+        if (p->grant_from.round != 0)
+            d->io.send(d->io.ctx, p->id, &release);
+        p->grant_from.round = p->grant_from.end_ms = 0;
+        p->grant_from.is_exclusive = false;
+    }
+}
+
+bool driver_has_exclusive_quorum(const struct driver *d)
+{
+    const uint64_t self_id = d->options.self_id;
+    unsigned count = driver_is_voter(d, self_id) && !has_other_grant(d, self_id);
+    for (unsigned i = 0; i < d->peer_count; i++)
+        count += d->peers[i].grant_from.is_exclusive && driver_is_voter(d, d->peers[i].id);
+    return count > configuration_count_voters(&d->latest) / 2 || configuration_has_sole_voter(&d->latest, self_id);
+}
+
+static int compare_latest_first(const void *a, const void *b)
+{
+    const uint64_t *x = a, *y = b;
+    return (*x < *y) - (*x > *y);
+}
+
+uint64_t driver_lease_end_ms(const struct driver *d)
+{
+    const uint64_t spare_ms = limit_silence_ms(d->options.election_timeout_ms) - d->options.election_timeout_ms;
+    uint64_t ends_ms[CLUSTER_SERVERS_MAX] = {0};
+    size_t voters = 0;
+    if (d->lease.term == 0)
+        return 0;
+    for (const struct member *m = d->latest.members; m < d->latest.members + d->latest.count; m++) {
+        const struct driver_peer *p = driver_find_peer(d, m->id);
+        const uint64_t end_ms = p != NULL && p->grant_from.end_ms > spare_ms ? p->grant_from.end_ms - spare_ms : 0;
+        if (m->role == MEMBER_VOTER)
+            ends_ms[voters++] = m->id == d->options.self_id ? UINT64_MAX : end_ms;
+    }
+    qsort(ends_ms, voters, sizeof *ends_ms, compare_latest_first);
+    return ends_ms[voters / 2];
+}
