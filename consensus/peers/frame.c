@@ -227,6 +227,7 @@ static void msg_fields(bool is_writing, struct frame_fields *f, struct wire_msg 
         FIELD(a, append.prev_log_index);
         FIELD(b, append.prev_log_term);
         FIELD(c, append.leader_commit);
+        FIELD(e, append.is_leader_ready);
         break;
     case WIRE_APPEND_RESULT:
         FIELD(a, append_result.rejected);

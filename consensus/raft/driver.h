@@ -42,7 +42,8 @@ struct wire_msg {
                 uint64_t leader_commit;
                 uint64_t round_trip_ms; /* in a lease request */
             };
-            struct entry *entry; /* NULL: a heartbeat. driver_io.send borrows it, driver_receive takes it over. */
+            struct entry *entry;      /* NULL: a heartbeat. driver_io.send borrows it, driver_receive takes it over. */
+            uint32_t is_leader_ready; /* in a lease request */
         } append;
         struct {
             uint64_t rejected, last_log_index;

@@ -104,7 +104,7 @@ struct driver {
         uint64_t term;             /* in which this server requests grants; 0: it does not */
         uint64_t exclusive_term;   /* the last term in which it learned that all earlier leases have ended */
         uint64_t released_ms;      /* grants for requests up to this time are void */
-        uint64_t forgotten_end_ms; /* a grant from before the restart may last until then */
+        uint64_t forgotten_end_ms; /* a grant from before the restart may be in use until then */
     } lease;
 
     uint64_t elections;

@@ -72,6 +72,10 @@ void driver_grant_lease(struct driver *d, struct driver_peer *p, const struct wi
     p->grant_to.index = p->grant_to.term == m.term ? limit_longer(p->grant_to.index, index) : index;
     p->grant_to.term = m.term;
     p->grant_to.end_ms = limit_longer(p->grant_to.end_ms, d->now_ms + duration_ms);
+    /* Only a ready leader itself can still be using a grant from before our restart, and the new grant replaces that.
+     */
+    if (request->append.is_leader_ready != 0)
+        d->lease.forgotten_end_ms = 0;
     m.append_result.rejected = index;
     m.append_result.last_log_index = d->log.last;
     m.append_result.grant_ms = duration_ms;
@@ -96,6 +100,7 @@ void driver_request_lease(struct driver *d, struct driver_peer *p)
     p->grant_from.round = d->next_tick_ms;
     m.append.prev_log_index = LEASE_INDEX_BASE + d->now_ms;
     m.append.prev_log_term = m.term;
+    m.append.is_leader_ready = driver_is_ready(d);
     /* A single late reply shows a pause, not a long link. */
     m.append.round_trip_ms = limit_shorter(p->grant_from.round_trips_ms[0], p->grant_from.round_trips_ms[1]);
     d->io.send(d->io.ctx, p->id, &m);

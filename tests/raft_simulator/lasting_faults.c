@@ -9,7 +9,16 @@
 #define ET SIM_ET_MS
 #define ALL SIM_NODES
 
-enum event { KILL, HANG, TRANSFER, TRANSFER_AND_DIE, STEP_DOWN, STEP_DOWN_BESIDE_A_DEAD_ONE, ELECT_THE_MUTE };
+enum event {
+    KILL,
+    KILL_AFTER_A_RESTART,
+    HANG,
+    TRANSFER,
+    TRANSFER_AND_DIE,
+    STEP_DOWN,
+    STEP_DOWN_BESIDE_A_DEAD_ONE,
+    ELECT_THE_MUTE
+};
 
 struct play {
     const char *name;
@@ -23,6 +32,7 @@ struct play {
 
 static const struct play PLAYS[] = {
     {"killed", KILL, .within_ms = ET / 2, .terms_max = 1},
+    {"killed just after a follower has restarted", KILL_AFTER_A_RESTART, .within_ms = ET / 2, .terms_max = 1},
     {"hangs", HANG, .within_ms = 2 * ET + 33, .terms_max = 1},
     {"killed, long round trip", KILL, .delay_ms = ET / 5, .within_ms = 2 * ET, .terms_max = 1},
     {"hangs, long round trip", HANG, .delay_ms = ET / 5, .within_ms = 4 * ET, .terms_max = 1},
@@ -95,6 +105,12 @@ static struct sim_node *begin_event(struct sim *s, const struct play *p, struct 
     struct sim_node *heir = after(s, leader, 1);
     switch (p->event) {
     case KILL:
+        kill_node(s, leader);
+        return NULL;
+    case KILL_AFTER_A_RESTART:
+        sim_node_crash(s, heir);
+        sim_run_ms(s, ET / 2, NULL);
+        driver_set_turn(heir->driver, s->now_ms, DRIVER_TURN_FIRST);
         kill_node(s, leader);
         return NULL;
     case HANG:

@@ -79,7 +79,7 @@ static void enqueue(struct network *n, uint64_t now_ms, unsigned from, unsigned 
     }
 }
 
-/* A lease message is written together with the next message and shares its fate, so both get the same random numbers.
+/* A lease message usually travels with the next message and shares its fate, so both get the same random numbers.
  */
 void network_send(struct network *n, uint64_t now_ms, unsigned from, unsigned to, const struct wire_msg *msg)
 {
