@@ -186,6 +186,8 @@ static void io_changed(void *ctx)
 {
     struct node *n = ctx;
     n->is_dirty = true;
+    if (driver_lease_end_ms(n->driver) < n->publisher.lease_end_ms) /* before the peers learn of the release */
+        publish_page(n);
 }
 
 static void io_failed(void *ctx, int rc, const char *why)

@@ -209,7 +209,7 @@ static void keep_page_fresh(struct node *n, uint64_t now_ns)
     /* A leader's lease on the page must not run out. In an election, the others' records decide who goes first. */
     const bool follows = node_view(n).state == RAFT_ROLE_FOLLOWER && node_view(n).leader_id != 0;
     const uint64_t old_ms = follows ? FOLLOWER_PAGE_OLD_MS : earliest(PAGE_OLD_MS, n->config.election_timeout_ms / 6);
-    if (now_ns >= n->publisher.page_ns + old_ms * MS_NS)
+    if (now_ns >= n->publisher.page_ns + old_ms * MS_NS || driver_lease_end_ms(n->driver) != n->publisher.lease_end_ms)
         publish_page(n);
     else if (follows)
         publish_beat(n, now_ns);

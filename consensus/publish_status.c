@@ -64,7 +64,7 @@ void publish_page(struct node *n)
     page.state = view.state;
     page.leader_ready = view.leader_ready;
     page.term = view.term;
-    page.lease_end_ms = driver_lease_end_ms(n->driver);
+    page.lease_end_ms = n->publisher.lease_end_ms = driver_lease_end_ms(n->driver);
     page.election_timeout_ms = n->config.election_timeout_ms;
     page.transferring = view.transferring;
     page.relay_opens_ms = last_block_relay_opens_ms(&n->last_block, view.term);

@@ -8,8 +8,9 @@
 struct node;
 
 struct publisher {
-    uint64_t page_ns; /* when the page was last written */
-    uint64_t beat_ns; /* … or only its heartbeat */
+    uint64_t page_ns;      /* when the page was last written */
+    uint64_t beat_ns;      /* … or only its heartbeat */
+    uint64_t lease_end_ms; /* as on the page */
     bool sent_once;
     struct msg_leadership sent;
 };

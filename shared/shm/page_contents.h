@@ -45,7 +45,7 @@ struct page_consensus {
     char leader_addr[SERVER_ADDR_SIZE];
     uint64_t head_valid;
     struct block_id head;
-    uint64_t lease_end_ms; /* CLOCK_MONOTONIC: one election timeout after a majority last answered; 0: no lease */
+    uint64_t lease_end_ms; /* CLOCK_MONOTONIC: see driver_lease_end_ms; 0: no lease */
     uint64_t election_timeout_ms;
     uint64_t transferring;
     uint64_t relay_opens_ms; /* this leader has committed its last block: forward no flashblock before then */

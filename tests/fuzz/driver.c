@@ -108,6 +108,23 @@ static void take_message(struct member_world *w, enum wire_kind kind, uint64_t f
     (void)driver_receive(w->driver, w->now_ms, from, &m);
 }
 
+/* Messages of the leader lease. Without a grant, the member would never become a ready leader. */
+static void take_lease_message(struct member_world *w, uint64_t from)
+{
+    const uint64_t term = take_number(driver_view(w->driver).term), index = LEASE_INDEX_BASE + take_number(w->now_ms);
+    const uint64_t ms = take_number(450);
+    struct wire_msg messages[] = {
+        {.kind = WIRE_APPEND_RESULT,
+         .term = term,
+         .append_result = {.rejected = index, .grant_ms = ms, .has_other_grant = ms & 1}},
+        {.kind = WIRE_APPEND,
+         .term = term,
+         .append = {.prev_log_index = index, .prev_log_term = term, .round_trip_ms = ms}},
+        {.kind = WIRE_TIMEOUT_NOW, .term = term, .timeout_now.last_log_index = index},
+    };
+    (void)driver_receive(w->driver, w->now_ms, from, &messages[take_byte(&in) % 3]);
+}
+
 static void take_request(struct member_world *w, uint64_t id)
 {
     switch (take_byte(&in) % 6) {
@@ -170,7 +187,10 @@ static void step(struct member_world *w)
         propose(w);
         break;
     case 13:
-        take_request(w, peer);
+        if (what == 0xfd)
+            (void)driver_step_down(w->driver, w->now_ms, peer);
+        else
+            take_request(w, peer);
         break;
     case 14:
         driver_peer_gone(w->driver, w->now_ms, peer);
@@ -180,7 +200,10 @@ static void step(struct member_world *w)
         driver_peer_progress(w->driver, w->now_ms, peer);
         break;
     default:
-        take_message(w, KINDS[what % 16], peer, (what & 0x40) != 0 ? 2 : 1);
+        if (what >= 0xe0)
+            take_lease_message(w, peer);
+        else
+            take_message(w, KINDS[what % 16], peer, (what & 0x40) != 0 ? 2 : 1);
     }
 }
 

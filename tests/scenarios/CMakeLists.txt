@@ -32,6 +32,7 @@ oc_add_scenarios(orders an_ordered_halt_outlasts_everything a_halt_by_pauses_out
                  a_halt_by_pauses_that_the_leader_has_not_seen)
 oc_add_scenarios(elections election_on_slow_disks transfer_on_slow_disks leader_answer_after_a_freeze
                  reset_connections_on_a_long_link)
+oc_add_scenarios(lease delayed_replies_do_not_extend_the_lease lease_holds_on_a_long_link)
 oc_add_scenarios(slow_and_lossy blocks_keep_up_on_slow_disks leader_loses_large_packets)
 oc_add_scenarios(tls plain_to_tls wrong_certificates)
 oc_add_scenarios(cut_over cut_over_from_the_go_op_conductor)
