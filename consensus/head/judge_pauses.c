@@ -29,33 +29,63 @@ static unsigned count_paused(const struct pause_case *c, const struct seen_seque
     return c->is_paused && paused > voters / 2 ? paused : 0;
 }
 
+/* Returns the position of a voter that is known not to be paused, or c->count. That knowledge outlasts its silence if
+ * it has reported since the last pause: the operator could have paused it, too. Otherwise two paused members, a network
+ * fault at the third and a crash of op-node would add up to a halt. */
+static unsigned find_unpaused(const struct pause_case *c, const struct pause_memory *memory)
+{
+    for (unsigned i = 0; i < c->count; i++) {
+        const struct pause_report *m = &c->members[i];
+        if (m->is_voter && pause_word_is_unpaused(m->word) && (m->is_heard || m->heard_ms > memory->last_pause_ms))
+            return i;
+    }
+    return c->count;
+}
+
 static struct pause_verdict judge_prepared(const struct pause_case *c, struct pause_memory *memory)
 {
-    unsigned i = 0;
-    while (i < c->count && !(c->members[i].is_voter && c->members[i].is_heard && c->members[i].word == WORD_NONE))
-        i++;
+    const unsigned unpaused = find_unpaused(c, memory);
+    const uint64_t proof_number = c->head_number + BLOCKS_THAT_SHOW_IT;
     if (!c->sequences)
         return (struct pause_verdict){.verb = VERB_PAUSE_ALL};
-    if (i == c->count || memory->ends_at_number == 0)
-        memory->ends_at_number = i == c->count ? 0 : c->head_number + BLOCKS_THAT_SHOW_IT;
-    const bool goes_on = i < c->count && c->head_number >= memory->ends_at_number;
-    return (struct pause_verdict){.verb = goes_on ? VERB_END_HALT : VERB_OPEN, .member = i};
+    if (unpaused == c->count)
+        memory->ends_at_number = 0;
+    else if (memory->ends_at_number == 0 || memory->ends_at_number > proof_number) /* the head may have been rewound */
+        memory->ends_at_number = proof_number;
+    else if (c->head_number >= memory->ends_at_number)
+        return (struct pause_verdict){.verb = VERB_END_HALT, .member = unpaused};
+    return (struct pause_verdict){.verb = VERB_OPEN};
+}
+
+static void remember(const struct pause_case *c, struct pause_memory *memory)
+{
+    unsigned paused = 0;
+    for (const struct pause_report *m = c->members; m < c->members + c->count; m++)
+        paused += m->is_voter && m->word == WORD_PAUSE;
+    if (paused > memory->paused_count)
+        memory->last_pause_ms = c->now_ms;
+    memory->paused_count = paused;
+    memory->sequencer = see_sequencer(c, memory);
 }
 
 void follow_pauses(const struct pause_case *c, struct pause_memory *memory)
 {
-    *memory = (struct pause_memory){.sequencer = see_sequencer(c, memory)};
+    remember(c, memory);
+    memory->are_all_paused = false;
+    memory->ends_at_number = 0;
 }
 
 struct pause_verdict judge_pauses(const struct pause_case *c, const struct halt *halt, struct pause_memory *memory)
 {
-    memory->sequencer = see_sequencer(c, memory);
+    remember(c, memory);
     const unsigned paused = count_paused(c, &memory->sequencer);
     memory->are_all_paused = paused > 0;
     if (halt->kind != HALT_PREPARED)
         memory->ends_at_number = 0;
     if (halt->kind == HALT_NONE && c->saw_both_steps)
         return (struct pause_verdict){.verb = VERB_PAUSE_ALL};
+    if (halt->kind == HALT_NONE && find_unpaused(c, memory) < c->count)
+        return (struct pause_verdict){.verb = VERB_OPEN};
     if (halt->kind == HALT_NONE) /* a single pause ends at a restart, also in a cluster of one */
         return (struct pause_verdict){.verb = paused > 1 && c->has_head ? VERB_PREPARE : VERB_OPEN};
     for (unsigned i = 0; i < c->count && halt->kind != HALT_ORDERED; i++)

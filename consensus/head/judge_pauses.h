@@ -6,8 +6,11 @@
  *   no halt         that all members are paused                         HALT_PREPARED
  *   no halt         both steps (supervisor: pause_watch.h)              HALT_PAUSED
  *   HALT_PREPARED   that its sequencer does not run                     HALT_PAUSED
- *   HALT_PREPARED   that blocks come after a member's pause has ended   no halt
+ *   HALT_PREPARED   that blocks commit while a voter is not paused      no halt
  *   either          that a member was resumed                           no halt
+ *
+ * A voter that has been silent since before the last pause counts as paused, so that a chain can be halted with one
+ * member down. If it was only frozen or partitioned, its next report cancels HALT_PREPARED, but never HALT_PAUSED.
  */
 #ifndef OC_CONSENSUS_HEAD_JUDGE_PAUSES_H
 #define OC_CONSENSUS_HEAD_JUDGE_PAUSES_H
@@ -21,6 +24,7 @@
 struct pause_report {
     uint64_t id;
     bool is_voter, is_heard;
+    uint64_t heard_ms; /* when it arrived */
     enum pause_word word;
     uint64_t lifts_halt;
 };
@@ -28,7 +32,7 @@ struct pause_report {
 struct pause_case {
     unsigned count;
     struct pause_report members[CLUSTER_SERVERS_MAX];
-    uint64_t term, leader_id;
+    uint64_t now_ms, term, leader_id;
     bool is_paused, sequences, saw_both_steps; /* the leader */
     bool has_head;
     uint64_t head_number;
@@ -40,15 +44,17 @@ struct seen_sequencer {
 
 struct pause_memory {
     struct seen_sequencer sequencer; /* the last leader that this member has seen sequencing */
+    unsigned paused_count;           /* voters */
+    uint64_t last_pause_ms;          /* when that count last rose */
     /* What the leader remembers of its term: */
-    bool are_all_paused;
+    bool are_all_paused;     /* apart from silent voters */
     uint64_t ends_at_number; /* this block will show that the chain has gone on; 0: none */
 };
 
 struct pause_verdict {
     enum order_verb verb; /* VERB_OPEN: nothing is to be done */
     unsigned member;      /* VERB_END_HALT: because of this one */
-    bool was_resumed;     /* else its pause has ended at a restart */
+    bool was_resumed;     /* else it has restarted, or was never paused */
 };
 
 struct pause_verdict judge_pauses(const struct pause_case *c, const struct halt *halt, struct pause_memory *memory);

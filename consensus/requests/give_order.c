@@ -164,6 +164,7 @@ static void take_reports(const struct node *n, struct pause_case *ret)
     const struct block_id *head = window_head(n->window);
     const struct driver_view view = node_view(n);
     *ret = (struct pause_case){.count = all->count,
+                               .now_ms = clock_mono_ms(),
                                .term = view.term,
                                .leader_id = view.leader_id,
                                .has_head = head != NULL,
@@ -174,9 +175,10 @@ static void take_reports(const struct node *n, struct pause_case *ret)
         uint64_t age_ms;
         m->id = all->members[i].id;
         m->is_voter = all->members[i].role == MEMBER_VOTER;
-        if (!peers_get_record(n->peers, m->id, clock_mono_ms(), &record, &age_ms))
+        if (!peers_get_record(n->peers, m->id, ret->now_ms, &record, &age_ms))
             continue;
         m->is_heard = age_ms <= RECORD_MAX_AGE_MS;
+        m->heard_ms = ret->now_ms - age_ms;
         m->word = record_pause_word(&record);
         m->lifts_halt = record.lifts_halt;
         if (m->id != view.leader_id)
@@ -197,7 +199,7 @@ static bool follow_verdict(const struct node *n, const struct pause_case *c, con
     char name[SERVER_ID_SIZE];
     if (v->verb == VERB_END_HALT) {
         node_server_name(n, members[v->member].id, name);
-        snprintf(order.by, sizeof order.by, "a %s %.100s", v->was_resumed ? "resume on" : "restart of", name);
+        snprintf(order.by, sizeof order.by, "%s %.100s", v->was_resumed ? "a resume on" : "the unpaused voter", name);
     } else {
         snprintf(order.text, sizeof order.text, "the members were paused, and then the sequencer stopped");
     }

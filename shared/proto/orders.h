@@ -61,6 +61,11 @@ struct own_orders {
     uint64_t is_drained;
 };
 
+static inline bool pause_word_is_unpaused(enum pause_word word)
+{
+    return word == WORD_NONE || word == WORD_RESUME;
+}
+
 static inline bool halt_is_by_pauses(uint64_t kind)
 {
     return kind == HALT_PREPARED || kind == HALT_PAUSED;

@@ -114,9 +114,69 @@ static void test_a_new_leader_knows_who_sequenced_last(void **state)
     }
 }
 
+static enum order_verb judge_at(const char *members, enum halt_kind kind, uint64_t head_number,
+                                struct pause_memory *memory)
+{
+    struct pause_case c = describe(members, true);
+    c.head_number = head_number;
+    return judge_pauses(&c, &(struct halt){.kind = kind, .serial = SERIAL}, memory).verb;
+}
+
+static void test_an_unpaused_voter_cancels_only_a_prepared_halt(void **state)
+{
+    static const struct {
+        const char *members;
+        bool cancels;
+    } rows[] = {{"ppr", true},  {"ppo", true},  {"pppRr", true}, {"pppsr", true},
+                {"ppR", false}, {"pps", false}, {"pp-", false}};
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        struct pause_memory prepared = {0}, completed = {0};
+        for (uint64_t number = 100; number <= 102; number++) {
+            assert_int_equal(judge_at(rows[i].members, HALT_PREPARED, number, &prepared),
+                             rows[i].cancels && number == 102 ? VERB_END_HALT : VERB_OPEN);
+            assert_int_equal(judge_at(rows[i].members, HALT_PAUSED, number, &completed), VERB_OPEN);
+        }
+    }
+}
+
+static void test_a_rewind_does_not_delay_the_cancellation(void **state)
+{
+    struct pause_memory memory = {0};
+    (void)state;
+    assert_int_equal(judge_at("ppr", HALT_PREPARED, 100, &memory), VERB_OPEN);
+    assert_int_equal(judge_at("ppr", HALT_PREPARED, 50, &memory), VERB_OPEN);
+    assert_int_equal(judge_at("ppr", HALT_PREPARED, 52, &memory), VERB_END_HALT);
+}
+
+/* The pauses are seen at 1000 ms, when this member does not lead yet. */
+static void test_silence_after_the_pauses_prepares_no_halt(void **state)
+{
+    static const struct {
+        uint64_t heard_ms;
+        bool saw_both_steps;
+        enum order_verb verb;
+    } rows[] = {{900, false, VERB_PREPARE}, {1100, false, VERB_OPEN}, {1100, true, VERB_PAUSE_ALL}};
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        struct pause_case before = describe("ppa", true), after = describe("ppA", true);
+        struct pause_memory memory = {0};
+        before.now_ms = 1000;
+        follow_pauses(&before, &memory);
+        after.now_ms = 5000;
+        after.members[2].heard_ms = rows[i].heard_ms;
+        after.saw_both_steps = rows[i].saw_both_steps;
+        assert_int_equal(judge_pauses(&after, &(struct halt){0}, &memory).verb, rows[i].verb);
+        assert_true(memory.are_all_paused); /* so that admin_stopSequencer still halts the chain */
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_the_table),
+                                       cmocka_unit_test(test_an_unpaused_voter_cancels_only_a_prepared_halt),
+                                       cmocka_unit_test(test_a_rewind_does_not_delay_the_cancellation),
+                                       cmocka_unit_test(test_silence_after_the_pauses_prepares_no_halt),
                                        cmocka_unit_test(test_a_member_is_missed_only_after_the_stop),
                                        cmocka_unit_test(test_a_new_leader_knows_who_sequenced_last),
                                        cmocka_unit_test(test_a_restart_ends_the_pauses_if_blocks_go_on)};
