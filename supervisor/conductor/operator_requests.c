@@ -140,7 +140,7 @@ void operator_on_time(struct conductor *c)
     follow_fence(c); /* one pause may end, or begin, where another would */
     if (c->resumes.count > 0)
         answer_resumes(c);
-    pause_watch_look(&c->facts.pause_watch, &c->facts.cluster, c->facts.orders.word, c->facts.node.sequencer);
+    pause_watch_look(&c->facts.pause_watch, &c->facts.cluster, c->facts.orders.word, &c->facts.node);
 }
 
 /* ---- requests: each returns 0, a negative code or ANSWER_LATER, and may write an error to ret_text ---- */

@@ -9,22 +9,40 @@ static const enum watched_sequencer next[][SEQUENCER_STATE_COUNT] = {
 };
 /* clang-format on */
 
-static bool is_one_resumed(const struct known_cluster *k)
+_Static_assert(CLUSTER_SERVERS_MAX <= 32, "a set of members fits into 32 bits");
+
+/* Returns the other voters that currently report this state, with a bit for each position in the membership. */
+static uint32_t find_voters(const struct known_cluster *k, enum pause_word word)
 {
+    uint32_t voters = 0;
     for (const struct page_server *s = NULL; (s = cluster_next_other(k, s)) != NULL;)
         if (s->suffrage == SUFFRAGE_VOTER && s->record_age_ms <= RECORD_MAX_AGE_MS &&
-            record_pause_word(&s->record) == WORD_RESUME)
-            return true;
-    return false;
+            record_pause_word(&s->record) == word)
+            voters |= UINT32_C(1) << (s - k->view.servers);
+    return voters;
+}
+
+/* A voter that was paused and has restarted does not undo the first step. One that was merely silent does, until the
+ * halt is complete. Otherwise a short freeze of the only unpaused voter would turn any later stop into a halt. */
+static bool is_cancelled(const struct pause_watch *w, const struct known_cluster *k)
+{
+    return find_voters(k, WORD_RESUME) != 0 ||
+           (!pause_watch_sees_halt(w) && (find_voters(k, WORD_NONE) & ~w->seen_paused) != 0);
 }
 
 void pause_watch_look(struct pause_watch *w, const struct known_cluster *k, enum pause_word word,
-                      enum sequencer_state sequencer)
+                      const struct op_node *node)
 {
     if (!cluster_is_led_here(k) || word != WORD_PAUSE || k->last.orders.halt > HALT_PREPARED) {
         *w = (struct pause_watch){0};
         return;
     }
-    w->sequencer = next[w->sequencer][sequencer];
-    w->all_were_paused = (w->all_were_paused || k->view.are_all_paused != 0) && !is_one_resumed(k);
+    /* An unmanaged op-node that crashes is never SEQUENCER_DOWN. It comes back idle, which would look like a stop. */
+    w->sequencer = next[w->sequencer][node->health.node_gone != 0 ? SEQUENCER_DOWN : node->sequencer];
+    if (k->view_valid && k->view.membership_version != w->membership_version) { /* the positions may have changed */
+        w->membership_version = k->view.membership_version;
+        w->seen_paused = 0;
+    }
+    w->all_were_paused = (w->all_were_paused || k->view.are_all_paused != 0) && !is_cancelled(w, k);
+    w->seen_paused = w->all_were_paused ? w->seen_paused | find_voters(k, WORD_PAUSE) : 0;
 }

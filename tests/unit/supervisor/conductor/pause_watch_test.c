@@ -18,11 +18,14 @@ static void describe(struct page_server *s, char state)
     s->record.pause_word = words[(unsigned char)state];
 }
 
-/* A step is four characters: the leader, its two followers, and its sequencer (Runs, Idle, Down, May run). */
+/* A step is four characters: the leader, its two followers, and its sequencer (Runs, Idle, Down, May run, Gone). */
 static bool play(const char *steps)
 {
-    static const enum sequencer_state states[] = {
-        ['R'] = SEQUENCER_RUNS, ['I'] = SEQUENCER_IDLE, ['D'] = SEQUENCER_DOWN, ['M'] = SEQUENCER_MAY_RUN};
+    static const enum sequencer_state states[] = {['R'] = SEQUENCER_RUNS,
+                                                  ['I'] = SEQUENCER_IDLE,
+                                                  ['D'] = SEQUENCER_DOWN,
+                                                  ['M'] = SEQUENCER_MAY_RUN,
+                                                  ['G'] = SEQUENCER_MAY_RUN};
     static struct known_cluster k = {.self_id = "0", .view_valid = true, .standing = STANDING_LEADER};
     struct pause_watch w = {0};
     k.view.server_count = 3;
@@ -32,7 +35,8 @@ static bool play(const char *steps)
             describe(&k.view.servers[i], at[i]);
         }
         k.view.are_all_paused = strspn(at, "pO-") == 3;
-        pause_watch_look(&w, &k, (enum pause_word)k.view.servers[0].record.pause_word, states[(unsigned char)at[3]]);
+        const struct op_node node = {.sequencer = states[(unsigned char)at[3]], .health.node_gone = at[3] == 'G'};
+        pause_watch_look(&w, &k, (enum pause_word)k.view.servers[0].record.pause_word, &node);
         if (at[4] == '\0')
             return pause_watch_sees_halt(&w);
     }
@@ -44,14 +48,26 @@ static void test_the_table(void **state)
         const char *steps;
         bool is_halt;
     } rows[] = {
-        {"pppR pppI", true},       {"pppR pppM pppI pppD", true},
-        {"pp-R pp-I", true},       {"pOOR pOOI", true},
+        {"pppR pppI", true},
+        {"pppR pppM pppI pppD", true},
+        {"pp-R pp-I", true},
+        {"pOOR pOOI", true},
         {"pppR ppaR ppaI", true}, /* a follower has restarted between the steps */
-        {"pppR", false},           {"pppI", false},
+        {"pppR", false},
+        {"pppI", false},
         {"pppR pppD pppI", false}, /* op-node has crashed */
-        {"pppR pppI pppR", false}, {"pppR pprR pprI", false},
-        {"pOOR pOoR pOoI", false}, {"pppR pppI rppI", false},
+        {"pppR pppG pppI", false}, /* so has an unmanaged one */
+        {"pppR pppI pppG", true},
+        {"pppR pppI pppR", false},
+        {"pppR pprR pprI", false},
+        {"pOOR pOoR pOoI", false},
+        {"pppR pppI rppI", false},
         {"ppaR ppaI", false},
+        {"pp-R ppaR ppaI", false}, /* the silent voter was never paused */
+        {"pp-R pp-I ppaI", true},  /* it returns after the halt is complete */
+        {"pp-R pa-R pa-I", true},  /* one voter is down, and a paused one restarts */
+        {"pppR pp-R ppaR ppaI", true},
+        {"pppR pprR pp-R ppaR ppaI", false}, /* its pause had ended before the restart */
     };
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++)
