@@ -39,7 +39,7 @@ void answer_switch(struct rpc_call *call)
     struct page_supervisor s;
     bool is_known = status_read_supervisor(&call->app->status, &s);
     const enum method_id id = call->msg.method->id;
-    rpc_reply_bool(call, id == METHOD_ACTIVE    ? is_known && s.paused == 0 && s.stopped == 0
+    rpc_reply_bool(call, id == METHOD_ACTIVE    ? is_known && status_is_active(&s, status_read_halt(&call->app->status))
                          : id == METHOD_PAUSED  ? s.paused != 0
                          : id == METHOD_STOPPED ? s.stopped != 0
                                                 : s.overridden != 0);

@@ -20,6 +20,8 @@ int status_set_page(struct status *s, const struct msg_page *page, int fd)
     struct page_reader *reader = page_open(fd, (enum proc_role)owner, bytes[owner]);
     if (reader == NULL)
         return -errno;
+    if (owner == ROLE_CONSENSUS) /* the new page stays empty until its owner has read the log */
+        (void)status_read_halt(s);
     page_close(s->pages[owner]);
     s->pages[owner] = reader;
     if (owner == ROLE_CONSENSUS)
@@ -105,6 +107,20 @@ bool status_read_consensus(const struct status *s, struct page_consensus *ret)
     return read_consensus(fresh_consensus(s), ret);
 }
 
+const struct halt *status_read_halt(const struct status *s)
+{
+    static struct halt last_read;
+    static bool is_known;
+    struct page_consensus consensus;
+    if (read_page(s->pages[ROLE_CONSENSUS], &consensus, offsetof(struct page_consensus, halt) + sizeof last_read)) {
+        last_read = consensus.halt;
+        END(last_read.by);
+        END(last_read.reason);
+        is_known = true;
+    }
+    return is_known ? &last_read : NULL;
+}
+
 bool status_read_health(const struct status *s, struct page_health *ret)
 {
     const struct page_reader *page = s->pages[ROLE_HEALTHD];
@@ -182,4 +198,9 @@ bool status_answers_leader(const struct status *s)
         return false;
     return (is_known && supervisor.overridden != 0) ||
            (status_read_leadership(s, &consensus) && is_only_leader(&consensus));
+}
+
+bool status_is_active(const struct page_supervisor *supervisor, const struct halt *halt)
+{
+    return supervisor->paused == 0 && supervisor->stopped == 0 && halt != NULL && halt->kind == HALT_NONE;
 }

@@ -38,6 +38,9 @@ bool status_read_health(const struct status *s, struct page_health *ret);
 bool status_read_supervisor(const struct status *s, struct page_supervisor *ret);
 /* Accepts a stale page. A relay that does not run has no source and no clients. */
 void status_read_relay(const struct status *s, const struct page_supervisor *supervisor, struct page_relay *ret);
+/* The halt that consensus published last, however long ago: a halt does not end because that process hangs or restarts.
+ * NULL: consensus has not read its log yet. */
+const struct halt *status_read_halt(const struct status *s);
 /* Whether this conductor is set up to run that process. */
 bool status_has_child(const struct page_supervisor *supervisor, unsigned child);
 
@@ -54,6 +57,9 @@ uint64_t status_leading_term(const struct status *s, uint64_t previous);
  * is not on the consensus head: that op-node would wait for a commit that is refused. And it is false whenever another
  * node may lead already: after a standstill, and once the target of a transfer was told to stand. */
 bool status_answers_leader(const struct status *s);
+/* What conductor_active answers. It is the only way in which tools for the Go op-conductor can see an ordered halt. So
+ * it is also false just after a start, while `halt` is NULL. */
+bool status_is_active(const struct page_supervisor *supervisor, const struct halt *halt);
 
 /* The JSON of conductor_status. */
 void status_put_json(const struct status *s, struct text *out);
