@@ -140,7 +140,11 @@ def carry_out(job: Job) -> None:
         address = servers(find_leader(job.hosts)).get(host.name, {}).get("addr", host.address)
         if address != host.address:
             say(f"{host.name}: keeps its address in the cluster, {address} (to change it: docs/migrate.md)")
-    if any(host.json("status").get("halt") for host in job.hosts):
+    explain_halt_or_pause(job.hosts)
+
+
+def explain_halt_or_pause(hosts: list[Host]) -> None:
+    if any(host.json("status").get("halt") for host in hosts):
         say("the chain is halted: sudo conductorctl status says why")
-    elif all(host.reason in ("paused", "witness") for host in job.hosts):
+    elif all(host.reason in ("paused", "witness") for host in hosts):
         say("the cluster is paused. To start the chain, run on one host: sudo conductorctl resume")

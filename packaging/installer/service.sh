@@ -174,11 +174,19 @@ wait_for_node() {
     why=$(text_of outside)
     say "$ID runs, and waits for the other members${why:+: $why}"
 }
+is_halted() { printf '%s\n' "$status" | grep -q '^[[:space:]]*"halt":[[:space:]]*{'; }
+explain_halt_or_pause() {
+    if is_halted; then
+        say "the chain is halted: sudo conductorctl status says why"
+    elif [ $is_new -eq 1 ] && [ "$(configured RAFT_START_ACTIVE)" != true ] && [ "$(text_of paused)" = true ]; then
+        # A machine that replaces a member looks like part of a new cluster until it has received the log.
+        say "a new cluster starts paused: when all members run, and sudo conductorctl status shows no halt, run on one of them: sudo conductorctl resume"
+    fi
+}
 name_next_steps() {
     say "configuration: $env_file   log: journalctl -u op-conductor   status: sudo conductorctl status"
+    explain_halt_or_pause
     [ $is_new -eq 1 ] || return 0
-    [ "$(configured RAFT_START_ACTIVE)" = true ] || [ "$(text_of paused)" != true ] ||
-        say "a new cluster starts paused: when all members run, run on one of them: sudo conductorctl resume"
     if is_listed; then
         [ -z "$KEYS" ] || [ ! -e "$KEYS/ca.key" ] || say "keep one copy of $KEYS in a safe place, for new machines. This one no longer needs it"
         return

@@ -307,7 +307,7 @@ static int resume_one(const struct bootstrap *b, const char *name, const char *r
 }
 
 /* Resumes all members whose RPC is known. */
-static int resume_all(const struct bootstrap *b)
+static int resume_all(const struct bootstrap *b, bool is_halted)
 {
     int code = CTL_OK;
     for (unsigned i = 0; i < b->count && code == CTL_OK; i++) {
@@ -315,10 +315,27 @@ static int resume_all(const struct bootstrap *b)
         const char *rpc = strcmp(m->name, b->self) == 0 ? b->req->rpc : m->rpc;
         if (rpc[0] != '\0')
             code = resume_one(b, m->name, rpc);
-        else
+        else if (!is_halted)
             printf("if %s is paused, run conductorctl resume there\n", m->name);
     }
     return code;
+}
+
+/* Scripts repeat this command, and one conductor_resume would end a halt by pauses. It does not end an ordered halt. */
+static int resume_without_ending_halt(const struct bootstrap *b)
+{
+    cJSON *status = wait_status(b, "the leader", b->leader_rpc);
+    if (status == NULL)
+        return CTL_UNREACHABLE;
+    const cJSON *halt = field_get(status, "halt");
+    const bool is_halted = cJSON_IsObject(halt), is_by_pauses = strcmp(field_text(halt, "kind"), "paused") == 0;
+    if (is_halted) {
+        char text[CTL_HALT_SIZE];
+        ctl_describe_halt(halt, text, sizeof text);
+        printf("the chain stays halted: %s. See conductorctl status\n", text);
+    }
+    cJSON_Delete(status);
+    return is_by_pauses ? CTL_OK : resume_all(b, is_halted);
 }
 
 int ctl_bootstrap(const struct ctl_request *req)
@@ -334,7 +351,7 @@ int ctl_bootstrap(const struct ctl_request *req)
     if (code == CTL_OK)
         code = add_members(b);
     if (code == CTL_OK)
-        code = resume_all(b);
+        code = resume_without_ending_halt(b);
     if (code == CTL_OK)
         printf("done: a cluster of %u\n", b->count + b->unlisted);
     free(b);

@@ -126,7 +126,7 @@ static void judge_halt(struct doctor_report *r, const cJSON *status)
     char since[48];
     describe_start(halt, since, sizeof since);
     if (orders_pause_all(status) && sequencer != NULL)
-        doctor_add(r, DOCTOR_WARNING, "halt", "to let the conductors take over again, run conductorctl resume --all",
+        doctor_add(r, DOCTOR_WARNING, "halt", "to end this halt and restore failover, run conductorctl resume --all",
                    "all conductors are paused%s. %s sequences without them, and nobody would take over", since,
                    field_text(sequencer, "id"));
     else if (orders_pause_all(status))

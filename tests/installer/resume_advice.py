@@ -1,0 +1,52 @@
+"""The installer and deploy do not recommend conductorctl resume during a halt, which that command would end."""
+import contextlib
+import io
+import json
+import pathlib
+import subprocess
+import sys
+
+PACKAGING = pathlib.Path(__file__).resolve().parents[2] / "packaging"
+sys.path.insert(0, str(PACKAGING))
+from deploying import steps  # noqa: E402
+from deploying.hosts import Host  # noqa: E402
+
+LAST_WORDS = """
+. "$0"
+say() { echo "$*"; }
+configured() { :; }
+status=$1 is_new=$2 mode=members KEYS='' env_file=''
+name_next_steps
+"""
+
+
+def status(halt_kind):
+    """Laid out like the output of conductorctl status --json."""
+    halt = {"kind": halt_kind} if halt_kind else None
+    return json.dumps({"paused": True, "ready_reason": "paused", "leader": {"id": "a"}, "halt": halt},
+                      indent="\t", separators=(",", ":\t"))
+
+
+def installer_says(halt_kind, is_new=True):
+    command = ["sh", "-euc", LAST_WORDS, PACKAGING / "installer/service.sh", status(halt_kind), str(int(is_new))]
+    return subprocess.run(command, stdout=subprocess.PIPE, text=True, check=True, timeout=60).stdout
+
+
+def deploy_says(halt_kind):
+    """Only one host has learnt of the halt."""
+    hosts = [Host("a"), Host("b")]
+    hosts[0].facts, hosts[1].facts = {"status": status(None)}, {"status": status(halt_kind)}
+    with contextlib.redirect_stdout(io.StringIO()) as output:
+        steps.explain_halt_or_pause(hosts)
+    return output.getvalue()
+
+
+if __name__ == "__main__":
+    for kind in ("ordered", "paused"):
+        for said in (installer_says(kind), installer_says(kind, is_new=False), deploy_says(kind)):
+            assert "the chain is halted" in said and "resume" not in said, said
+    assert "conductorctl resume" in deploy_says(None)
+    assert "resume" not in installer_says(None, is_new=False)
+    # These two cannot know whether there is a halt.
+    for said in (installer_says(None), (PACKAGING / "helm/templates/NOTES.txt").read_text()):
+        assert "conductorctl resume" in said and "halt" in said and "is halted" not in said, said
