@@ -1,6 +1,7 @@
 """Halts and drains: what operators order for the whole cluster."""
 import contextlib
 import random
+import signal
 import time
 
 from forming import empty_disk, own_dir
@@ -232,6 +233,104 @@ def pauses_alone_halt_nothing(s):
     s.wait_moving(3)
     s.wait_seen(lead, "ready")
     assert s.failover("the paused leader dies", lambda n: n.kill_tree()) is lead is not heir
+
+
+def wait_missed(lead, node):
+    def is_missed():
+        return next(x for x in lead.status()["servers"] if x["id"] == node.name)["record"]["age_ms"] > 2000
+
+    cl.wait_for(is_missed, 10, f"the last report of {node.name} to expire")
+
+
+@variants(of_three={}, of_five={"nodes": 5}, beside_a_witness={"kinds": {2: WitnessNode}})
+def a_halt_is_cancelled_by_an_unpaused_voter(s):
+    """It is frozen while the others are paused. Once it is back, it takes over after a crash or a stop."""
+    wait_level(s)
+    for was_resumed in (True, False):
+        lead = s.c.wait_sequencer()
+        unpaused = s.others(lead)[0]
+        if was_resumed:
+            unpaused.call("conductor_resume")
+        else:
+            unpaused.stop()
+            s.start(unpaused)
+        s.wait_ready(unpaused)
+        unpaused.kill_tree(signal.SIGSTOP)
+        for n in [*s.others(lead, unpaused), lead]:
+            n.call("conductor_pause")
+        wait_missed(lead, unpaused)
+        unpaused.kill_tree(signal.SIGCONT)
+        s.wait_moving(10)
+        s.wait_ready(unpaused)
+        if was_resumed:
+            lead.kill_child("op-node")
+        else:
+            lead.node_call("admin_stopSequencer")
+        assert s.c.wait_sequencer(not_this=lead) is unpaused
+        wait_halt(None, *s.c.nodes)
+        for n in s.c.nodes:
+            n.call("conductor_resume")
+
+
+@variants(then_a_crash={}, then_a_stop={})
+def the_only_unpaused_voter_dies(s):
+    """The operator has left that voter unpaused, so only admin_stopSequencer halts the chain."""
+    wait_level(s)
+    lead = s.c.wait_sequencer()
+    away, second = s.others(lead)
+    for n in (second, lead):
+        n.call("conductor_pause")
+    s.wait_moving(10)
+    away.kill_tree()
+    wait_missed(lead, away)
+    if s.name.endswith("stop"):
+        check = halt(s, "paused")
+        s.start(away)
+        check(3)
+    else:
+        s.wait_restarted(lead, lead.kill_child("op-node"))
+        s.start(away)
+        assert s.c.wait_sequencer(30, not_this=lead) is away
+
+
+@variants(ordered={}, paused={})
+def no_conductor_is_active_in_a_halt(s):
+    """That holds from the first answer after a restart, without a quorum, and while consensus hangs or restarts."""
+    def stays_inactive(node):
+        answers, end = [], time.monotonic() + 20
+        while len(answers) < 300 and time.monotonic() < end:
+            with contextlib.suppress(OSError):
+                answers.append(node.call("conductor_active"))
+            time.sleep(0.002)
+        assert set(answers) == {False}, answers
+
+    wait_level(s)
+    check = halt(s, s.name.rsplit("_", 1)[1])
+    assert not any(n.call("conductor_active") for n in s.c.nodes)
+    s.c.stop()
+    alone = s.c.nodes[0]
+    s.start(alone)
+    stays_inactive(alone)
+    for number in (signal.SIGKILL, signal.SIGSTOP):
+        cl.wait_for(lambda: alone.status()["servers"], 20, "consensus to run")
+        alone.kill_child("consensus", number)
+        stays_inactive(alone)
+    for n in s.others(alone):
+        s.start(n)
+    check(0)
+    alone.ctl("resume")
+    cl.wait_for(lambda: all(n.call("conductor_active") for n in s.c.nodes), 10, "all conductors to be active")
+    s.wait_moving()
+
+
+@variants(ordered={}, paused={})
+def bootstrap_does_not_end_a_halt(s):
+    """A provisioning script repeats the command. It names the halt, and does not recommend resume."""
+    wait_level(s)
+    check = halt(s, s.name.rsplit("_", 1)[1])
+    said = s.c.leader().ctl("bootstrap", *[f"{n.name}={n.consensus_addr}" for n in s.c.nodes])
+    check()
+    assert "the chain stays halted" in said and "resume" not in said, said
 
 
 @scenario(flags=["--healthcheck.interval=10"])
