@@ -6,7 +6,7 @@ add_executable(conductor_sim ${OC_CONDUCTOR_SIM_SOURCES} ${CMAKE_SOURCE_DIR}/tes
 target_link_libraries(conductor_sim PRIVATE oc_consensus_node oc_consensus_peers oc_simulation oc_conductor
                                             oc_healthd oc_shared)
 set_target_properties(conductor_sim PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
-# Some seeds as a test, any number by hand (docs/architecture.md, "Tests").
+# Some seeds as a test, any number by hand (docs/reliability.md).
 add_test(NAME unit.conductor_sim COMMAND ${in_background} $<TARGET_FILE:conductor_sim> --seeds 86 --from 201)
 set_tests_properties(unit.conductor_sim PROPERTIES TIMEOUT 3600 COST 100)
 function(oc_conductor_sim_like kind seeds)
@@ -17,3 +17,16 @@ oc_conductor_sim_like(follow 4)
 oc_conductor_sim_like(elsync 9)
 oc_conductor_sim_like(kona 9)
 oc_conductor_sim_like(base 10)
+# Any change to the product or the simulator changes what a seed does. These scenarios are run by name, so that their
+# coverage does not depend on what the seeds above happen to choose.
+function(oc_conductor_sim_scenario name scenario seeds)
+  add_test(NAME unit.conductor_sim.${name}
+           COMMAND ${in_background} $<TARGET_FILE:conductor_sim> --scenario ${scenario} --seeds ${seeds})
+  set_tests_properties(unit.conductor_sim.${name} PROPERTIES TIMEOUT 3600)
+endfunction()
+oc_conductor_sim_scenario(ordered_halt "an ordered halt" 8)
+oc_conductor_sim_scenario(halt_by_pauses "a halt by pauses" 6)
+oc_conductor_sim_scenario(unpaused_voter "an unpaused voter" 12)
+oc_conductor_sim_scenario(drain "a drain" 3)
+oc_conductor_sim_scenario(orders_among_faults "orders among faults" 6)
+oc_conductor_sim_scenario(stuck_endpoints "stuck endpoints" 8)

@@ -107,8 +107,10 @@ void check_head_moved(struct host *h, uint64_t index, struct entry *e)
     for (uint32_t old = before; !block_is_ancestor(w, old, head); old = w->blocks[old].parent)
         check_given_up(h, &p, old, since_ms);
     w->chain_head = head;
-    if (is_commit)
+    if (is_commit) {
+        check_orders_block(h);
         check_handover_note_commit(w);
+    }
     if (is_commit && w->last_sent == 0) /* op-batcher has read the older blocks from the first sequencer */
         w->last_sent = w->blocks[head].parent;
     if (!is_commit && id->number + 1 < w->first_number)

@@ -43,8 +43,10 @@ void check_applied(struct host *h, uint64_t index, uint64_t term, struct entry *
     const char *wrong = agreement_note_applied(&c->agreement, index, term, e, h->node->window);
     if (wrong != NULL)
         world_fail(w, "%s, entry %" PRIu64 ": %s", h->options.server_id, index, wrong);
-    if (is_first && entry_type(e) == ENTRY_COMMAND)
+    if (is_first && entry_type(e) == ENTRY_COMMAND) {
+        check_orders_applied(h, e);
         check_head_moved(h, index, e);
+    }
     if (entry_type(e) == ENTRY_CHANGE && index > c->committed.index) {
         if (configuration_from_entry(e, &c->committed) != 0)
             world_fail(w, "%s applied a configuration that cannot be read", h->options.server_id);

@@ -232,6 +232,7 @@ void consensus_rpc_gone(struct host *h)
     commit_drop_callers(h->node);
     log_wait_cancel(&h->node->waits, &h->node->adoption);
     members_drop_callers(h->node);
+    order_drop_callers(h->node);
     export_drop_callers(h->node);
     wake(h);
 }
@@ -311,6 +312,8 @@ static void take_letters(struct host *h)
             .type = l->type, .request_id = l->request_id, .body = l->body, .body_len = l->len, .fd = -1};
         if (l->type == MSG_MEMBER_OP)
             members_request(h->node, &msg);
+        else if (l->type == MSG_ORDER)
+            order_request(h->node, &msg);
         else if (l->type == MSG_ADOPT_HEAD)
             adopt_head_request(h->node, &msg);
         else

@@ -74,7 +74,7 @@ void faults_plan_gently(struct world *w, bool freezes)
     plan.mean_ms[FAULT_FREEZE] = freezes ? 2500 : 0;
 }
 
-static void heal_links(struct world *w)
+void faults_heal_links(struct world *w)
 {
     bool before[HOSTS_MAX][HOSTS_MAX];
     memcpy(before, w->network.cut, sizeof before);
@@ -88,7 +88,7 @@ static void heal_links(struct world *w)
 static void cut_links(struct world *w)
 {
     unsigned alone = (unsigned)dice_below(&w->dice, w->host_count);
-    heal_links(w);
+    faults_heal_links(w);
     switch (dice_below(&w->dice, 4)) {
     case 0: /* healed */
         break;
@@ -364,7 +364,7 @@ static void break_for_good(struct world *w)
 void faults_end(struct world *w, bool lasting)
 {
     world_log(w, NULL, "---- faults end%s", lasting ? ", some stay broken" : "");
-    heal_links(w);
+    faults_heal_links(w);
     set_network_and_disks(w, 0, 0, 1, 0);
     w->slow_resets = false;
     faults_end_l1(w);

@@ -75,14 +75,14 @@ static unsigned count_forkers(const struct world *w)
 }
 
 /* What a fork has done to an op-node outlasts it. So it is the same minority for the whole run. */
-bool faults_fork_l1(struct world *w, struct host *first, uint64_t for_ms)
+static bool fork_at_depth(struct world *w, struct host *first, uint64_t least_depth, uint64_t for_ms)
 {
     unsigned voters = world_count_voters(w), minority = voters > 0 ? (voters - 1) / 2 : 0;
     if (w->l1.fork_until_ms > w->now_ms || operator_is_busy(w) || minority == 0 || count_forkers(w) > minority)
         return false;
     for (struct host *h = first; count_forkers(w) < minority; h = faults_any_host(w))
         h->may_fork = true;
-    l1_fork(w, dice_below(&w->dice, FORK_DEPTH_MAX + 1), w->now_ms + for_ms);
+    l1_fork(w, least_depth + dice_below(&w->dice, FORK_DEPTH_MAX - least_depth + 1), w->now_ms + for_ms);
     for (struct host *h = w->hosts; h < w->hosts + w->host_count; h++) {
         if (!h->may_fork)
             continue;
@@ -93,6 +93,26 @@ bool faults_fork_l1(struct world *w, struct host *first, uint64_t for_ms)
         world_log(w, h, "sees the fork");
     }
     return true;
+}
+
+bool faults_fork_l1(struct world *w, struct host *first, uint64_t for_ms)
+{
+    return fork_at_depth(w, first, 0, for_ms);
+}
+
+void faults_strand_endpoints(struct world *w, struct host *first, uint64_t for_ms)
+{
+    /* They fall behind first. An endpoint that jumped back between two requests would still look current. */
+    for (struct host *h = w->hosts; h < w->hosts + w->host_count; h++)
+        l1_source_lag(w, &h->endpoint.own, NEVER, NEVER);
+    run_ms(w, (FORK_DEPTH_MAX - 1) * w->l1.block_time_ms);
+    const uint64_t first_number = w->l1.blocks[w->l1.head].number - FORK_DEPTH_MAX + 1;
+    if (!fork_at_depth(w, first, FORK_DEPTH_MAX, for_ms))
+        return;
+    for (struct host *h = w->hosts; h < w->hosts + w->host_count; h++) {
+        h->endpoint.own.fork_until_ms = w->l1.fork_until_ms;
+        h->endpoint.own.fork_stuck_on = h->may_fork ? 0 : l1_at(w, w->l1.fork_head, first_number);
+    }
 }
 
 static void hang_on_head(struct world *w, struct l1_source *s, uint64_t for_ms)

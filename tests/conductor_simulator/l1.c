@@ -62,7 +62,7 @@ static uint32_t head_seen_by(const struct world *w, const struct l1_source *s)
     uint64_t at_ms = w->now_ms - s->delay_ms;
     uint32_t moment = w->l1.moment_count - 1;
     if (s->fork_until_ms > w->now_ms)
-        return w->l1.fork_head;
+        return s->fork_stuck_on != 0 ? s->fork_stuck_on : w->l1.fork_head;
     if (s->lag_until_ms > w->now_ms)
         at_ms = at_ms - s->lag_from_ms > s->lag_ms ? at_ms - s->lag_ms : s->lag_from_ms;
     while (moment > 0 && w->l1.moments[moment].at_ms > at_ms)

@@ -48,6 +48,7 @@ struct l1_source {
     /* For a time it falls behind by up to lag_ms. NEVER: it hangs. */
     uint64_t lag_ms, lag_from_ms, lag_until_ms;
     uint64_t fork_until_ms;
+    uint32_t fork_stuck_on;     /* it gets no further on the fork than this block; 0: it follows the fork */
     uint64_t balanced_until_ms; /* some answers come from a node that is one block late */
 };
 

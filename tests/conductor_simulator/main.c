@@ -6,6 +6,7 @@
  */
 #include "shared/base/log.h"
 #include "tests/conductor_simulator/run_seeds.h"
+#include "tests/conductor_simulator/scenarios.h"
 #include "tests/conductor_simulator/stubs.h"
 
 #include <inttypes.h>
@@ -15,9 +16,11 @@
 
 static const char USAGE[] =
     "usage: conductor_sim [--seeds N] [--from M] [--jobs N] [--keep-going] [--like KIND] [--stable-l1] [--verbose]\n"
+    "                     [--scenario NAME]\n"
     "  --jobs        runs so many processes\n"
     "  --keep-going  goes on after a failure, and lists the failed seeds by message\n"
     "  --like        the kind of all clients: " HABITS_NAMES ". op-node, the default, mixes in follow\n"
+    "  --scenario    all seeds run this one from the table in scenarios.c, such as 'a drain'\n"
     "  --stable-l1   L1 has no reorgs or forks\n";
 
 /* The product's log lines, with the simulated time. */
@@ -43,6 +46,8 @@ static bool parse(int argc, char **argv, struct run_options *o)
             o->jobs = strtoull(argv[++i], NULL, 10);
         else if (strcmp(argv[i], "--like") == 0 && i + 1 < argc)
             o->like = habits_find(argv[++i]);
+        else if (strcmp(argv[i], "--scenario") == 0 && i + 1 < argc && scenarios_find(argv[i + 1]) != NULL)
+            o->scenario = argv[++i];
         else if (strcmp(argv[i], "--keep-going") == 0)
             o->keep_going = true;
         else if (strcmp(argv[i], "--stable-l1") == 0)

@@ -5,7 +5,7 @@
 #include "consensus/entries/identity.h"
 #include "shared/base/clock.h"
 #include "shared/base/err.h"
-#include "tests/conductor_simulator/world.h"
+#include "tests/conductor_simulator/operator_orders.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -222,6 +222,7 @@ void operator_answer(struct host *h, uint64_t request_id, const struct msg_membe
 {
     struct world *w = h->world;
     struct operator* o = & w->operator;
+    operator_take_order_result(h, request_id, result);
     if (o->move == MOVE_NONE || o->asked != h || o->request_id != request_id)
         return;
     o->asked = NULL;

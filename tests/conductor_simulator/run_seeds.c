@@ -2,7 +2,7 @@
  * report through shared memory, which also tells the seed of one that has crashed. */
 #include "tests/conductor_simulator/run_seeds.h"
 
-#include "tests/conductor_simulator/world.h"
+#include "tests/conductor_simulator/scenarios.h"
 
 #include <ctype.h>
 #include <inttypes.h>
@@ -44,14 +44,15 @@ struct group {
 static struct world world;
 static struct job *own_job; /* NULL: this process is the only one */
 static bool is_quiet;
+static char scenario_flag[TEXT_SIZE]; /* for the replay command */
 
 void seed_failed(const char *message)
 {
     if (!is_quiet)
         printf("\nFAILED: seed %" PRIu64 " at %" PRIu64 " ms: %s\nreplay: conductor_sim --seeds 1 --from %" PRIu64
-               " --like %s --verbose%s\n",
+               " --like %s --verbose%s%s\n",
                world.seed, world.now_ms, message, world.seed, world.like->name,
-               world.l1.is_stable ? " --stable-l1" : "");
+               world.l1.is_stable ? " --stable-l1" : "", scenario_flag);
     fflush(stdout);
     if (own_job == NULL)
         abort(); /* for a debugger */
@@ -81,10 +82,10 @@ static void add_totals(struct totals *t, const struct totals *more)
 static void run_seed(const struct run_options *options, uint64_t seed, struct totals *totals)
 {
     struct world *w = &world;
-    world_init(w, seed, options->like, options->verbose);
+    world_init(w, seed, options->like, options->scenario != NULL, options->verbose);
     uint64_t begin_ms = w->now_ms;
     w->l1.is_stable = options->stable_l1;
-    scenarios_run(w);
+    scenarios_run(w, options->scenario != NULL ? scenarios_find(options->scenario) : NULL);
     struct totals t = {.seeds = 1,
                        .simulated_ms = w->now_ms - begin_ms,
                        .acked = w->acked_count,
@@ -196,6 +197,8 @@ int run_seeds(const struct run_options *options)
         perror("mmap");
         return 2;
     }
+    if (options->scenario != NULL)
+        snprintf(scenario_flag, sizeof scenario_flag, " --scenario '%s'", options->scenario);
     is_quiet = options->keep_going && !options->verbose;
     if (options->jobs == 1 && !options->keep_going)
         work(options, board, board->jobs);

@@ -12,6 +12,7 @@
 struct run_options {
     uint64_t seeds, from, jobs;
     const struct habits *like;
+    const char *scenario; /* NULL: each seed chooses one */
     bool keep_going, stable_l1, verbose;
 };
 

@@ -1,8 +1,10 @@
 /* The scenarios, of which each seed runs one. In most, times with many faults and times without take turns. */
+#include "tests/conductor_simulator/scenarios.h"
 #include "tests/conductor_simulator/opnode_internal.h"
-#include "tests/conductor_simulator/world.h"
 
 #include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
 
 #define GENTLE_GAP_MS 3000
 /* So soon after a leader has gone, a node that is ready leads. */
@@ -16,6 +18,17 @@
 /* The other node may have to start first, and its health must be checked. A leader that is not ready waits ten seconds
  * for it. */
 #define HAND_OVER_MS 20000
+
+struct host *scenarios_find_other_sequencer(struct world *w, const struct host *leader)
+{
+    unsigned first = (unsigned)dice_below(&w->dice, w->host_count);
+    for (unsigned i = 0; i < w->host_count; i++) {
+        struct host *h = &w->hosts[(first + i) % w->host_count];
+        if (h != leader && world_is_voter(h) && !h->witness)
+            return h;
+    }
+    return NULL;
+}
 
 /* ---- many faults, then none, in turn ---- */
 
@@ -443,6 +456,12 @@ static const struct scenario SCENARIOS[] = {
     {"a stall of all", scenario_shared_stall, 1, false},
     {"the limit on the safe lag", scenario_safe_lag, 1, false},
     {"planned handovers", scenario_planned_handovers, 2, false},
+    {"an ordered halt", scenario_ordered_halt, 1, false},
+    {"a halt by pauses", scenario_halt_by_pauses, 1, false},
+    {"an unpaused voter", scenario_unpaused_voter, 1, false},
+    {"a drain", scenario_drain, 1, false},
+    {"orders among faults", scenario_orders_among_faults, 3, false},
+    {"stuck endpoints", scenario_stuck_endpoints, 1, true},
     {"many faults", scenario_many_faults, 100, false},
 };
 
@@ -459,17 +478,36 @@ static const struct scenario *choose_scenario(struct world *w)
     return s;
 }
 
-void scenarios_run(struct world *w)
+const struct scenario *scenarios_find(const char *name)
+{
+    for (size_t i = 0; i < sizeof SCENARIOS / sizeof *SCENARIOS; i++)
+        if (strcmp(SCENARIOS[i].name, name) == 0)
+            return &SCENARIOS[i];
+    return NULL;
+}
+
+/* Flags must be set before the conductors start. */
+static void set_flags(struct host *h, const struct scenario *s)
+{
+    const struct world *w = h->world;
+    if (s->play == scenario_safe_lag) /* the usual lag stays below this limit */
+        h->options.max_safe_lag = h->options.safe_interval_ms / w->block_time_ms + w->block_count;
+    if (s->play == scenario_stuck_endpoints) {
+        h->endpoint = (struct endpoint){.source = &h->endpoint.own};
+        snprintf(h->options.l1_rpc, sizeof h->options.l1_rpc, "http://l1");
+    }
+}
+
+void scenarios_run(struct world *w, const struct scenario *chosen)
 {
     if (w->begin == BEGIN_BOOTSTRAP) {
         scenario_bootstrap(w);
     } else if (w->begin == BEGIN_LISTED) {
         scenario_listed(w);
     } else {
-        const struct scenario *s = choose_scenario(w);
-        /* Flags must be set before the conductors start. The usual lag stays below this limit. */
-        for (struct host *h = w->hosts; s->play == scenario_safe_lag && h < w->hosts + w->host_count; h++)
-            h->options.max_safe_lag = h->options.safe_interval_ms / w->block_time_ms + w->block_count;
+        const struct scenario *s = chosen != NULL ? chosen : choose_scenario(w);
+        for (struct host *h = w->hosts; h < w->hosts + w->host_count; h++)
+            set_flags(h, s);
         run_ms(w, 500);
         expect_progress(w, 2);
         w->playing = s->name;

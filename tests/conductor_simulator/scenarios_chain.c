@@ -1,5 +1,5 @@
 /* One accident of L1 or of the clients, played for longer than the rounds with many faults last. */
-#include "tests/conductor_simulator/world.h"
+#include "tests/conductor_simulator/scenarios.h"
 
 /* The chain gets origins that a reorg can take. */
 static struct host *begin(struct world *w)
@@ -65,6 +65,18 @@ void scenario_misleading_l1(struct world *w)
     run_ms(w, for_ms / 2);
     if (what == 3 && w->adoptions != moves)
         world_fail(w, "the head has moved, although only load balancers were late");
+    end(w, false);
+}
+
+/* ---- the leader follows a fork of L1. Stuck endpoints must not give it a quorum for discarding good blocks ---- */
+
+void scenario_stuck_endpoints(struct world *w)
+{
+    const uint64_t for_ms = 20000;
+    run_ms(w,
+           (w->l1.confirmations + 2) * w->l1.block_time_ms); /* so that the block index reaches back beyond the fork */
+    faults_strand_endpoints(w, begin(w), for_ms);
+    run_ms(w, for_ms);
     end(w, false);
 }
 

@@ -1,5 +1,6 @@
 /* Faults in a settled cluster. There the rules about progress and handovers are tight, and they judge most of this. */
 #include "tests/conductor_simulator/opnode_internal.h"
+#include "tests/conductor_simulator/scenarios.h"
 
 #include <inttypes.h>
 
@@ -8,18 +9,6 @@
 /* Longer than any other difference must last. */
 #define BRIEF_MS 8000
 #define HANDOVERS 4
-
-/* Another voter that has an op-node; NULL: none. */
-static struct host *find_heir(struct world *w, const struct host *leader)
-{
-    unsigned first = (unsigned)dice_below(&w->dice, w->host_count);
-    for (unsigned i = 0; i < w->host_count; i++) {
-        struct host *h = &w->hosts[(first + i) % w->host_count];
-        if (h != leader && world_is_voter(h) && !h->witness)
-            return h;
-    }
-    return NULL;
-}
 
 /* ---- every kind of fault, one at a time ---- */
 
@@ -64,7 +53,7 @@ static const char *end_something(struct host *h, uint64_t what, uint64_t for_ms)
 /* It mostly hits the leader, at any moment of a block. */
 static void play_single_fault(struct world *w)
 {
-    struct host *leader = expect_calm(w), *other = find_heir(w, leader);
+    struct host *leader = expect_calm(w), *other = scenarios_find_other_sequencer(w, leader);
     struct host *h = other != NULL && dice_chance(&w->dice, 15) ? other : leader;
     uint64_t what = dice_below(&w->dice, HOST_FAULT_COUNT + END_COUNT), for_ms = 3 * w->block_time_ms + 2000;
     run_ms(w, dice_below(&w->dice, w->block_time_ms));
@@ -92,8 +81,9 @@ static void play_failover(struct world *w, struct host *leader)
 /* One node has no L1 for long. It must not lead then, and must not be preferred to a good one. */
 static void play_blind_node(struct world *w)
 {
-    struct host *leader = expect_calm(w), *blind = dice_chance(&w->dice, 50) ? leader : find_heir(w, leader);
-    if (blind == NULL || find_heir(w, blind) == NULL)
+    struct host *leader = expect_calm(w),
+                *blind = dice_chance(&w->dice, 50) ? leader : scenarios_find_other_sequencer(w, leader);
+    if (blind == NULL || scenarios_find_other_sequencer(w, blind) == NULL)
         return;
     w->playing = "a node has no L1 for long";
     faults_hit(blind, HOST_NO_L1, NEVER);
@@ -127,7 +117,7 @@ void scenario_single_fault(struct world *w)
 
 void scenario_slow_disks(struct world *w)
 {
-    struct host *leader = expect_calm(w), *heir = find_heir(w, leader);
+    struct host *leader = expect_calm(w), *heir = scenarios_find_other_sequencer(w, leader);
     if (heir == NULL)
         return;
     if (dice_chance(&w->dice, 50))
@@ -272,7 +262,7 @@ static void watch_handover(struct world *w, const struct host *leader)
 void scenario_planned_handovers(struct world *w)
 {
     for (uint64_t left = 1 + dice_below(&w->dice, HANDOVERS); left > 0; left--) {
-        struct host *leader = expect_calm(w), *heir = find_heir(w, leader);
+        struct host *leader = expect_calm(w), *heir = scenarios_find_other_sequencer(w, leader);
         if (heir == NULL)
             return;
         run_ms(w, dice_below(&w->dice, w->block_time_ms));

@@ -134,6 +134,7 @@ void supervisor_start(struct host *h)
     world_log(h->world, h, "supervisor starts");
     h->sup = (struct process){.up = true, .up_at_ms = NEVER};
     h->leaving = h->left = false;
+    h->orders.is_paused = h->options.paused;
     memset(&h->sup_page, 0, sizeof h->sup_page);
     h->node_argv[0] = (char *)"op-node";
     h->options.node_argv = h->managed ? h->node_argv : NULL;
@@ -213,6 +214,7 @@ void supervisor_admin(struct host *h, enum admin_verb verb, const char *id)
     world_log(h->world, h, "operator: verb %d %s", (int)verb, id);
     if (verb == ADMIN_TRANSFER || verb == ADMIN_TRANSFER_TO || verb == ADMIN_STOP)
         truth_note_order(h);
+    check_orders_note_call(h, verb);
     h->resumed |= verb == ADMIN_RESUME;
     h->world->was_resumed |= verb == ADMIN_RESUME;
     (void)conductor_on_message(h->conductor, clock_mono_ns(), &msg);

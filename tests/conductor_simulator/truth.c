@@ -55,7 +55,7 @@ static unsigned find_conductor_flaws(const struct host *h)
 {
     const struct world *w = h->world;
     /* The page is the only record of which orders have outlasted restarts. */
-    bool is_forbidden = h->sup.up && (h->sup_page.paused || h->sup_page.stopped || h->leaving);
+    bool is_forbidden = h->sup.up && (h->sup_page.paused || h->sup_page.stopped || h->leaving || h->orders.is_drained);
     return flaw_if(!consensus_works(h), FLAW_CONSENSUS) |
            flaw_if(!h->sup.up || h->sup.frozen_until_ms > w->now_ms || !h->health.up || !h->rpc.up, FLAW_WORKER) |
            flaw_if(h->loses_large_until_ms > w->now_ms, FLAW_LINK) | flaw_if(is_forbidden, FLAW_FORBIDDEN) |
@@ -262,7 +262,7 @@ static bool can_chain_grow(const struct world *w)
     for (const struct host *h = w->hosts; h < w->hosts + w->host_count; h++)
         if (h->opnode.overridden || (h->cons.up && node_membership(h->node)->index > w->cluster->committed.index))
             return false;
-    return w->acked_count > 0 && block_is_good(w, w->chain_head) &&
+    return w->acked_count > 0 && w->orders.halt < HALT_PAUSED && block_is_good(w, w->chain_head) &&
            block_is_ancestor(w, w->l1.blocks[w->l1.head].batched, w->chain_head);
 }
 
@@ -274,6 +274,7 @@ static void look_at_host(struct host *h, struct reach *r)
     if ((flaws & FLAWS_UNABLE) == 0 && (h->truth.flaws & FLAWS_UNABLE) != 0)
         world_log(h->world, h, "truth: it is able");
     h->truth.flaws = flaws;
+    check_orders_look(h, !r->is_cut);
     r->working |= (unsigned)((flaws & (FLAW(CONSENSUS) | FLAW(LINK))) == 0) << h->index;
     if (h->cons.up && node_view(h->node).state == RAFT_ROLE_LEADER)
         h->truth.led_ms = h->world->now_ms;

@@ -13,7 +13,7 @@ enum flaw {
     FLAW_CONSENSUS, /* it is down or stands still, or its disk hangs */
     FLAW_WORKER,    /* the supervisor, healthd or rpcd */
     FLAW_LINK,      /* it loses large packets, or is cut off from a majority */
-    FLAW_FORBIDDEN, /* it is paused or stopped, or shuts down */
+    FLAW_FORBIDDEN, /* it is paused, stopped or drained, or shuts down */
     FLAW_GONE,      /* it has no op-node that answers for this chain */
     FLAW_CLIENT,    /* op-node or its client answers, and does not work */
     FLAW_HIDDEN,    /* only a try shows that op-node gets no block through */

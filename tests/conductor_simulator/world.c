@@ -225,10 +225,10 @@ static void make_witness(struct host *h)
 }
 
 /* In some runs, one or two hosts are witnesses. In others, some hosts join later. */
-static void choose_roles(struct world *w)
+static void choose_roles(struct world *w, bool is_formed)
 {
     uint64_t percent = dice_below(&w->dice, 100);
-    w->begin = percent < 6 ? BEGIN_BOOTSTRAP : percent < 18 ? BEGIN_LISTED : BEGIN_FORMED;
+    w->begin = is_formed || percent >= 18 ? BEGIN_FORMED : percent < 6 ? BEGIN_BOOTSTRAP : BEGIN_LISTED;
     const bool is_bootstrap = w->begin == BEGIN_BOOTSTRAP;
     unsigned spares = dice_chance(&w->dice, 30) ? (unsigned)dice_below(&w->dice, w->host_count - 1) : 0;
     unsigned count = w->host_count - spares;
@@ -331,7 +331,7 @@ static void choose_checks(struct world *w)
     }
 }
 
-void world_init(struct world *w, uint64_t seed, const struct habits *like, bool verbose)
+void world_init(struct world *w, uint64_t seed, const struct habits *like, bool is_formed, bool verbose)
 {
     static const uint64_t BLOCK_TIMES_MS[] = {200, 500, 1000, 2000};
     *w = (struct world){.seed = seed, .like = like, .verbose = verbose, .now_ms = 10000, .playing = "the start"};
@@ -351,7 +351,7 @@ void world_init(struct world *w, uint64_t seed, const struct habits *like, bool 
     for (unsigned i = 0; i < w->host_count; i++)
         init_host(w, i);
     choose_surroundings(w);
-    choose_roles(w);
+    choose_roles(w, is_formed);
     choose_endpoints(w);
     choose_modes(w);
     choose_checks(w);

@@ -19,6 +19,7 @@
 #include "consensus/node.h"
 #include "shared/shm/page_contents.h"
 #include "supervisor/conductor/conductor.h"
+#include "tests/conductor_simulator/check_orders.h"
 #include "tests/conductor_simulator/l1.h"
 #include "tests/conductor_simulator/opnode.h"
 #include "tests/conductor_simulator/truth.h"
@@ -206,6 +207,7 @@ struct host {
     uint64_t loses_large_until_ms; /* its link passes heartbeats, and no blocks */
     struct builder builder;
     struct host_truth truth;
+    struct host_orders orders;
     /* supervisor */
     struct options options;
     char *node_argv[2];
@@ -293,6 +295,7 @@ struct world {
     uint64_t fill_ms;    /* what op-node needs at least to fill a block */
     const char *playing; /* for the message of a failure */
     struct truth truth;
+    struct world_orders orders;
     /* The newest block of which users have seen flashblocks, and how many such blocks were never acknowledged. */
     uint64_t job_count, shown_job, shown_number, voided_count;
     uint64_t leaked_ms; /* when a client last gossiped a block whose commit had failed; 0: never */
@@ -317,7 +320,8 @@ struct world {
 };
 
 /* ---- world.c ---- */
-void world_init(struct world *w, uint64_t seed, const struct habits *like, bool verbose);
+/* is_formed: the cluster exists from the start, whatever the seed would choose. */
+void world_init(struct world *w, uint64_t seed, const struct habits *like, bool is_formed, bool verbose);
 void world_free(struct world *w);
 /* To the next millisecond in which something happens … */
 void world_step(struct world *w);
@@ -509,6 +513,7 @@ void faults_run(struct world *w, uint64_t ms);
 void faults_end(struct world *w, bool lasting);
 /* Its links to all others break: those from it, those to it, or both. */
 void faults_cut_off(struct host *h, bool from_it, bool to_it);
+void faults_heal_links(struct world *w);
 /* With all its processes, for so long; NEVER: until faults_end. */
 void faults_power_off(struct host *h, uint64_t down_ms);
 
@@ -550,6 +555,9 @@ void faults_break_source(struct world *w);
 bool faults_fork_l1(struct world *w, struct host *first, uint64_t for_ms);
 /* A majority shares a provider that hangs on a block for so long. L1 orphans that block and moves on. */
 void faults_hang_provider(struct world *w, uint64_t for_ms);
+/* Lets time pass until every --l1.rpc is stuck. Then a minority with `first` follows a fork for so long, and the
+ * endpoints of all others show the first block of that fork. */
+void faults_strand_endpoints(struct world *w, struct host *first, uint64_t for_ms);
 void faults_end_l1(struct world *w);
 
 /* ---- faults_clients.c ---- */
@@ -558,23 +566,6 @@ void faults_lose_same_blocks(struct world *w, unsigned most);
 /* A host gets the op-node of another chain, or asks that of another host. Returns it; NULL: not now. */
 struct host *faults_mix_up_op_node(struct world *w);
 void faults_end_mix_up(struct world *w);
-
-/* ---- scenarios.c ---- */
-void scenarios_run(struct world *w);
-
-/* ---- scenarios_chain.c: one accident of L1 or of the clients, played to its end ---- */
-void scenario_reorg(struct world *w);
-void scenario_misleading_l1(struct world *w);
-void scenario_lost_blocks(struct world *w);
-void scenario_wrong_op_node(struct world *w);
-
-/* ---- scenarios_progress.c: faults in a settled cluster, where the rules of truth.h are tight ---- */
-void scenario_single_fault(struct world *w);
-void scenario_slow_disks(struct world *w);
-void scenario_shared_fault(struct world *w);
-void scenario_shared_stall(struct world *w);
-void scenario_safe_lag(struct world *w);
-void scenario_planned_handovers(struct world *w);
 
 /* ---- expect.c: these let time pass without new faults ---- */
 void run_ms(struct world *w, uint64_t ms);

@@ -1,0 +1,38 @@
+/* The scenarios. Each seed runs one of them. */
+#ifndef OC_TESTS_SIMULATION_SCENARIOS_H
+#define OC_TESTS_SIMULATION_SCENARIOS_H
+
+#include "tests/conductor_simulator/world.h"
+
+/* ---- scenarios.c ---- */
+struct scenario;
+/* NULL: none has this name. */
+const struct scenario *scenarios_find(const char *name);
+/* chosen is NULL if the seed decides. */
+void scenarios_run(struct world *w, const struct scenario *chosen);
+/* Any voter but the leader that has an op-node; NULL: none. */
+struct host *scenarios_find_other_sequencer(struct world *w, const struct host *leader);
+
+/* ---- scenarios_chain.c: one accident of L1 or of the clients, played to its end ---- */
+void scenario_reorg(struct world *w);
+void scenario_misleading_l1(struct world *w);
+void scenario_stuck_endpoints(struct world *w);
+void scenario_lost_blocks(struct world *w);
+void scenario_wrong_op_node(struct world *w);
+
+/* ---- scenarios_progress.c: faults in a settled cluster, where the rules of truth.h are tight ---- */
+void scenario_single_fault(struct world *w);
+void scenario_slow_disks(struct world *w);
+void scenario_shared_fault(struct world *w);
+void scenario_shared_stall(struct world *w);
+void scenario_safe_lag(struct world *w);
+void scenario_planned_handovers(struct world *w);
+
+/* ---- scenarios_orders.c: halts and drains ---- */
+void scenario_ordered_halt(struct world *w);
+void scenario_halt_by_pauses(struct world *w);
+void scenario_unpaused_voter(struct world *w);
+void scenario_drain(struct world *w);
+void scenario_orders_among_faults(struct world *w);
+
+#endif
