@@ -159,7 +159,8 @@ void judge_payload(const struct judge_input *in, struct judge_verdict *v)
         answer(v, JUDGE_REFUSE, OC_EHALTED, "%s: see conductorctl status", err_text(OC_EHALTED));
     else if (in->is_held && !is_permitted(in))
         answer(v, JUDGE_WAIT, OC_ENOTYET,
-               "this cluster is new, and its op-node may sequence for another one. If not, use conductorctl resume");
+               "this cluster is new, and its op-node may sequence for another one. If not, and conductorctl "
+               "status shows no halt, use conductorctl resume");
     else if (gone != REWIND_NONE && gone != REWIND_OPERATOR && !may_replace(in)) /* an operator may want it again */
         answer(v, JUDGE_REFUSE, OC_ECONFLICT, "payload %" PRIu64 " was given up", in->block.number);
     else if (head == NULL)

@@ -24,7 +24,8 @@ struct command {
 static const struct command commands[] = {
     {"status", "", 0, 0, 0, METHOD_STATUS, NULL, "show the cluster and this node"},
     {"leader", "", 0, 0, 0, METHOD_LEADER_WITH_ID, NULL, "show who leads"},
-    {"active", "", 0, 0, 0, METHOD_ACTIVE, NULL, "print false if this conductor is paused or stopped, else true"},
+    {"active", "", 0, 0, 0, METHOD_ACTIVE, NULL,
+     "print false if this conductor is paused, stopped or halted, else true"},
     {"members", "", 0, 0, 0, METHOD_CLUSTER_MEMBERSHIP, NULL, "list the members of the cluster"},
     {"events", "", 0, 0, 0, METHOD_EVENTS, ctl_events, "show what happened on this node, when and why"},
     {"timeline", "", 0, 0, 0, METHOD_EVENTS, ctl_timeline, "show what happened on all members, and who asked for it"},

@@ -128,7 +128,8 @@ bool judge_transfer(const cJSON *status, char ret_why[JUDGE_WHY_SIZE])
     else if (can_sequence == 0 && does_chain_run(status))
         snprintf(ret_why, JUDGE_WHY_SIZE,
                  "the chain would stop: the other voters are paused or cannot sequence (see conductorctl status). "
-                 "Resume or repair one. To transfer anyway, add --force");
+                 "%s. To transfer anyway, add --force",
+                 cJSON_IsObject(field_get(status, "halt")) ? "A halt is in force" : "Resume or repair one");
     else
         return true;
     return false;

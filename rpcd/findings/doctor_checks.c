@@ -302,8 +302,9 @@ static void judge_member(struct doctor_report *r, const struct cluster_counts *c
     char state[48], ask[256];
     describe_silence(server, state, sizeof state);
     if (strcmp(member_reason(server), "paused") == 0)
-        snprintf(ask, sizeof ask, "to end its pause, run conductorctl %s --node %.128s",
-                 orders_halt(status) ? "call conductor_resume" : "resume", id);
+        snprintf(ask, sizeof ask, "to end its pause, run conductorctl %s --node %.128s%s",
+                 orders_halt(status) ? "call conductor_resume" : "resume", id,
+                 orders_halt(status) ? ". The halt stays in force" : "");
     else
         snprintf(ask, sizeof ask, "conductorctl doctor %.128s says why", id);
     if (field_is(status, "sequencer_active") && !cJSON_IsObject(field_get(status, "unsafe_head")) &&

@@ -30,8 +30,9 @@ static const struct {
      "wait a few seconds. If it stays so, run conductorctl doctor on the other initial members: one that was in a "
      "cluster before agrees only after its file NAME.joined, beside its storage directory, was deleted"},
     {OUTSIDE_NOT_ADDED,
-     "if this lasts, look at conductorctl status on that node. If its leader is paused, resume it. If it has a wrong "
-     "address for this node, or none, " ADD_IT ". If it has no leader, " LOST_FOR_GOOD ". If that node is gone for "
+     "if this lasts, look at conductorctl status on that node. If its leader is paused and shows no halt, resume it. "
+     "If it has a wrong address for this node, or none, " ADD_IT ". If it has no leader, " LOST_FOR_GOOD
+     ". If that node is gone for "
      "good, restart this conductor: it remembers what it has seen"},
     {OUTSIDE_CATCHES_UP, "wait: it gets its vote when it has the log. If it stays so, " ADD_IT},
     {OUTSIDE_REMOVED, "to take it back, " ADD_IT ". Otherwise stop this conductor"},

@@ -208,14 +208,14 @@ static void put_wait_reason(struct text *o, uint64_t reason)
         text_put(o, ",\"waits_for\":\"%s\",\"waits_for_text\":\"%s\"", words->name, words->phrase);
 }
 
-static void put_supervisor(struct text *o, const struct page_supervisor *p, bool is_known)
+static void put_supervisor(struct text *o, const struct page_supervisor *p, bool is_known, const struct halt *halt)
 {
     text_put(o,
              ",\"overridden\":%s,\"paused\":%s,\"stopped\":%s,\"active\":%s,\"healthy\":%s,\"ready_reason\":\"%s\""
              ",\"certificates_refused\":%s,\"last_handover_us\":%" PRIu64 ",\"last_handover_wall_ms\":%" PRIu64
              ",\"children\":[",
              bool_text(p->overridden != 0), bool_text(p->paused != 0), bool_text(p->stopped != 0),
-             bool_text(is_known && p->paused == 0 && p->stopped == 0), bool_text(p->healthy != 0),
+             bool_text(is_known && status_is_active(p, halt)), bool_text(p->healthy != 0),
              ready_reason_words(is_known ? p->ready_reason : READY_UNKNOWN)->name,
              bool_text(p->certificates_refused != 0), p->last_handover_us, p->last_handover_wall_ms);
     for (unsigned i = 0; i < CHILD_COUNT; i++) {
@@ -310,9 +310,8 @@ static void put_consensus(struct text *o, const struct page_consensus *p, bool i
     put_servers(o, p);
 }
 
-static void put_orders(struct text *o, const struct page_consensus *p)
+static void put_orders(struct text *o, const struct page_consensus *p, const struct halt *h)
 {
-    const struct halt *h = &p->halt;
     const char *comma = "";
     text_put(o, ",\"drained\":[");
     for (const struct page_server *s = p->servers; s < p->servers + p->server_count; s++) {
@@ -322,7 +321,7 @@ static void put_orders(struct text *o, const struct page_consensus *p)
         text_add_json(o, s->id);
         comma = ",";
     }
-    if (h->kind == HALT_NONE) {
+    if (h == NULL || h->kind == HALT_NONE) {
         text_put(o, "],\"halt\":null");
         return;
     }
@@ -349,18 +348,19 @@ void status_put_json(const struct status *s, struct text *out)
     struct page_health health;
     struct page_supervisor supervisor;
     bool has_consensus = status_read_consensus(s, &consensus);
+    const struct halt *halt = status_read_halt(s);
     bool has_health = status_read_health(s, &health);
     bool has_supervisor = status_read_supervisor(s, &supervisor);
     text_put(out, "{\"node\":");
     text_add_json(out, s->config->server_id);
     text_put(out, ",\"version\":");
     text_add_json(out, s->config->version);
-    put_supervisor(out, &supervisor, has_supervisor);
+    put_supervisor(out, &supervisor, has_supervisor, halt);
     put_wait_reason(out, supervisor.wait_reason);
     put_health(out, &health, has_health);
     put_client(out, &health.last.client, &supervisor);
     put_consensus(out, &consensus, has_consensus);
-    put_orders(out, &consensus);
+    put_orders(out, &consensus, halt);
     put_block_age(out, &consensus, &health);
     text_put(out, ",\"flashblocks\":");
     flashblocks_put_json(s, &supervisor, out);

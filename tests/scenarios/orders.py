@@ -303,6 +303,8 @@ def no_conductor_is_active_in_a_halt(s):
                 answers.append(node.call("conductor_active"))
             time.sleep(0.002)
         assert set(answers) == {False}, answers
+        status = node.status()
+        assert status["halt"] and not status["active"], status
 
     wait_level(s)
     check = halt(s, s.name.rsplit("_", 1)[1])

@@ -64,6 +64,12 @@ int ctl_drain(const struct ctl_request *req)
                     judge_leader(status), name);
     } else if (!has_heir) {
         cluster_say(req, "%s is drained. It may go on leading until another voter is ready", name);
+    } else if (leads_paused(status, name) && cJSON_IsObject(field_get(status, "halt"))) {
+        fprintf(stderr,
+                "conductorctl: %s is drained, but goes on leading, because it is paused and a halt is in force. "
+                "To move leadership: conductorctl transfer\n",
+                name);
+        code = CTL_REFUSED;
     } else if (leads_paused(status, name)) {
         fprintf(stderr,
                 "conductorctl: %s is drained, but goes on leading, because it is paused. To end only that pause: "

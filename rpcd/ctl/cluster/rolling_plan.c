@@ -163,8 +163,9 @@ bool rolling_can_finish(const struct rolling_plan *plan, const cJSON *status, ch
         return true;
     if (last == NULL)
         snprintf(ret_why, JUDGE_WHY_SIZE,
-                 "no voter is ready to sequence (see conductorctl status). Resume or undrain two, or restart each "
-                 "op-node with conductorctl node restart --node NAME");
+                 "no voter is ready to sequence (see conductorctl status). %s restart each "
+                 "op-node with conductorctl node restart --node NAME",
+                 cJSON_IsObject(field_get(status, "halt")) ? "A halt is in force, so" : "Resume or undrain two, or");
     else
         snprintf(
             ret_why, JUDGE_WHY_SIZE,

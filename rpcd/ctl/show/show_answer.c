@@ -99,8 +99,9 @@ void ctl_print_status(FILE *out, const cJSON *s)
     if (field_number(s, "lost_index") > 0)
         fprintf(out, "%-14s has lost its newest entries, up to %" PRIu64 " (see conductorctl doctor)\n", "raft log",
                 field_number(s, "lost_index"));
-    fprintf(out, "%-14s %s%s%s\n", "conducting", yes_no(field_get(s, "active")),
-            field_is(s, "paused") ? ", paused" : "", field_is(s, "stopped") ? ", stopped" : "");
+    fprintf(out, "%-14s %s%s%s%s\n", "conducting", yes_no(field_get(s, "active")),
+            field_is(s, "paused") ? ", paused" : "", field_is(s, "stopped") ? ", stopped" : "",
+            cJSON_IsObject(field_get(s, "halt")) ? ", halted" : "");
     const char *why = field_text(s, "health_text");
     fprintf(out, "%-14s %s%s%s%s\n", "healthy", yes_no(field_get(s, "healthy")), why[0] != '\0' ? " (" : "", why,
             why[0] != '\0' ? ")" : "");

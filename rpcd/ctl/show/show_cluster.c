@@ -60,7 +60,7 @@ static void print_halt(FILE *out, const cJSON *status)
     if (is_by_pauses && sequencer != NULL) {
         fprintf(out,
                 "WARNING: %s BUILDS BLOCKS, although %s. Nobody would take over. To stop the chain: conductorctl halt. "
-                "To go on: conductorctl resume --all\n",
+                "To go on: conductorctl resume --all, which ends this halt\n",
                 sequencer, text);
         return;
     }

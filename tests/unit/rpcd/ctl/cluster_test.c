@@ -108,6 +108,7 @@ static void a_transfer_without_a_name(void **state)
         {CLUSTER(RUNS, READY("a"), IS("b", "held_down"), SILENT("c")), NULL},
         {CLUSTER(RUNS, READY("a"), IS("b", "unhealthy"), IS("c", "paused")), NULL},
         {ALL_PAUSED(RUNS), "the chain would stop"},
+        {ALL_PAUSED(RUNS ",'halt':{'kind':'paused'}"), "A halt is in force"},
         {CLUSTER(RUNS, READY("a"), IS("b", "node_down"), IS("c", "witness")), "the chain would stop"},
         /* No chain runs that it could stop. */
         {ALL_PAUSED(LED_BY("a")), NULL},
@@ -203,6 +204,9 @@ static void a_rolling_restart_that_cannot_finish(void **state)
         {{OWN("", "ready"), OWN("", "drained"), OWN("", "paused")}, ALL_READY(RUNS), "no voter but a"},
         /* The leader has not heard of the pauses yet. */
         {{OWN("", "paused"), OWN("", "paused"), OWN("", "paused")}, ALL_READY(RUNS), "no voter is ready"},
+        {{OWN("", "paused"), OWN("", "paused"), OWN("", "paused")},
+         ALL_PAUSED(LED_BY("a") ",'halt':{'kind':'ordered'}"),
+         "A halt is in force, so restart"},
         {{OWN("", "paused"), OWN("", "paused"), OWN("", "paused")},
          ALL_PAUSED(LED_BY("a") ",'halt':{'kind':'paused'}"),
          NULL},

@@ -1,5 +1,6 @@
 /* What doctor says of halts, drains, nodes outside the cluster and settings, and which finding it puts first. */
 #include "rpcd/ctl/doctor/doctor.h"
+#include "rpcd/fields/json_field.h"
 #include "shared/proto/outside_text.h"
 #include "tests/unit/shared/testing.h"
 
@@ -48,9 +49,12 @@ static void expect(const char *json, const char *problems, const char *next)
     char found[2048] = "";
     report.count = 0;
     doctor_judge_status(&report, status, NULL);
+    const bool may_be_halted = cJSON_IsObject(field_get(status, "halt")) || field_text(status, "outside")[0] != '\0';
     cJSON_Delete(status);
     for (const struct doctor_finding *f = report.findings; f < report.findings + report.count; f++) {
         assert_true(strlen(f->fix) < sizeof f->fix - 1); /* it is not cut */
+        if (may_be_halted && strstr(f->fix, "resume") != NULL && strstr(f->text, "halt") == NULL)
+            expect_part(f->fix, "halt");
         if (f->severity != DOCTOR_OK)
             snprintf(found + strlen(found), sizeof found - strlen(found), "%s%s", found[0] ? " " : "", f->check);
     }
