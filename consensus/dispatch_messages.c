@@ -5,6 +5,7 @@
 #include "consensus/node.h"
 #include "consensus/pass_calls.h"
 #include "consensus/requests/adopt_head.h"
+#include "consensus/requests/cost_request.h"
 #include "shared/base/clock.h"
 #include "shared/base/err.h"
 #include "shared/base/log.h"
@@ -61,18 +62,33 @@ static int open_ring(struct channels *l, struct chan_msg *msg)
 static void accept_loss(struct node *n, const struct chan_msg *msg)
 {
     const struct driver_view view = node_view(n);
-    if (view.lost_index == 0) {
-        members_answer(n, msg->request_id, OC_EUNKNOWN, "nothing is missing from the raft log of this node");
+    struct msg_cost_result priced;
+    cost_find(n, &(struct msg_cost){.operation = DISCARD_LOG_TAIL}, &priced);
+    if (priced.rc != 0) {
+        members_answer(n, msg->request_id, priced.rc, priced.cost.text);
         return;
     }
     int rc = storage_accept_loss(n->storage); /* before the driver, or the next start would wait again */
     if (rc == 0) {
         LOG_WARN("An operator has given up the lost end of the raft log", LOG_U("last_index", view.last_index),
-                 LOG_U("lost_index", view.lost_index));
+                 LOG_U("lost_index", view.lost_index), LOG_S("cost", priced.cost.text));
         rc = driver_accept_loss(n->driver);
         n->is_dirty = true;
     }
     members_answer(n, msg->request_id, rc, NULL);
+}
+
+static void log_member_cost(const struct node *n, const struct msg_member_op *op)
+{
+    struct msg_cost req = {.operation = DISCARD_MEMBER};
+    struct msg_cost_result priced;
+    if ((op->verb != MEMBER_REMOVE && op->verb != MEMBER_DEMOTE) || node_check_leader(n) != 0)
+        return;
+    memcpy(req.member, op->id, sizeof req.member - 1);
+    cost_find(n, &req, &priced);
+    if (priced.rc == 0)
+        LOG_INFO("An operator asks to remove or demote a member", LOG_S("server", req.member),
+                 LOG_S("cost", priced.cost.text));
 }
 
 static int on_rpcd_message(void *ctx, struct chan_msg *msg)
@@ -86,6 +102,7 @@ static int on_rpcd_message(void *ctx, struct chan_msg *msg)
         commit_request(n, msg, l->ring_open ? &l->ring : NULL);
         return 0;
     case MSG_MEMBER_OP:
+        log_member_cost(n, msg->body);
         members_request(n, msg);
         return 0;
     case MSG_ADOPT_HEAD:
@@ -96,6 +113,9 @@ static int on_rpcd_message(void *ctx, struct chan_msg *msg)
         return 0;
     case MSG_ACCEPT_LOSS:
         accept_loss(n, msg);
+        return 0;
+    case MSG_COST:
+        cost_request(n, msg);
         return 0;
     case MSG_PAYLOAD_GET:
         export_get_payload(n, msg);

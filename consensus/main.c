@@ -12,15 +12,20 @@
 /* conductorctl starts this program with arguments, op-conductor without. */
 static int run_offline(int argc, char **argv)
 {
-    bool is_yes = argc == 4 && strcmp(argv[3], "--yes") == 0;
-    if ((argc == 3 || is_yes) && strcmp(argv[1], "--force-new-cluster") == 0)
-        return force_new_cluster(argv[2], is_yes);
-    if (argc == 4 && strcmp(argv[1], "--backup") == 0)
+    const char *last = argc > 3 ? argv[argc - 1] : "";
+    const enum offline_mode mode = strcmp(last, "--dry-run") == 0 ? OFFLINE_DRY_RUN
+                                   : strcmp(last, "--yes") == 0   ? OFFLINE_YES
+                                                                  : OFFLINE_ASK;
+    argc -= mode != OFFLINE_ASK;
+    if (argc == 3 && strcmp(argv[1], "--force-new-cluster") == 0)
+        return force_new_cluster(argv[2], mode);
+    if (argc == 4 && mode != OFFLINE_DRY_RUN && strcmp(argv[1], "--backup") == 0)
         return backup_make(argv[2], argv[3]);
     if (argc == 4 && strcmp(argv[1], "--restore") == 0)
-        return backup_restore(argv[2], argv[3]);
+        return backup_restore(argv[2], argv[3], mode == OFFLINE_DRY_RUN);
     fprintf(stderr, "op-conductor starts this program. To run it by hand: op-conductor-consensus --force-new-cluster "
-                    "DIR [--yes] | --backup DIR TO | --restore FROM DIR, where DIR is the storage directory of a "
+                    "DIR [--yes | --dry-run] | --backup DIR TO | --restore FROM DIR [--dry-run], where DIR is the "
+                    "storage directory of a "
                     "stopped server\n");
     return 2;
 }

@@ -12,13 +12,13 @@
 #include "consensus/peers/peers.h"
 #include "consensus/publish_status.h"
 #include "consensus/raft/driver.h"
+#include "consensus/requests/advise.h"
 #include "consensus/requests/commit_payload.h"
 #include "consensus/requests/export.h"
 #include "consensus/requests/give_order.h"
 #include "consensus/requests/last_block.h"
 #include "consensus/requests/members.h"
 #include "consensus/requests/move_head.h"
-#include "consensus/requests/refused_block.h"
 #include "consensus/requests/transfer_leadership.h"
 #include "shared/config/worker_config.h"
 #include "shared/worker/worker.h"
@@ -55,9 +55,9 @@ struct node {
     struct formation formation;
     struct last_block last_block;
     struct transfer transfer;
-    uint64_t safe_number;   /* the blocks up to this one are safe on L1, with a margin: their payloads may go */
+    struct prune_mark prune;
     struct log_wait *waits; /* all requests that wait for a log entry */
-    struct refused_block refused;
+    struct recovery recovery;
     struct publisher publisher;
     struct channels *channels;
     uv_timer_t timer; /* fires at the earliest deadline */
@@ -70,9 +70,10 @@ struct node {
     struct block_id self_head;         /* of this node's op-node */
     uint64_t self_high, self_moved_ms; /* the highest block that it had, and when it got that; 0: from L1 */
     uint64_t logged_index;             /* the last entry of the log at the start: entries up to it are no news */
-    uint64_t rewinds_total, rewound_blocks_total;
+    uint64_t rewinds_total, rewound_blocks_total, mismatches_total;
     bool is_started, is_exiting;
     bool has_logged_block; /* also if it is not applied yet */
+    bool is_founder;       /* since its start, it has been a member of a cluster without blocks */
     bool is_dirty;         /* something changed: node_publish_changes must publish it */
     bool is_marked;        /* the file of was_member_file.h was written */
     bool is_stopped;       /* the conductor is stopped: no more changes of the membership */
@@ -120,8 +121,6 @@ const struct membership *node_membership(const struct node *n);
  * formed one by a needless --raft.bootstrap can still be added to the real one. */
 bool node_cluster_counts(const struct node *n);
 bool node_has_blocks(const struct node *n);
-/* How many of the newest blocks this node can give to op-node. */
-uint64_t node_kept_count(const struct node *n);
 /* The level that the cluster may use (level.h). Once the log has entries of a level, every member must know it. */
 unsigned node_level(const struct node *n);
 /* Gets a member's name, or "" if it is unknown. */

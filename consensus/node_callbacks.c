@@ -104,6 +104,7 @@ static enum proposal_result apply_proposal(struct node *n, uint64_t index, struc
     if (result != PROPOSAL_ACCEPTED || block_id_equal(&before, window_head(n->window)))
         return result;
     n->head_changed_ms = clock_mono_ms();
+    n->recovery.has_seen_commit |= is_news(n, index) && n->self_head.number + 1 >= before.number;
     if (is_rewind && is_news(n, index)) {
         leader_view_take(n, &view);
         move_head_judge(n, &view, n->head_changed_ms); /* the page must not show the old verdict with the new head */
@@ -117,9 +118,13 @@ static int io_apply(void *ctx, uint64_t index, uint64_t term, struct entry *e)
     struct node *n = ctx;
     uint64_t quorum_ns = clock_mono_ns();
     enum proposal_result result = entry_type(e) == ENTRY_COMMAND ? apply_proposal(n, index, e) : PROPOSAL_ACCEPTED;
-    if (result == PROPOSAL_INVALID)
-        LOG_ERROR("A log entry is invalid: this node and every other member ignore it", LOG_U("index", index),
-                  LOG_U("term", term));
+    /* Every member applies the same entry, so an abort here would crash all of them. */
+    if (result == PROPOSAL_INVALID || !window_is_consistent(n->window)) {
+        n->mismatches_total++;
+        LOG_ERROR(result == PROPOSAL_INVALID ? "A log entry is invalid: this node and every other member ignore it"
+                                             : "The payload window and the block index have different heads",
+                  LOG_U("index", index), LOG_U("term", term));
+    }
     if (result == PROPOSAL_LATER) {
         /* If this node ignored the entry, it would disagree with the members that understand it. */
         LOG_CRIT("This version does not understand a log entry: install the version that the other members run",

@@ -35,14 +35,23 @@ bool node_has_blocks(const struct node *n)
     return n->has_logged_block || window_head(n->window) != NULL;
 }
 
-uint64_t node_kept_count(const struct node *n)
+/* A listed member that has never started announces no level. In an upgraded cluster it may still come with the old
+ * release. A new cluster has no old release to stay compatible with, and needs retention and halts from the start. */
+static unsigned find_announced_level(const struct node *n)
 {
-    return kept_count(n);
+    const struct membership *all = node_membership(n);
+    unsigned level = peers_announced_level(n->peers, n->raft_id);
+    for (const struct member *m = all->members; m < all->members + all->count; m++) {
+        const unsigned announced = peers_announced_level(n->peers, m->id);
+        if (announced != 0 || !n->is_founder || !identity_is_placeholder(m))
+            level = level_with_member(level, announced);
+    }
+    return level;
 }
 
 unsigned node_level(const struct node *n)
 {
-    unsigned announced = peers_proposal_level(n->peers), used = chain_record_level(window_record(n->window));
+    unsigned announced = find_announced_level(n), used = chain_record_level(window_record(n->window));
     return used > LEVEL_COMMON && used > announced ? used : announced;
 }
 
@@ -140,6 +149,8 @@ void node_take_self_record(struct node *n, const struct msg_self_record *record)
     struct msg_self_record told = *record;
     told.acknowledged = leader_view_find_acknowledged(n);
     told.disk_ms = driver_disk_ms(n->driver, clock_mono_ms());
+    told.retained_from = kept_report(n);
+    told.applied_index = node_view(n).applied_index;
     peers_set_record(n->peers, &told);
     note_peer_disks(n, clock_mono_ms());
     n->commits.is_idle = !record->paused && !record->sequencing;
@@ -182,6 +193,7 @@ static void publish_changes(struct node *n)
 {
     struct driver_view view = node_view(n);
     n->is_dirty = false;
+    n->is_founder |= !node_has_blocks(n) && identity_find_id(view.membership, n->raft_id) != NULL;
     peers_set_cluster_id(n->peers, storage_identity(n->storage)->cluster_id, node_cluster_counts(n));
     peers_sync(n->peers, view.membership, view.committed_membership->index != view.membership->index);
     publish_page(n);

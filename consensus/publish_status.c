@@ -52,6 +52,18 @@ static void fill_servers(const struct node *n, const struct driver_view *view, s
     }
 }
 
+static void fill_retention(const struct node *n, struct page_consensus *page)
+{
+    page->kept_count = kept_count(n);
+    page->replay_depth = kept_replay_depth(n);
+    page->kept_bytes = kept_is_on_disk(n) ? n->kept.disk.block_bytes : window_bytes(n->window);
+    page->kept_limit_bytes = kept_is_on_disk(n) ? n->kept.disk.limit_bytes : n->config.window_bytes;
+    page->kept_is_capped = kept_is_capped(n);
+    page->kept_damaged_total = n->kept.disk.damaged_total;
+    page->quarantine_bytes = n->kept.disk.quarantine_bytes;
+    memcpy(page->quarantines, chain_record_quarantines(window_record(n->window)), sizeof page->quarantines);
+}
+
 void publish_page(struct node *n)
 {
     const struct driver_view view = node_view(n);
@@ -79,18 +91,17 @@ void publish_page(struct node *n)
     page.elections_total = view.elections;
     page.rewinds_total = n->rewinds_total;
     page.rewound_blocks_total = n->rewound_blocks_total;
-    page.refused = n->refused.block;
-    page.majority_head = n->refused.parent;
+    if (watch->verdict.evidence.kind == EVIDENCE_REFUSED)
+        page.refused = watch->verdict.evidence.lost;
+    page.recovery = n->recovery.advice;
+    page.marks = chain_record_marks(window_record(n->window));
+    page.mismatches_total = n->mismatches_total;
     page.chain = *(chain_id_is_known(named) ? named : &watch->chain);
     page.placement = watch->placement;
     page.placed_head = watch->placed_head;
-    page.unproven = watch->unproven;
     if (watch->placement == PLACED_DOOMED && watch->verdict.reason == REWIND_L1_REORG)
         page.last_good = watch->verdict.head;
-    page.kept_count = node_kept_count(n);
-    page.kept_bytes = kept_is_on_disk(n) ? n->kept.disk.block_bytes : window_bytes(n->window);
-    page.kept_limit_bytes = kept_is_on_disk(n) ? n->kept.disk.limit_bytes : n->config.window_bytes;
-    page.kept_is_capped = kept_is_capped(n);
+    fill_retention(n, &page);
     page.commits_total = n->commits.ok_total;
     page.commits_failed_total = n->commits.failed_total;
     page.last_commit_us = n->commits.last_us;

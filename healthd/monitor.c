@@ -154,6 +154,7 @@ static void take_status(struct monitor *m, const struct node_status *given, uint
     h->unsafe_timestamp = s->unsafe_timestamp;
     h->unsafe_origin = s->unsafe_origin;
     h->safe_head = s->safe_head;
+    h->local_safe_head = s->local_safe_head;
     if (s->l1_head.number != 0)
         h->l1_head = s->l1_head;
     h->derived_l1 = s->derived_l1.number;

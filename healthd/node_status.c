@@ -37,6 +37,7 @@ int node_status_parse(const cJSON *result, struct node_status *ret)
     const cJSON *unsafe = cJSON_GetObjectItemCaseSensitive(result, "unsafe_l2");
     const cJSON *safe = cJSON_GetObjectItemCaseSensitive(result, "safe_l2");
     struct node_status s = {.unsafe_origin = get_optional_block(unsafe, "l1origin"),
+                            .local_safe_head = get_optional_block(result, "local_safe_l2"),
                             .finalized_head = get_optional_block(result, "finalized_l2"),
                             .l1_head = get_optional_block(result, "head_l1"),
                             .derived_l1 = get_optional_block(result, "current_l1")};

@@ -12,6 +12,7 @@ struct node_status {
     struct block_id unsafe_origin; /* the L1 block that it builds on */
     uint64_t unsafe_timestamp;     /* seconds */
     struct block_id safe_head;
+    struct block_id local_safe_head; /* all zero: the client does not report it */
     uint64_t safe_timestamp;
     struct block_id finalized_head;
     struct block_id l1_head;

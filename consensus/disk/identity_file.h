@@ -9,11 +9,11 @@
 
 #define IDENTITY_FILE "identity"
 /* The gate of the whole directory: raise it before you store anything that an earlier release would misread. */
-#define IDENTITY_VERSION 4
+#define IDENTITY_VERSION 5
 /* What formats 1 and 2 have there. A new directory begins with it, so that an earlier release can come back. */
 #define IDENTITY_VERSION_FIRST 1
-#define IDENTITY_VERSION_KEPT 3   /* has entries of level 3, their snapshots, and kept blocks */
-#define IDENTITY_VERSION_ORDERS 4 /* also has those of level 4 */
+/* From here on, the version is the highest feature level of any stored entry or snapshot. */
+#define IDENTITY_VERSION_KEPT 3
 
 struct identity_file {
     struct storage_identity id;

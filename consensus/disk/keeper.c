@@ -129,8 +129,8 @@ void keeper_note_loss(struct keeper *k, uint64_t number)
 void keeper_forget_file(struct keeper *k, struct kept_file *f, char ret_name[NUMBERED_NAME_SIZE])
 {
     disk_file_name(f->serial, KEPT_SUFFIX, ret_name);
-    if (f->count > 0 && f->high >= k->rule.from && f->low <= k->rule.head && f->high > k->capped_number)
-        k->capped_number = f->high;
+    if (k->rule.head != 0) /* before the first rule, it is unknown which blocks are safe */
+        k->capped_number = limit_longer(k->capped_number, kept_file_needed(f, &k->rule));
     if (k->free_bytes < UINT64_MAX - f->bytes)
         k->free_bytes += f->bytes;
     keeper_note_loss(k, f->high);
@@ -139,7 +139,7 @@ void keeper_forget_file(struct keeper *k, struct kept_file *f, char ret_name[NUM
 
 /* ---- the disk thread's side ---- */
 
-void keeper_note_entry(struct keeper *k, uint64_t first, uint64_t offset, struct entry *e)
+void keeper_note_entry(struct keeper *k, uint64_t first, uint64_t offset, uint64_t index, struct entry *e)
 {
     struct block_id block;
     if (k == NULL || entry_type(e) != ENTRY_COMMAND || !k->peek(entry_payload(e), entry_len(e), &block))
@@ -150,7 +150,7 @@ void keeper_note_entry(struct keeper *k, uint64_t first, uint64_t offset, struct
         f = kept_index_add_file(&k->index, k->index.last_serial + 1);
     if (f != NULL) {
         f->log_first = first;
-        kept_index_add(&k->index, f, &block, offset, segment_record_bytes(entry_len(e)));
+        kept_index_add(&k->index, f, &block, index, offset, segment_record_bytes(entry_len(e)));
     }
     k->changes++;
     pthread_mutex_unlock(&k->mutex);
@@ -185,11 +185,12 @@ bool keeper_take_file(struct keeper *k, uint64_t first, uint64_t bytes)
     disk_file_name(serial, KEPT_SUFFIX, to);
     if (serial == 0 || renameat(k->dir_fd, from, k->dir_fd, to) != 0)
         return false;
-    uint64_t free_bytes = disk_file_free_bytes(k->dir_fd);
+    uint64_t free_bytes = disk_file_free_bytes(k->dir_fd), changed_ns = keeper_read_ctime(k, serial);
     pthread_mutex_lock(&k->mutex);
     f = kept_index_file(&k->index, serial); /* only this thread removes files of the log */
     f->log_first = 0;
     f->bytes = bytes;
+    f->changed_ns = changed_ns;
     f->is_judged = false;
     k->free_bytes = free_bytes;
     unlock_and_wake(k);
@@ -202,7 +203,7 @@ bool keeper_make_room(struct keeper *k, int rc)
     if (k == NULL || (rc != -ENOSPC && rc != -EDQUOT))
         return false;
     pthread_mutex_lock(&k->mutex);
-    struct kept_file *f = kept_index_oldest(&k->index);
+    struct kept_file *f = kept_index_cheapest(&k->index, &k->rule);
     bool has_file = f != NULL;
     if (has_file)
         keeper_forget_file(k, f, name);
@@ -248,6 +249,7 @@ struct kept_state storage_take_kept_state(struct storage *s)
                                      .damaged_total = k->damaged_total,
                                      .block_bytes = k->index.block_bytes,
                                      .file_bytes = kept_index_bytes(&k->index),
+                                     .quarantine_bytes = kept_index_quarantine_bytes(&k->index, &k->rule),
                                      .limit_bytes = keeper_limit(k),
                                      .step_bytes = k->segment_bytes,
                                      .is_loading = kept_index_unread(&k->index) != NULL,

@@ -20,13 +20,13 @@ void keeper_turn_on(struct keeper *k);
 bool keeper_is_on(const struct keeper *k);
 
 /* The log's file `first` has this entry at this offset now. */
-void keeper_note_entry(struct keeper *k, uint64_t first, uint64_t offset, struct entry *e);
+void keeper_note_entry(struct keeper *k, uint64_t first, uint64_t offset, uint64_t index, struct entry *e);
 /* That file ends at this offset now; 0: it is deleted. */
 void keeper_note_cut(struct keeper *k, uint64_t first, uint64_t offset);
 /* Renames that file, if it has or may have blocks. Returns whether it is out of the log. The caller syncs the
  * directory. */
 bool keeper_take_file(struct keeper *k, uint64_t first, uint64_t bytes);
-/* If rc says that the disk is full, deletes the oldest kept file. Returns whether to try again. */
+/* If rc says that the disk is full, deletes the kept file whose loss costs least. Returns whether to try again. */
 bool keeper_make_room(struct keeper *k, int rc);
 uint64_t keeper_bytes(struct keeper *k);
 

@@ -1,4 +1,4 @@
-/* Shared by keeper.c and keeper_thread.c. */
+/* Shared by keeper.c, keeper_thread.c and keeper_scrub.c. */
 #ifndef OC_CONSENSUS_DISK_KEEPER_INTERNAL_H
 #define OC_CONSENSUS_DISK_KEEPER_INTERNAL_H
 
@@ -32,9 +32,15 @@ struct keeper {
     int old_fd;                    /* a deleted file whose space is freed in pieces; -1: none */
     uint64_t old_bytes;
     uint64_t measured_ms; /* when free_bytes was */
+    uint64_t scrubbed_ms; /* when the last round of verification began … */
+    uint64_t scrub_debt;  /* … and how much of its budget is spent */
 };
 
 void *keeper_run(void *keeper);
+/* Returns a descriptor or -errno. */
+int keeper_open_file(const struct keeper *k, const struct kept_file *f);
+/* Of a kept file; UINT64_MAX: it is gone. */
+uint64_t keeper_read_ctime(const struct keeper *k, uint64_t serial);
 
 /* With the mutex held: */
 uint64_t keeper_limit(const struct keeper *k);
@@ -44,5 +50,9 @@ struct kept_file *keeper_choose(const struct keeper *k);
 void keeper_forget_file(struct keeper *k, struct kept_file *f, char ret_name[NUMBERED_NAME_SIZE]);
 /* Tells the loop that blocks up to this number may be gone. */
 void keeper_note_loss(struct keeper *k, uint64_t number);
+/* Forgets an item that could not be read. Returns false if rc shows no damage. */
+bool keeper_note_damage(struct keeper *k, uint64_t serial, const struct kept_item *item, int rc);
+/* One step of the background verification. It releases the mutex meanwhile. Returns false if none is due. */
+bool keeper_scrub(struct keeper *k);
 
 #endif

@@ -26,7 +26,7 @@ static void wake_loop(const struct keeper *k)
 }
 
 /* The disk thread may rename a file of the log at any time. */
-static int open_file(const struct keeper *k, const struct kept_file *f)
+int keeper_open_file(const struct keeper *k, const struct kept_file *f)
 {
     char name[NUMBERED_NAME_SIZE];
     disk_file_name(f->log_first, SEGMENT_SUFFIX, name);
@@ -46,7 +46,7 @@ static int read_item(const struct keeper *k, const struct kept_file *f, const st
                      struct storage_block *read)
 {
     struct block_id found;
-    int fd = open_file(k, f);
+    int fd = keeper_open_file(k, f);
     if (fd < 0)
         return fd;
     int rc =
@@ -60,6 +60,25 @@ static int read_item(const struct keeper *k, const struct kept_file *f, const st
     return OC_ECORRUPT;
 }
 
+bool keeper_note_damage(struct keeper *k, uint64_t serial, const struct kept_item *item, int rc)
+{
+    struct kept_file *f = kept_index_file(&k->index, serial);
+    const uint64_t offset = (uint64_t)item->at * DISK_BLOCK;
+    const bool is_gone = rc == -ENOENT;
+    size_t i = 0;
+    if (rc == 0 || is_shortage(rc) || f == NULL)
+        return false;
+    while (i < f->count && memcmp(&f->items[i], item, sizeof *item) != 0)
+        i++;
+    if (i == f->count) /* the log was truncated during the read */
+        return false;
+    kept_index_forget(&k->index, f, is_gone ? 0 : offset, is_gone ? UINT64_MAX : offset + 1);
+    keeper_note_loss(k, is_gone ? f->high : item->number);
+    k->damaged_total++;
+    wake_loop(k);
+    return true;
+}
+
 static void read_block(struct keeper *k)
 {
     struct storage_block read = k->reads[k->reads_done];
@@ -68,18 +87,11 @@ static void read_block(struct keeper *k)
     if (found != NULL) {
         const struct kept_file file = *found_file;
         const struct kept_item item = *found;
-        uint64_t offset = (uint64_t)item.at * DISK_BLOCK;
         pthread_mutex_unlock(&k->mutex);
         int rc = read_item(k, &file, &item, &read);
         pthread_mutex_lock(&k->mutex);
-        struct kept_file *f = kept_index_file(&k->index, file.serial);
-        if (rc != 0 && !is_shortage(rc) && f != NULL) {
-            bool is_gone = rc == -ENOENT;
-            kept_index_forget(&k->index, f, is_gone ? 0 : offset, is_gone ? UINT64_MAX : offset + 1);
-            keeper_note_loss(k, is_gone ? f->high : read.block.number);
-            k->damaged_total++;
+        if (keeper_note_damage(k, file.serial, &item, rc))
             return; /* there may be another copy */
-        }
     } else {
         keeper_note_loss(k, read.block.number);
     }
@@ -129,7 +141,7 @@ static void write_block(struct keeper *k)
         pthread_mutex_lock(&k->mutex);
         f = kept_index_file(&k->index, k->write_serial);
         if (rc == 0 && f != NULL) {
-            kept_index_add(&k->index, f, &block, offset, bytes);
+            kept_index_add(&k->index, f, &block, 0, offset, bytes);
             f->bytes += bytes;
             k->free_bytes -= bytes < k->free_bytes ? bytes : k->free_bytes;
         } else {
@@ -154,7 +166,7 @@ static bool note_record(void *ctx, uint64_t offset, const struct segment_header 
     pthread_mutex_lock(&k->mutex);
     struct kept_file *f = kept_index_file(&k->index, k->scan_serial);
     if (f != NULL && offset + segment_record_bytes(len) <= f->unread) {
-        kept_index_add(&k->index, f, &block, offset, segment_record_bytes(len));
+        kept_index_add(&k->index, f, &block, le64toh(h->index), offset, segment_record_bytes(len));
         f->is_fetched = h->index == 0;
     }
     pthread_mutex_unlock(&k->mutex);
@@ -169,7 +181,7 @@ static bool scan_piece(struct keeper *k, const struct kept_file file)
     k->scan_serial = file.serial;
     uint64_t to = k->scan_at + SCAN_STEP_BYTES < file.unread ? k->scan_at + SCAN_STEP_BYTES : file.unread;
     pthread_mutex_unlock(&k->mutex);
-    int fd = open_file(k, &file);
+    int fd = keeper_open_file(k, &file);
     if (fd >= 0) {
         k->scan_at = kept_records_visit(fd, k->salt, k->scan_at, to, note_record, k);
         close(fd);
@@ -235,7 +247,7 @@ static uint64_t take_step(struct keeper *k)
         return keeper_choose(k) != NULL ? 0 : FREE_PAUSE_MS;
     } else if ((f = keeper_choose(k)) != NULL) {
         delete_file(k, f);
-    } else {
+    } else if (!keeper_scrub(k)) {
         return MEASURE_PERIOD_MS;
     }
     return 0;

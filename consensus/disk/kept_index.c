@@ -23,7 +23,7 @@ struct kept_file *kept_index_add_file(struct kept_index *x, uint64_t serial)
         return NULL;
     x->files = files;
     x->last_serial = serial;
-    files[x->count] = (struct kept_file){.serial = serial, .low = UINT64_MAX};
+    files[x->count] = (struct kept_file){.serial = serial, .low = UINT64_MAX, .first_index = UINT64_MAX};
     return &files[x->count++];
 }
 
@@ -62,8 +62,8 @@ static uint64_t digest_of(const struct block_id *block)
     return folded;
 }
 
-void kept_index_add(struct kept_index *x, struct kept_file *f, const struct block_id *block, uint64_t offset,
-                    uint64_t bytes)
+void kept_index_add(struct kept_index *x, struct kept_file *f, const struct block_id *block, uint64_t index,
+                    uint64_t offset, uint64_t bytes)
 {
     struct kept_item *items = array_grow(f->items, f->count, sizeof *items);
     if (items == NULL)
@@ -75,6 +75,8 @@ void kept_index_add(struct kept_index *x, struct kept_file *f, const struct bloc
                                            .len = (uint32_t)(bytes / DISK_BLOCK)};
     f->low = block->number < f->low ? block->number : f->low;
     f->high = block->number > f->high ? block->number : f->high;
+    f->first_index = limit_shorter(f->first_index, index);
+    f->last_index = limit_longer(f->last_index, index);
     f->is_judged = false;
     x->block_bytes += bytes;
 }
@@ -90,6 +92,7 @@ void kept_index_forget(struct kept_index *x, struct kept_file *f, uint64_t from_
             f->items[left++] = f->items[i];
     }
     f->count = left;
+    f->unverified = limit_shorter(f->unverified, left);
 }
 
 static bool is_at(const struct kept_file *f, size_t i, uint64_t number, uint64_t digest)
@@ -150,13 +153,42 @@ struct kept_file *kept_index_unread(const struct kept_index *x)
     return NULL;
 }
 
-struct kept_file *kept_index_oldest(const struct kept_index *x)
+static bool is_quarantined(const struct kept_file *f, const struct keep_rule *rule)
 {
-    struct kept_file *oldest = NULL;
+    for (const struct quarantine *q = rule->quarantines; q < rule->quarantines + QUARANTINES_MAX && q->index != 0; q++)
+        if (f->count > 0 && f->first_index < q->index && f->low <= q->blocks.last && f->high >= q->blocks.first)
+            return true;
+    return false;
+}
+
+/* After a rewind the chain grows over the same heights again. Only the log index tells the old blocks from the new. */
+uint64_t kept_file_needed(const struct kept_file *f, const struct keep_rule *rule)
+{
+    uint64_t high = f->is_judged ? limit_shorter(f->high, rule->head) : f->high;
+    for (const struct quarantine *q = rule->quarantines; q < rule->quarantines + QUARANTINES_MAX && q->index != 0; q++)
+        if (!f->is_fetched && f->last_index < q->index)
+            high = limit_shorter(high, q->blocks.first - 1);
+    return f->count > 0 && high >= f->low && high >= rule->from ? high : 0;
+}
+
+uint64_t kept_index_quarantine_bytes(const struct kept_index *x, const struct keep_rule *rule)
+{
+    uint64_t bytes = 0;
     for (size_t i = 0; i < x->count; i++)
-        if (x->files[i].log_first == 0 && (oldest == NULL || x->files[i].high < oldest->high))
-            oldest = &x->files[i];
-    return oldest;
+        if (is_quarantined(&x->files[i], rule) && kept_file_needed(&x->files[i], rule) == 0)
+            bytes += x->files[i].bytes;
+    return bytes;
+}
+
+struct kept_file *kept_index_cheapest(const struct kept_index *x, const struct keep_rule *rule)
+{
+    struct kept_file *cheapest = NULL;
+    for (size_t i = 0; i < x->count; i++) {
+        struct kept_file *f = &x->files[i];
+        if (f->log_first == 0 && (cheapest == NULL || kept_file_needed(f, rule) < kept_file_needed(cheapest, rule)))
+            cheapest = f;
+    }
+    return cheapest;
 }
 
 struct kept_file *kept_index_choose(const struct kept_index *x, const struct keep_rule *rule, uint64_t limit_bytes)
@@ -165,11 +197,11 @@ struct kept_file *kept_index_choose(const struct kept_index *x, const struct kee
         return NULL;
     for (size_t i = 0; i < x->count; i++) {
         struct kept_file *f = &x->files[i];
-        if (f->log_first == 0 && (f->count == 0 || f->high < rule->from || (f->is_judged && f->low > rule->head)))
+        if (f->log_first == 0 && kept_file_needed(f, rule) == 0 && !is_quarantined(f, rule))
             return f;
     }
-    struct kept_file *oldest = kept_index_oldest(x);
-    return oldest != NULL && oldest->high < rule->floor && kept_index_bytes(x) > limit_bytes ? oldest : NULL;
+    struct kept_file *f = kept_index_bytes(x) > limit_bytes ? kept_index_cheapest(x, rule) : NULL;
+    return f != NULL && kept_file_needed(f, rule) < rule->floor ? f : NULL;
 }
 
 uint64_t kept_limit_bytes(uint64_t max_bytes, uint64_t kept_bytes, uint64_t free_bytes, uint64_t segment_bytes)

@@ -1,4 +1,5 @@
 #include "consensus/disk/kept_records.h"
+#include "shared/base/crc32c.h"
 #include "shared/base/err.h"
 #include "shared/base/fd.h"
 
@@ -86,6 +87,23 @@ int kept_records_read(int fd, uint64_t salt, uint64_t offset, uint64_t bytes, st
     else
         entry_unref(e);
     return rc;
+}
+
+int kept_records_verify(int fd, uint64_t salt, uint64_t offset, uint64_t bytes)
+{
+    uint8_t piece[PIECE_BYTES] __attribute__((aligned(DISK_BLOCK)));
+    struct segment_header h = {0};
+    uint32_t crc = 0;
+    for (uint64_t at = 0; at < bytes; at += PIECE_BYTES) {
+        int rc = fd_pread_all(fd, piece, bytes - at < PIECE_BYTES ? bytes - at : PIECE_BYTES, offset + at);
+        if (rc != 0)
+            return rc;
+        if (at == 0 && (!segment_read_header(salt, piece, &h) || segment_record_bytes(le32toh(h.len)) != bytes))
+            return OC_ECORRUPT;
+        const uint64_t from = at == 0 ? ENTRY_HEADER_BYTES : 0, to = ENTRY_HEADER_BYTES + le32toh(h.len) - at;
+        crc = crc32c(crc, piece + from, (to < PIECE_BYTES ? to : PIECE_BYTES) - from);
+    }
+    return crc == le32toh(h.data_crc) ? 0 : OC_ECORRUPT;
 }
 
 int kept_records_write(int fd, uint64_t salt, uint64_t offset, struct entry *e)

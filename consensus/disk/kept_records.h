@@ -19,6 +19,8 @@ uint64_t kept_records_seek(int fd, uint64_t salt, uint64_t size, uint64_t index,
 
 /* Reads and checks a record of `bytes` bytes. Returns 0, OC_ECORRUPT, -ENOMEM, or why the file cannot be read. */
 int kept_records_read(int fd, uint64_t salt, uint64_t offset, uint64_t bytes, struct entry **ret_entry);
+/* Only checks it, in small pieces. Returns the same codes. */
+int kept_records_verify(int fd, uint64_t salt, uint64_t offset, uint64_t bytes);
 /* Writes a record with the index 0, and fills in its header in e's buffer. Returns 0 or -errno. */
 int kept_records_write(int fd, uint64_t salt, uint64_t offset, struct entry *e);
 

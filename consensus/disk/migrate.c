@@ -23,13 +23,16 @@ static int add_end_file(struct storage *s)
     return identity_file_write(&s->identity, s->dir_fd);
 }
 
-/* Format 2 to 3, and both to 4. Every file of the earlier format is one of the later, too. These steps close the way
- * back, so they are not taken at the start, but when the cluster has reached the level. */
+_Static_assert(IDENTITY_VERSION_KEPT == LEVEL_KEPT_BLOCKS && IDENTITY_VERSION == LEVEL_HIGHEST,
+               "formats 3 and later have the number of their level");
+
+/* From format 2, 3 or 4 to any later one. Files of the earlier format stay valid. These steps rule out a downgrade, so
+ * they run when the cluster reaches the level, not at startup. */
 int storage_enter_level(struct storage *s, unsigned level)
 {
     struct identity_file raised = s->identity;
     const bool kept_blocks = s->identity.version >= IDENTITY_VERSION_KEPT;
-    raised.version = level >= LEVEL_ORDERS ? IDENTITY_VERSION_ORDERS : IDENTITY_VERSION_KEPT;
+    raised.version = level;
     if (level < LEVEL_KEPT_BLOCKS || s->identity.version >= raised.version)
         return 0;
     int rc = identity_file_write(&raised, s->dir_fd);

@@ -272,7 +272,7 @@ int segments_append(struct segments *s, uint64_t index, struct entry *e)
     if (rc == 0)
         rc = segment_add_record(g, entry_term(e), crc, bytes);
     if (rc == 0) {
-        keeper_note_entry(s->keeper, g->first, g->end - bytes, e);
+        keeper_note_entry(s->keeper, g->first, g->end - bytes, index, e);
         s->chain = crc;
         s->next = index + 1;
     }

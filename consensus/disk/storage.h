@@ -141,25 +141,27 @@ struct keep_rule {
     uint64_t from, head;
     uint64_t floor;     /* the blocks from this one on stay whatever the limit is, unless the disk is full */
     uint64_t max_bytes; /* of the files that the log has let go */
+    struct quarantine quarantines[QUARANTINES_MAX]; /* these stay too, but are evicted first */
 };
 /* Nothing is deleted before the first call. */
 void storage_set_keep_rule(struct storage *s, const struct keep_rule *rule);
 
 struct kept_state {
-    uint64_t changes;       /* rises when blocks come or go */
-    uint64_t lost_number;   /* the highest block that has gone since the last call; 0: none */
-    uint64_t capped_number; /* the highest that has gone for lack of room, since the start */
-    uint64_t damaged_total; /* reads that have failed */
-    uint64_t block_bytes;   /* of all blocks on disk */
-    uint64_t file_bytes;    /* of the files that count for the limit */
-    uint64_t limit_bytes;   /* by the rule, or by the free space if that allows less */
-    uint64_t step_bytes;    /* how much goes at a time */
-    bool is_loading;        /* after a start: not all blocks are found yet */
-    bool is_writing;        /* storage_keep_block is at work */
+    uint64_t changes;          /* rises when blocks come or go */
+    uint64_t lost_number;      /* the highest block that has gone since the last call; 0: none */
+    uint64_t capped_number;    /* the highest that has gone for lack of room, since the start */
+    uint64_t damaged_total;    /* reads that have failed */
+    uint64_t block_bytes;      /* of all blocks on disk */
+    uint64_t file_bytes;       /* of the files that count for the limit */
+    uint64_t quarantine_bytes; /* of those among them that stay only for quarantined blocks */
+    uint64_t limit_bytes;      /* by the rule, or by the free space if that allows less */
+    uint64_t step_bytes;       /* how much goes at a time */
+    bool is_loading;           /* after a start: not all blocks are found yet */
+    bool is_writing;           /* storage_keep_block is at work */
 };
 struct kept_state storage_take_kept_state(struct storage *s);
 
-/* Damage shows only when the block is read. */
+/* Damage shows when the block is read, or when the background verification reaches it. */
 bool storage_has_block(struct storage *s, const struct block_id *block);
 /* Begins to read a block. storage_take_block gets the answers in order. OC_EFULL: too many are asked for. */
 int storage_read_block(struct storage *s, const struct block_id *block);

@@ -9,13 +9,15 @@
 
 #include <stdint.h>
 
-#define LEVEL_HIGHEST 4
+#define LEVEL_HIGHEST 5
 /* Every release that can share a cluster with this one knows this level. Never raise it with LEVEL_HIGHEST. */
 #define LEVEL_COMMON 2
 /* From this level on, blocks are kept on disk and members ask each other for them. */
 #define LEVEL_KEPT_BLOCKS 3
 /* From this level on, the log has the orders of operators. */
 #define LEVEL_ORDERS 4
+/* From this level on, the safe and finalized marks are replicated, and the block index survives an adopted head. */
+#define LEVEL_SAFE_MARKS 5
 
 /* What this server announces. max_level: --raft.max-level; 0: not set. */
 static inline unsigned level_announce(uint64_t max_level)

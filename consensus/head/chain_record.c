@@ -1,5 +1,6 @@
 #include "consensus/head/chain_record_internal.h"
 
+#include "consensus/entries/level.h"
 #include "shared/base/err.h"
 
 #include <errno.h>
@@ -47,8 +48,9 @@ struct chain_record *chain_record_new(void)
     r->hashes = (struct series){.item_bytes = HASH_SIZE, .max = RECORD_BLOCKS_MAX};
     r->epochs = (struct series){.item_bytes = sizeof(struct epoch), .max = RECORD_BLOCKS_MAX};
     r->given_up = (struct series){.item_bytes = sizeof(struct given_up), .max = RECORD_GIVEN_UP_MAX};
+    r->adoptions = (struct series){.item_bytes = sizeof(struct block_range), .max = RECORD_ADOPTIONS_MAX};
     if (series_reserve(&r->hashes, 1) == 0 && series_reserve(&r->epochs, 1) == 0 &&
-        series_reserve(&r->given_up, 1) == 0)
+        series_reserve(&r->given_up, 1) == 0 && series_reserve(&r->adoptions, 1) == 0)
         return r;
     chain_record_free(r);
     return NULL;
@@ -61,6 +63,7 @@ void chain_record_free(struct chain_record *r)
     free(r->hashes.items);
     free(r->epochs.items);
     free(r->given_up.items);
+    free(r->adoptions.items);
     free(r);
 }
 
@@ -81,27 +84,79 @@ const struct block_id *chain_record_head(const struct chain_record *r)
     return r->hashes.count > 0 ? &r->head : NULL;
 }
 
-uint64_t chain_record_first(const struct chain_record *r)
+struct safe_marks chain_record_marks(const struct chain_record *r)
+{
+    return r->marks;
+}
+
+const struct quarantine *chain_record_quarantines(const struct chain_record *r)
+{
+    return r->quarantines;
+}
+
+const struct block_range *chain_history_adoption_back(const struct chain_record *r, size_t back)
+{
+    return back < r->adoptions.count ? series_at(&r->adoptions, r->adoptions.count - 1 - back) : NULL;
+}
+
+const struct block_range *chain_history_adoption_of(const struct chain_record *r, uint64_t number)
+{
+    const struct block_range *a;
+    for (size_t back = 0; (a = chain_history_adoption_back(r, back)) != NULL && a->last >= number; back++)
+        if (a->first <= number)
+            return a;
+    return NULL;
+}
+
+static uint64_t newest_adopted(const struct chain_record *r)
+{
+    const struct block_range *a = chain_history_adoption_back(r, 0);
+    return a != NULL ? a->last : 0;
+}
+
+uint64_t chain_history_first(const struct chain_record *r)
 {
     return r->hashes.count > 0 ? r->head.number - (r->hashes.count - 1) : 0;
 }
 
+const uint8_t *chain_history_hash(const struct chain_record *r, uint64_t number)
+{
+    if (r->hashes.count == 0 || number < chain_history_first(r) || number > r->head.number)
+        return NULL;
+    const uint8_t *hash = series_at(&r->hashes, number - chain_history_first(r));
+    return number >= newest_adopted(r) || hash_is_known(hash) ? hash : NULL;
+}
+
+bool chain_history_has(const struct chain_record *r, const struct block_id *block)
+{
+    const uint8_t *ours = chain_history_hash(r, block->number);
+    return ours != NULL && memcmp(ours, block->hash, HASH_SIZE) == 0;
+}
+
+bool chain_history_contradicts(const struct chain_record *r, const struct block_id *block)
+{
+    return hash_is_known(block->hash) && chain_history_hash(r, block->number) != NULL && !chain_history_has(r, block);
+}
+
+uint64_t chain_record_first(const struct chain_record *r)
+{
+    return limit_longer(chain_history_first(r), newest_adopted(r));
+}
+
 const uint8_t *chain_record_hash(const struct chain_record *r, uint64_t number)
 {
-    if (r->hashes.count == 0 || number < chain_record_first(r) || number > r->head.number)
-        return NULL;
-    return series_at(&r->hashes, number - chain_record_first(r));
+    return number >= newest_adopted(r) ? chain_history_hash(r, number) : NULL;
 }
 
 bool chain_record_has(const struct chain_record *r, const struct block_id *block)
 {
-    const uint8_t *ours = chain_record_hash(r, block->number);
-    return ours != NULL && memcmp(ours, block->hash, HASH_SIZE) == 0;
+    return block->number >= newest_adopted(r) && chain_history_has(r, block);
 }
 
 const struct epoch *chain_record_epoch_back(const struct chain_record *r, size_t back)
 {
-    return back < r->epochs.count ? series_at(&r->epochs, r->epochs.count - 1 - back) : NULL;
+    const struct epoch *e = back < r->epochs.count ? series_at(&r->epochs, r->epochs.count - 1 - back) : NULL;
+    return e != NULL && e->first >= newest_adopted(r) ? e : NULL;
 }
 
 /* How many epochs begin at or below this block. */
@@ -135,7 +190,7 @@ const struct epoch *chain_record_epoch_on(const struct chain_record *r, const st
 
 enum rewind_reason chain_record_gave_up(const struct chain_record *r, const struct block_id *block)
 {
-    for (size_t i = chain_record_has(r, block) ? 0 : r->given_up.count; i-- > 0;) {
+    for (size_t i = chain_history_has(r, block) ? 0 : r->given_up.count; i-- > 0;) {
         const struct given_up *g = series_at(&r->given_up, i);
         if (block_id_equal(&g->block, block))
             return (enum rewind_reason)g->reason;
@@ -154,7 +209,35 @@ enum rewind_reason chain_record_gave_up_unseen(const struct chain_record *r, con
     return REWIND_NONE;
 }
 
+const uint8_t *chain_record_discarded_hash(const struct chain_record *r, uint64_t number)
+{
+    for (size_t i = r->given_up.count; i-- > 0;) {
+        const struct given_up *g = series_at(&r->given_up, i);
+        if (g->block.number == number && hash_is_known(g->block.hash))
+            return g->block.hash;
+    }
+    return NULL;
+}
+
 /* ---- changes ---- */
+
+void chain_record_raise_marks(struct chain_record *r, struct safe_marks marks)
+{
+    r->marks.safe = limit_shorter(limit_longer(r->marks.safe, marks.safe), r->head.number);
+    r->marks.finalized = limit_shorter(limit_longer(r->marks.finalized, marks.finalized), r->marks.safe);
+}
+
+static void forget_oldest(struct chain_record *r, size_t count)
+{
+    size_t adoptions = 0;
+    series_drop_oldest(&r->hashes, count);
+    size_t epochs = count_epochs_up_to(r, chain_history_first(r));
+    series_drop_oldest(&r->epochs, epochs > 0 ? epochs - 1 : 0);
+    for (const struct block_range *a = series_at(&r->adoptions, 0); adoptions < r->adoptions.count; adoptions++)
+        if (a[adoptions].last > chain_history_first(r))
+            break;
+    series_drop_oldest(&r->adoptions, adoptions);
+}
 
 static void add_block(struct chain_record *r, const struct block_id *block, const struct l1_origin *origin)
 {
@@ -174,14 +257,51 @@ static void add_block(struct chain_record *r, const struct block_id *block, cons
 /* Keeps the blocks up to this one. If the record does not have it, it begins anew there. */
 static void go_to(struct chain_record *r, const struct block_id *block)
 {
-    if (chain_record_has(r, block)) {
-        r->hashes.count -= r->head.number - block->number;
-        r->epochs.count = count_epochs_up_to(r, block->number);
-        r->head = *block;
+    if (!chain_history_has(r, block)) {
+        r->hashes.count = r->epochs.count = r->adoptions.count = 0;
+        add_block(r, block, &(struct l1_origin){0});
         return;
     }
-    r->hashes.count = r->epochs.count = 0;
+    r->hashes.count -= r->head.number - block->number;
+    r->epochs.count = count_epochs_up_to(r, block->number);
+    r->head = *block;
+    while (newest_adopted(r) > block->number)
+        r->adoptions.count--;
+}
+
+/* Makes a descendant the head. It lies above the present head, or inside a range that was adopted earlier. Returns
+ * false if the blocks below it cannot stay. */
+static bool adopt_descendant(struct chain_record *r, const struct block_id *block)
+{
+    static const uint8_t UNKNOWN[HASH_SIZE];
+    const struct block_range *earlier = chain_history_adoption_of(r, block->number);
+    struct block_id base = {.number = earlier != NULL ? earlier->first - 1 : r->head.number};
+    const uint8_t *hash = chain_history_hash(r, base.number);
+    if (hash == NULL || block->number <= base.number || block->number - base.number >= RECORD_BLOCKS_MAX)
+        return false;
+    memcpy(base.hash, hash, HASH_SIZE);
+    go_to(r, &base);
+    if (series_reserve(&r->adoptions, r->adoptions.count + 1) != 0) { /* every zero hash needs its range */
+        const struct block_range *oldest = series_at(&r->adoptions, 0);
+        forget_oldest(r, oldest->last - limit_shorter(chain_history_first(r), oldest->last));
+    }
+    series_push(&r->adoptions, &(struct block_range){.first = base.number + 1, .last = block->number});
+    for (uint64_t number = base.number + 1; number < block->number; number++)
+        series_push(&r->hashes, UNKNOWN);
     add_block(r, block, &(struct l1_origin){0});
+    return true;
+}
+
+/* Where the new head is on an unknown branch, any indexed block may be among the discarded ones. */
+static void note_quarantine(struct chain_record *r, uint64_t index, const struct proposal *p)
+{
+    const bool is_on_chain = p->keeps_history || chain_history_has(r, &p->block);
+    const uint64_t last_kept = is_on_chain ? p->block.number : chain_history_first(r);
+    if (r->hashes.count == 0 || last_kept >= r->head.number)
+        return;
+    memmove(r->quarantines + 1, r->quarantines, (QUARANTINES_MAX - 1) * sizeof r->quarantines[0]);
+    r->quarantines[0] = (struct quarantine){.blocks = {.first = last_kept + 1, .last = r->head.number}, .index = index};
+    memcpy(r->quarantines[0].last_hash, r->head.hash, HASH_SIZE);
 }
 
 /* Below another block of the same height, it is not known which blocks go. Those are not noted. */
@@ -195,7 +315,10 @@ static void note_given_up(struct chain_record *r, const struct proposal *p)
     }
     for (size_t back = count; back-- > 0;) {
         g.block.number = r->head.number - back;
-        memcpy(g.block.hash, chain_record_hash(r, g.block.number), HASH_SIZE);
+        const uint8_t *hash = chain_history_hash(r, g.block.number);
+        if (hash == NULL)
+            continue;
+        memcpy(g.block.hash, hash, HASH_SIZE);
         if ((g.block.number >= p->block.number && !block_id_equal(&g.block, &p->block)) ||
             block_id_equal(&g.block, &p->evidence.lost))
             series_push(&r->given_up, &g);
@@ -221,23 +344,21 @@ static void take_back(struct chain_record *r, const struct block_id *head)
     r->given_up.count = kept;
 }
 
-void chain_record_apply(struct chain_record *r, const struct proposal *p)
+static void move_head(struct chain_record *r, uint64_t index, const struct proposal *p)
 {
     struct block_id parent = {.number = p->block.number - 1};
-    if (proposal_kind_level(p->kind) > r->level)
-        r->level = proposal_kind_level(p->kind);
-    if (p->kind == PROPOSAL_ORDERS)
-        return;
-    if (p->kind == PROPOSAL_NAME_CHAIN) {
-        r->id = p->chain;
-        return;
-    }
-    if (p->evidence.kind == EVIDENCE_OPERATOR && !chain_record_has(r, &p->block))
+    if (p->evidence.kind == EVIDENCE_OPERATOR || p->evidence.kind == EVIDENCE_REFUSED)
+        note_quarantine(r, index, p);
+    if (p->evidence.kind == EVIDENCE_OPERATOR && !p->keeps_history && !chain_history_has(r, &p->block)) {
         r->id = (struct chain_id){0}; /* the operator may have begun another chain */
+        r->marks = (struct safe_marks){0};
+    }
     if (p->kind >= PROPOSAL_ADOPT) {
         take_back(r, &p->block);
         note_given_up(r, p);
     }
+    if (p->keeps_history && r->level >= LEVEL_SAFE_MARKS && adopt_descendant(r, &p->block))
+        return;
     if (p->record == NULL || p->block.number == 0) {
         go_to(r, &p->block);
         return;
@@ -247,15 +368,25 @@ void chain_record_apply(struct chain_record *r, const struct proposal *p)
     add_block(r, &p->block, &p->origin);
 }
 
+void chain_record_apply(struct chain_record *r, uint64_t index, const struct proposal *p)
+{
+    if (proposal_kind_level(p->kind) > r->level)
+        r->level = proposal_kind_level(p->kind);
+    if (p->has_marks && r->level == LEVEL_ORDERS) /* a snapshot of level 5 needs the orders of level 4 */
+        r->level = LEVEL_SAFE_MARKS;
+    if (p->kind == PROPOSAL_NAME_CHAIN)
+        r->id = p->chain;
+    else if (p->kind != PROPOSAL_ORDERS)
+        move_head(r, index, p);
+    chain_record_raise_marks(r, p->marks);
+}
+
 void chain_record_forget_below(struct chain_record *r, uint64_t number)
 {
     size_t spare = r->hashes.count > RECORD_BLOCKS_MIN ? r->hashes.count - RECORD_BLOCKS_MIN : 0;
-    uint64_t count = number > chain_record_first(r) ? number - chain_record_first(r) : 0;
+    uint64_t count = number > chain_history_first(r) ? number - chain_history_first(r) : 0;
     if (count > spare)
         count = spare;
-    if (count < RECORD_BLOCKS_MIN / 8) /* not worth moving all others */
-        return;
-    series_drop_oldest(&r->hashes, count);
-    size_t epochs = count_epochs_up_to(r, chain_record_first(r));
-    series_drop_oldest(&r->epochs, epochs > 0 ? epochs - 1 : 0);
+    if (count >= RECORD_BLOCKS_MIN / 8) /* fewer are not worth moving all others */
+        forget_oldest(r, count);
 }

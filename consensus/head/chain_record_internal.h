@@ -22,6 +22,10 @@ struct chain_record {
     struct series hashes;   /* of the blocks up to the head */
     struct series epochs;   /* struct epoch. The first may begin below the oldest hash */
     struct series given_up; /* struct given_up */
+    /* struct block_range, ascending. `hashes` has zeros for all but the last block of each. */
+    struct series adoptions;
+    struct safe_marks marks;
+    struct quarantine quarantines[QUARANTINES_MAX];
 };
 
 /* Makes room for `count` items. Returns 0, OC_ERANGE or -ENOMEM. */

@@ -1,5 +1,6 @@
 /* The record of the chain as a part of a snapshot: a header, the hashes, the epochs, and the blocks that were given up,
- * each oldest first. All integers are little-endian. The snapshot has the checksum. */
+ * each oldest first. Version 2 appends the marks, the quarantines and the adopted ranges. All integers are
+ * little-endian. The snapshot has the checksum. */
 #include "consensus/head/chain_record_internal.h"
 
 #include "consensus/entries/level.h"
@@ -9,7 +10,8 @@
 #include <errno.h>
 
 #define PART_MAGIC 0x31524843u /* "CHR1" */
-#define PART_VERSION 1
+#define PART_VERSION 2
+#define PART_VERSION_PLAIN 1 /* below level 5 */
 
 struct header {
     uint32_t magic;
@@ -40,6 +42,44 @@ static void copy_given_up(void *to, const void *from)
     memcpy(to, &g, sizeof g);
 }
 
+/* For structs that have only 64-bit integers. Returns `bytes`. */
+static size_t copy_words(void *to, const void *from, size_t bytes)
+{
+    for (size_t at = 0; at < bytes; at += sizeof(uint64_t)) {
+        uint64_t word;
+        memcpy(&word, (const uint8_t *)from + at, sizeof word);
+        word = htole64(word);
+        memcpy((uint8_t *)to + at, &word, sizeof word);
+    }
+    return bytes;
+}
+
+static size_t copy_quarantines(void *to, const void *from)
+{
+    struct quarantine all[QUARANTINES_MAX];
+    memcpy(all, from, sizeof all);
+    for (struct quarantine *q = all; q < all + QUARANTINES_MAX; q++) {
+        q->blocks = (struct block_range){.first = htole64(q->blocks.first), .last = htole64(q->blocks.last)};
+        q->index = htole64(q->index);
+    }
+    memcpy(to, all, sizeof all);
+    return sizeof all;
+}
+
+static uint16_t version_of(unsigned level)
+{
+    return level >= LEVEL_SAFE_MARKS ? PART_VERSION : PART_VERSION_PLAIN;
+}
+
+/* The size of what version 2 appends. */
+static size_t tail_bytes(const struct chain_record *r)
+{
+    _Static_assert(sizeof r->marks + sizeof r->quarantines == 912, "layout of the part");
+    if (version_of(r->level) == PART_VERSION_PLAIN)
+        return 0;
+    return sizeof r->marks + sizeof r->quarantines + r->adoptions.count * sizeof(struct block_range);
+}
+
 static size_t part_bytes(size_t hashes, size_t epochs, size_t given_up)
 {
     return sizeof(struct header) + hashes * HASH_SIZE + epochs * sizeof(struct epoch) +
@@ -49,12 +89,13 @@ static size_t part_bytes(size_t hashes, size_t epochs, size_t given_up)
 struct entry *chain_record_save(const struct chain_record *r)
 {
     struct header h = {.magic = htole32(PART_MAGIC),
-                       .version = htole16(PART_VERSION),
+                       .version = htole16(version_of(r->level)),
                        .level = htole16((uint16_t)r->level),
                        .id = {.l1_id = htole64(r->id.l1_id), .l2_id = htole64(r->id.l2_id)},
                        .head_number = htole64(r->head.number),
                        .counts = {htole64(r->hashes.count), htole64(r->epochs.count), htole64(r->given_up.count)}};
-    struct entry *part = entry_new(ENTRY_COMMAND, 0, part_bytes(r->hashes.count, r->epochs.count, r->given_up.count));
+    struct entry *part =
+        entry_new(ENTRY_COMMAND, 0, part_bytes(r->hashes.count, r->epochs.count, r->given_up.count) + tail_bytes(r));
     if (part == NULL)
         return NULL;
     uint8_t *at = entry_payload(part);
@@ -65,6 +106,11 @@ struct entry *chain_record_save(const struct chain_record *r)
         copy_epoch(at, series_at(&r->epochs, i));
     for (size_t i = 0; i < r->given_up.count; i++, at += sizeof(struct given_up))
         copy_given_up(at, series_at(&r->given_up, i));
+    if (tail_bytes(r) > 0) {
+        at += copy_words(at, &r->marks, sizeof r->marks);
+        at += copy_quarantines(at, r->quarantines);
+        (void)copy_words(at, r->adoptions.items, r->adoptions.count * sizeof(struct block_range));
+    }
     return part;
 }
 
@@ -78,7 +124,32 @@ static bool is_consistent(const struct chain_record *r)
     for (size_t i = 0; i < r->given_up.count; i++)
         if (((const struct given_up *)series_at(&r->given_up, i))->reason > UINT8_MAX)
             return false;
-    return r->hashes.count > 0 ? r->hashes.count - 1 <= r->head.number : r->epochs.count == 0;
+    for (size_t i = 0; i < r->adoptions.count; i++) {
+        const struct block_range *a = series_at(&r->adoptions, i);
+        if (a->first <= (i > 0 ? a[-1].last : 0) || a->first > a->last || a->last > r->head.number)
+            return false;
+    }
+    for (const struct quarantine *q = r->quarantines; q < r->quarantines + QUARANTINES_MAX; q++)
+        if (q->index != 0 && (q->blocks.first == 0 || q->blocks.first > q->blocks.last))
+            return false;
+    if (r->marks.finalized > r->marks.safe || r->marks.safe > r->head.number)
+        return false;
+    return r->hashes.count > 0 ? r->hashes.count - 1 <= r->head.number : r->epochs.count + r->adoptions.count == 0;
+}
+
+static int read_tail(struct chain_record *r, const uint8_t *at, size_t len)
+{
+    r->adoptions.count = (len - limit_shorter(tail_bytes(r), len)) / sizeof(struct block_range);
+    if (len != tail_bytes(r) || r->adoptions.count > r->adoptions.max)
+        return OC_ECORRUPT;
+    if (series_reserve(&r->adoptions, r->adoptions.count) != 0)
+        return -ENOMEM;
+    if (len > 0) {
+        at += copy_words(&r->marks, at, sizeof r->marks);
+        at += copy_quarantines(r->quarantines, at);
+        (void)copy_words(r->adoptions.items, at, r->adoptions.count * sizeof(struct block_range));
+    }
+    return 0;
 }
 
 static int read_part(struct chain_record *r, const struct header *h, const uint8_t *at, size_t len)
@@ -87,7 +158,8 @@ static int read_part(struct chain_record *r, const struct header *h, const uint8
     for (size_t i = 0; i < 3; i++)
         if (le64toh(h->counts[i]) > all[i]->max)
             return OC_ECORRUPT;
-    if (len != part_bytes(le64toh(h->counts[0]), le64toh(h->counts[1]), le64toh(h->counts[2])))
+    const size_t bytes = part_bytes(le64toh(h->counts[0]), le64toh(h->counts[1]), le64toh(h->counts[2]));
+    if (len < bytes || le16toh(h->version) != version_of(le16toh(h->level)))
         return OC_ECORRUPT;
     for (size_t i = 0; i < 3; i++) {
         if (series_reserve(all[i], le64toh(h->counts[i])) != 0)
@@ -106,7 +178,8 @@ static int read_part(struct chain_record *r, const struct header *h, const uint8
     r->head.number = le64toh(h->head_number);
     if (r->hashes.count > 0)
         memcpy(r->head.hash, series_at(&r->hashes, r->hashes.count - 1), HASH_SIZE);
-    return is_consistent(r) ? 0 : OC_ECORRUPT;
+    int rc = read_tail(r, at, len - bytes);
+    return rc != 0 || is_consistent(r) ? rc : OC_ECORRUPT;
 }
 
 int chain_record_load(struct entry *part, struct chain_record **ret)

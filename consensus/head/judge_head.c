@@ -51,7 +51,7 @@ static bool is_old_news(const struct head_case *c, const struct block_id *block)
 
 static void rule_derived(const struct head_case *c, const struct member_head *a, struct head_verdict *v)
 {
-    const struct block_id *head = chain_record_head(c->record), *safe = &a->safe_head;
+    const struct block_id *head = chain_record_head(c->record), *safe = &a->derived;
     const struct block_id *theirs = safe->number <= head->number ? safe : &a->facts.ancestor;
     const struct block_id ours = recorded(c->record, safe->number <= head->number ? safe->number : head->number);
     if (ours.number == 0 || theirs->number != ours.number || block_id_equal(theirs, &ours) || is_old_news(c, safe))
@@ -59,7 +59,7 @@ static void rule_derived(const struct head_case *c, const struct member_head *a,
     *v = (struct head_verdict){.evidence = {.kind = EVIDENCE_DERIVED, .lost = ours, .found = *safe},
                                .reason = REWIND_MAJORITY,
                                .head = *safe,
-                               .witnesses = SAME(c->members, safe_head, safe)};
+                               .witnesses = SAME(c->members, derived, safe)};
     if (theirs != safe)
         v->witnesses &= SAME(c->members, facts.ancestor, theirs);
 }
@@ -108,7 +108,7 @@ static void rule_higher_head(const struct head_case *c, const struct member_head
 
 static void rule_higher_safe_head(const struct head_case *c, const struct member_head *a, struct head_verdict *v)
 {
-    find_descendant(c, &a->safe_head, SAME(c->members, safe_head, &a->safe_head), v);
+    find_descendant(c, &a->derived, SAME(c->members, derived, &a->derived), v);
 }
 
 /* ---- an operator ---- */
@@ -149,10 +149,8 @@ static void judge_order(const struct head_case *c, struct head_verdict *v)
                  other != NULL ? "would" : "might");
     } else {
         v->rc = OC_ECONFLICT;
-        snprintf(v->text, sizeof v->text,
-                 "block %" PRIu64 " is not above the unsafe head, %" PRIu64 ": up to %" PRIu64
-                 " acknowledged blocks would be given up. To give them up, use --force",
-                 wanted->number, head->number, head->number - wanted->number + !chain_record_has(c->record, wanted));
+        snprintf(v->text, sizeof v->text, "block %" PRIu64 " is not above the unsafe head, %" PRIu64, wanted->number,
+                 head->number);
     }
 }
 
@@ -175,6 +173,19 @@ static void judge_reports(const struct head_case *c, struct head_verdict *v)
     *v = (struct head_verdict){0};
 }
 
+/* The index has no hashes inside an adopted range. An op-node that stands there shows its ancestry by the block just
+ * below the range, or by having rewound from the chain. */
+static bool keeps_history(const struct head_case *c, const struct head_verdict *v)
+{
+    const struct block_range *adopted = chain_history_adoption_of(c->record, v->head.number);
+    if (adopted == NULL || chain_history_contradicts(c->record, &v->head))
+        return v->evidence.kind == EVIDENCE_DESCENDS;
+    for (const struct member_head *a = c->members->of; a < c->members->of + c->members->count; a++)
+        if (block_id_equal(&a->head, &v->head) && a->facts.ancestor.number + 1 == adopted->first)
+            return chain_history_has(c->record, &a->facts.ancestor);
+    return v->evidence.kind == EVIDENCE_WENT_BACK;
+}
+
 void judge_head(const struct head_case *c, struct head_verdict *v)
 {
     unsigned count = 0;
@@ -182,6 +193,7 @@ void judge_head(const struct head_case *c, struct head_verdict *v)
         judge_order(c, v);
     else
         judge_reports(c, v);
+    v->keeps_history = keeps_history(c, v);
     v->evidence.voters = c->members->voters;
     for (unsigned i = 0; i < c->members->count; i++)
         if ((v->witnesses >> i & 1) != 0 && (c->members->of[i].counts || c->ordered != NULL))

@@ -30,6 +30,7 @@ struct head_verdict {
     struct evidence evidence; /* EVIDENCE_NONE: the head stays */
     enum rewind_reason reason;
     struct block_id head; /* the new one */
+    bool keeps_history;   /* see struct proposal */
     member_set witnesses;
     /* Somebody has a newer L1 block than the witnesses: they are about to get it too, or they hang on an orphan. For an
      * order that is refused: the ancestry of its block is not known yet. */

@@ -63,6 +63,7 @@ void member_heads_weigh(struct member_heads *m, const struct chain_record *recor
     m->chain = find_chain(m, record);
     for (struct member_head *a = m->of; a < m->of + m->count; a++) {
         const struct l1_view *endpoint = member_heads_endpoint(m, a);
+        a->derived = a->derivation.local_safe.number > a->safe_head.number ? a->derivation.local_safe : a->safe_head;
         a->is_foreign = chain_id_differs(&m->chain, &a->facts.chain);
         a->counts = a->voter && a->is_heard && !a->is_foreign && !is_echo(m, a);
         if (a->counts && a->facts.node_l1.head.number > m->l1_number)
@@ -72,17 +73,22 @@ void member_heads_weigh(struct member_heads *m, const struct chain_record *recor
     }
 }
 
-bool member_heads_find_all_below(const struct member_heads *m, uint64_t number, struct block_id *ret_head)
+bool member_head_is_live(const struct member_head *m)
 {
-    struct block_id highest = {0};
-    for (const struct member_head *a = m->of; a < m->of + m->count; a++) {
-        if (!a->voter || a->is_foreign)
-            continue;
-        if (!a->has_told || a->head.number >= number)
-            return false;
-        if (a->head.number > highest.number)
-            highest = a->head;
-    }
-    *ret_head = highest;
-    return highest.number != 0;
+    return m->is_heard && m->answers && !m->is_foreign && hash_is_known(m->head.hash);
+}
+
+bool member_head_is_discarded(const struct member_head *m, const struct chain_record *record)
+{
+    return !chain_history_has(record, &m->head) && (chain_record_gave_up(record, &m->head) != REWIND_NONE ||
+                                                    chain_record_gave_up_unseen(record, &m->head) != REWIND_NONE ||
+                                                    chain_record_gave_up(record, &m->derived) != REWIND_NONE ||
+                                                    chain_record_gave_up(record, &m->facts.ancestor) != REWIND_NONE);
+}
+
+bool member_head_is_on_chain(const struct member_head *m, const struct chain_record *record)
+{
+    return member_head_is_live(m) && !chain_history_contradicts(record, &m->head) &&
+           !chain_history_contradicts(record, &m->facts.ancestor) &&
+           (chain_history_has(record, &m->facts.ancestor) || !member_head_is_discarded(m, record));
 }

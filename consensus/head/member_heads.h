@@ -5,21 +5,27 @@
 #include "consensus/head/chain_record.h"
 
 struct member_head {
-    uint64_t id; /* for Raft */
+    uint64_t id;         /* for Raft */
+    const char *address; /* NAME@HOST:PORT, borrowed */
     bool is_self;
     bool voter;
     bool is_placeholder; /* an initial member that has never started */
     bool is_heard;       /* its report is recent */
     bool has_told;       /* its head is known, however old the report is */
     bool answers;        /* its op-node does */
+    bool is_witness;     /* it has no op-node */
     bool refuses;        /* its op-node does not take the next block */
     struct block_id head, safe_head;
     struct block_id origin;                    /* of its head */
     struct block_id went_back, went_back_from; /* see msg_self_record */
     struct chain_facts facts;
+    struct derivation_report derivation;
+    uint64_t retained_from; /* the oldest payload that it may retain; 0: its release reports neither of these two */
+    uint64_t applied_index; /* 0: its release does not report it */
     /* Set by member_heads_weigh: */
-    bool is_foreign; /* its op-node follows another chain */
-    bool counts;     /* a voter that is heard, is not foreign, and has an op-node of its own or none */
+    struct block_id derived; /* the newest block that its op-node has derived from L1 */
+    bool is_foreign;         /* its op-node follows another chain */
+    bool counts;             /* a voter that is heard, is not foreign, and has an op-node of its own or none */
 };
 
 struct member_heads {
@@ -44,7 +50,11 @@ const struct member_head *member_heads_self(const struct member_heads *m);
 /* What this member's --l1.rpc shows; NULL: it has none that counts. */
 const struct l1_view *member_heads_endpoint(const struct member_heads *m, const struct member_head *member);
 
-/* If the op-nodes of all voters are below this block, finds the highest of their heads. */
-bool member_heads_find_all_below(const struct member_heads *m, uint64_t number, struct block_id *ret_head);
+/* Whether its op-node has just reported a head, and follows this cluster's chain. */
+bool member_head_is_live(const struct member_head *member);
+/* Whether its op-node stands on blocks that the cluster has discarded. */
+bool member_head_is_discarded(const struct member_head *member, const struct chain_record *record);
+/* Whether it is live, and nothing shows that it is on another branch. */
+bool member_head_is_on_chain(const struct member_head *member, const struct chain_record *record);
 
 #endif

@@ -105,10 +105,10 @@ enum proposal_result window_apply(struct window *w, uint64_t index, struct entry
     struct proposal p;
     enum proposal_result result = proposal_accept(e, window_head(w), &p);
     if (result == PROPOSAL_BESIDE && take_orders(w, e))
-        chain_record_apply(w->record, &p);
+        chain_record_apply(w->record, index, &p);
     if (result != PROPOSAL_ACCEPTED)
         return result;
-    chain_record_apply(w->record, &p);
+    chain_record_apply(w->record, index, &p);
     while (w->count > 0 && proposal_displaces(&p, window_head(w)))
         drop_newest(w);
     if (proposal_adds_block(&p, w->count == 0))
@@ -129,6 +129,12 @@ const struct standing_orders *window_orders(const struct window *w)
 const struct block_id *window_head(const struct window *w)
 {
     return w->count > 0 ? &slot_at(w, w->count - 1)->block : NULL;
+}
+
+bool window_is_consistent(const struct window *w)
+{
+    const struct block_id *ours = window_head(w), *indexed = chain_record_head(w->record);
+    return ours != NULL && indexed != NULL ? block_id_equal(ours, indexed) : ours == indexed;
 }
 
 unsigned window_count(const struct window *w)
@@ -263,8 +269,8 @@ int window_save(const struct window *w, struct snapshot *s)
 {
     bool has_record = has_level_3(w);
     unsigned first = has_record ? first_recorded(w) : 0;
-    uint16_t version = has_record ? WINDOW_SNAPSHOT_VERSION_KEPT : WINDOW_SNAPSHOT_VERSION_PLAIN;
-    int rc = add_new_part(s, make_head(w, first, w->orders_entry != NULL ? WINDOW_SNAPSHOT_VERSION : version));
+    uint16_t version = has_record ? (uint16_t)chain_record_level(w->record) : WINDOW_SNAPSHOT_VERSION_PLAIN;
+    int rc = add_new_part(s, make_head(w, first, version));
     if (rc == 0 && has_record)
         rc = add_new_part(s, chain_record_save(w->record));
     if (rc == 0 && w->orders_entry != NULL)
@@ -287,9 +293,7 @@ static unsigned version_of(struct entry *part)
 unsigned window_snapshot_level(const struct snapshot *s)
 {
     unsigned version = s->part_count > 0 ? version_of(s->parts[0]) : 0;
-    return version >= WINDOW_SNAPSHOT_VERSION        ? LEVEL_ORDERS
-           : version == WINDOW_SNAPSHOT_VERSION_KEPT ? LEVEL_KEPT_BLOCKS
-                                                     : LEVEL_COMMON;
+    return version < LEVEL_KEPT_BLOCKS ? LEVEL_COMMON : (unsigned)limit_shorter(version, WINDOW_SNAPSHOT_VERSION);
 }
 
 /* How many parts come before those of the items. */
@@ -354,7 +358,7 @@ static int restore_plain(struct window *w, const struct snapshot *s, unsigned co
         int rc = decode_part(w, &item, s->parts[i + 1], &p);
         if (rc != 0)
             return rc;
-        chain_record_apply(w->record, &p);
+        chain_record_apply(w->record, item.index, &p);
         push(w, item.index, &p, s->parts[i + 1]);
     }
     return 0;

@@ -17,8 +17,7 @@
 
 #define WINDOW_PAYLOADS_DEFAULT 64
 #define WINDOW_BYTES_DEFAULT ((size_t)64 << 20)
-#define WINDOW_SNAPSHOT_VERSION 4
-#define WINDOW_SNAPSHOT_VERSION_KEPT 3  /* at level 3: no orders */
+#define WINDOW_SNAPSHOT_VERSION 5       /* from 3 on, a snapshot has the number of its level */
 #define WINDOW_SNAPSHOT_VERSION_PLAIN 2 /* below level 3: all payloads, and no record */
 
 struct window;
@@ -56,6 +55,9 @@ const struct window_item *window_find_hash(const struct window *w, const uint8_t
 const struct window_item *window_oldest_held(const struct window *w);
 /* Lets go of that item's entry. Returns false, and does nothing, for the head and below level 3. */
 bool window_release_oldest(struct window *w);
+
+/* Whether the window and the block index have the same head. */
+bool window_is_consistent(const struct window *w);
 
 /* Adds the whole state to an empty snapshot, with references to the entries. Returns 0, OC_ERANGE or -ENOMEM. */
 int window_save(const struct window *w, struct snapshot *s);

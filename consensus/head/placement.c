@@ -16,7 +16,7 @@ enum placement placement_find(const struct head_case *c, const struct head_verdi
     if (!hash_is_known(m->head.hash) || m->is_foreign)
         return PLACED_ON_CHAIN;
     /* The derived block is all that the verdict knows. An op-node that has come as far has left the others. */
-    bool has_derived = m->safe_head.number >= v->head.number && !chain_record_has(c->record, &m->safe_head);
+    bool has_derived = m->derived.number >= v->head.number && !chain_record_has(c->record, &m->derived);
     if (v->evidence.kind == EVIDENCE_DERIVED && (has_derived || is_other))
         return PLACED_LEFT;
     if (v->evidence.kind == EVIDENCE_DERIVED)

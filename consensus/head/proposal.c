@@ -7,7 +7,10 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { FLAG_EXPECTED_VALID = 1 };
+enum { FLAG_EXPECTED_VALID = 1, FLAG_KEEPS_HISTORY = 2 };
+
+#define MARK_BYTES 7
+#define MARK_MAX ((UINT64_C(1) << 8 * MARK_BYTES) - 1)
 
 /* All integers are little-endian. */
 struct header {
@@ -20,7 +23,9 @@ struct header {
     uint64_t proposer;
     uint64_t record_len;
     uint8_t reason; /* REWIND, MOVE: enum rewind_reason; else 0 */
-    uint8_t zero[15];
+    /* Zero in version 1: */
+    uint8_t unacknowledged;
+    uint8_t safe[MARK_BYTES], finalized[MARK_BYTES];
 };
 _Static_assert(sizeof(struct header) == PROPOSAL_HEADER_BYTES, "layout of the header");
 _Static_assert(sizeof(struct evidence) == 216 && sizeof(struct chain_id) == 48, "layout of what follows the header");
@@ -102,10 +107,23 @@ static void *body_of(struct proposal *p)
     return p->kind == PROPOSAL_MOVE ? (void *)&p->evidence : (void *)&p->chain;
 }
 
+static void write_mark(uint8_t to[MARK_BYTES], uint64_t number)
+{
+    const uint64_t stored = htole64(limit_shorter(number, MARK_MAX));
+    memcpy(to, &stored, MARK_BYTES);
+}
+
+static uint64_t read_mark(const uint8_t from[MARK_BYTES])
+{
+    uint64_t stored = 0;
+    memcpy(&stored, from, MARK_BYTES);
+    return le64toh(stored);
+}
+
 void proposal_entry_seal(struct entry *e, const struct proposal *p)
 {
     struct header h = {.magic = htole32(PROPOSAL_MAGIC),
-                       .version = htole16(PROPOSAL_VERSION),
+                       .version = htole16(p->has_marks ? PROPOSAL_VERSION : PROPOSAL_VERSION_PLAIN),
                        .kind = (uint8_t)p->kind,
                        .truncate_height = htole64(p->kind == PROPOSAL_REPLACE ? p->block.number : 0),
                        .block = to_little_endian(p->block),
@@ -116,6 +134,12 @@ void proposal_entry_seal(struct entry *e, const struct proposal *p)
         h.flags = FLAG_EXPECTED_VALID;
         h.expected = to_little_endian(p->expected);
     }
+    if (p->has_marks) {
+        h.flags |= p->keeps_history ? FLAG_KEEPS_HISTORY : 0;
+        h.unacknowledged = p->unacknowledged;
+        write_mark(h.safe, p->marks.safe);
+        write_mark(h.finalized, p->marks.finalized);
+    }
     memcpy(entry_payload(e), &h, sizeof h);
     struct proposal stored = *p;
     convert_body(&stored);
@@ -125,6 +149,9 @@ void proposal_entry_seal(struct entry *e, const struct proposal *p)
 static bool is_consistent(const struct proposal *p)
 {
     if ((p->kind == PROPOSAL_REWIND || p->kind == PROPOSAL_MOVE) != (p->reason != REWIND_NONE))
+        return false;
+    if (p->marks.finalized > p->marks.safe || p->marks.safe > (p->has_marks ? p->block.number : 0) ||
+        ((p->keeps_history || p->unacknowledged != 0) && !(p->has_marks && p->kind == PROPOSAL_MOVE)))
         return false;
     switch (p->kind) {
     case PROPOSAL_EXTEND:
@@ -141,7 +168,7 @@ static bool is_consistent(const struct proposal *p)
     case PROPOSAL_NAME_CHAIN:
         return p->record_len == body_len(p->kind) && p->expected_valid && block_id_equal(&p->block, &p->expected);
     case PROPOSAL_ORDERS:
-        return p->record_len == sizeof(struct standing_orders) && !p->expected_valid &&
+        return p->record_len == sizeof(struct standing_orders) && !p->expected_valid && !p->has_marks &&
                block_id_equal(&p->block, &p->expected);
     default:
         return false;
@@ -159,17 +186,20 @@ int proposal_decode(const uint8_t *data, size_t len, struct proposal *ret_propos
     h.version = le16toh(h.version);
     if (le32toh(h.magic) != PROPOSAL_MAGIC)
         return OC_ECORRUPT;
-    if (h.version > PROPOSAL_VERSION || (h.version == PROPOSAL_VERSION && h.kind > PROPOSAL_ORDERS))
+    if (h.version > PROPOSAL_VERSION || (h.version != 0 && h.kind > PROPOSAL_ORDERS))
         return OC_EVERSION;
     struct proposal p = {.kind = (enum proposal_kind)h.kind,
-                         .expected_valid = h.flags != 0,
+                         .expected_valid = (h.flags & FLAG_EXPECTED_VALID) != 0,
                          .expected = to_little_endian(h.expected),
                          .block = to_little_endian(h.block),
                          .proposer = le64toh(h.proposer),
                          .reason = (enum rewind_reason)h.reason,
+                         .has_marks = h.version == PROPOSAL_VERSION,
+                         .marks = {.safe = read_mark(h.safe), .finalized = read_mark(h.finalized)},
+                         .keeps_history = (h.flags & FLAG_KEEPS_HISTORY) != 0,
+                         .unacknowledged = h.unacknowledged,
                          .record_len = len - sizeof h};
-    if (h.version != PROPOSAL_VERSION || (h.flags & ~FLAG_EXPECTED_VALID) != 0 ||
-        memcmp(h.zero, NONE.zero, sizeof h.zero) != 0 ||
+    if (h.version == 0 || (h.flags & ~(FLAG_EXPECTED_VALID | FLAG_KEEPS_HISTORY)) != 0 ||
         (!p.expected_valid && !block_id_equal(&h.expected, &NONE.expected)) ||
         le64toh(h.truncate_height) != (p.kind == PROPOSAL_REPLACE ? p.block.number : 0) ||
         le64toh(h.record_len) != p.record_len || !is_consistent(&p))
@@ -207,32 +237,33 @@ int proposal_check(const uint8_t *data, size_t len)
     return rc;
 }
 
-/* Returns 0 if the entry is no proposal of this release. */
-static unsigned peek_kind(struct entry *e)
+/* All zero if the entry is no proposal of this release. */
+static struct header peek_header(struct entry *e)
 {
-    struct header h;
-    if (entry_type(e) != ENTRY_COMMAND || entry_len(e) < sizeof h)
-        return 0;
-    memcpy(&h, entry_payload(e), sizeof h);
-    bool is_known = le32toh(h.magic) == PROPOSAL_MAGIC && le16toh(h.version) == PROPOSAL_VERSION;
-    return is_known && h.kind <= PROPOSAL_ORDERS ? h.kind : 0;
+    struct header h = {0};
+    if (entry_type(e) == ENTRY_COMMAND && entry_len(e) >= sizeof h)
+        memcpy(&h, entry_payload(e), sizeof h);
+    bool is_known = le32toh(h.magic) == PROPOSAL_MAGIC && h.version != 0 && le16toh(h.version) <= PROPOSAL_VERSION;
+    return is_known && h.kind <= PROPOSAL_ORDERS ? h : (struct header){0};
 }
 
 unsigned proposal_entry_level(struct entry *e)
 {
-    unsigned kind = peek_kind(e);
-    return kind != 0 ? proposal_kind_level((enum proposal_kind)kind) : 1;
+    const struct header h = peek_header(e);
+    if (h.kind == 0)
+        return 1;
+    return le16toh(h.version) == PROPOSAL_VERSION ? LEVEL_SAFE_MARKS : proposal_kind_level((enum proposal_kind)h.kind);
 }
 
 bool proposal_entry_is_of_chain(struct entry *e)
 {
-    return entry_type(e) == ENTRY_COMMAND && peek_kind(e) != PROPOSAL_ORDERS;
+    return entry_type(e) == ENTRY_COMMAND && peek_header(e).kind != PROPOSAL_ORDERS;
 }
 
 bool proposal_read_orders(struct entry *e, struct standing_orders *ret_orders)
 {
     struct proposal p;
-    return peek_kind(e) == PROPOSAL_ORDERS && proposal_decode(entry_payload(e), entry_len(e), &p) == 0 &&
+    return peek_header(e).kind == PROPOSAL_ORDERS && proposal_decode(entry_payload(e), entry_len(e), &p) == 0 &&
            orders_read(proposal_entry_record(e), ret_orders);
 }
 

@@ -17,7 +17,8 @@
 #include <stdint.h>
 
 #define PROPOSAL_MAGIC 0x50434f31u
-#define PROPOSAL_VERSION 1
+#define PROPOSAL_VERSION 2
+#define PROPOSAL_VERSION_PLAIN 1 /* below level 5, and for orders */
 #define PROPOSAL_HEADER_BYTES 128
 
 enum proposal_kind {
@@ -42,6 +43,11 @@ struct proposal {
     enum rewind_reason reason; /* only for REWIND and MOVE */
     struct evidence evidence;  /* only for MOVE */
     struct chain_id chain;     /* only for NAME_CHAIN; may be unknown */
+    /* Version 2 adds the following. They fit into the header, so that they cost no disk write of their own. */
+    bool has_marks; /* selects version 2 */
+    struct safe_marks marks;
+    bool keeps_history;     /* MOVE: the block descends from the indexed blocks below it */
+    uint8_t unacknowledged; /* MOVE: how many of the newest blocks were committed, but never acknowledged */
     /* These come from the record. */
     uint8_t parent_hash[HASH_SIZE]; /* all zero without a record */
     struct l1_origin origin;

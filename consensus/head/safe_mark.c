@@ -1,63 +1,90 @@
 #include "consensus/head/safe_mark.h"
 
-static const struct block_id *pick(const struct member_head *m, bool is_final)
+#include "consensus/entries/level.h"
+
+typedef uint64_t (*number_fn)(const struct chain_record *record, const struct member_head *m);
+
+/* The index lacks the blocks from before the cluster's first commit, and adopted ones. Such a block counts if the
+ * op-node's unsafe head is in the index, because both are on one chain. */
+static uint64_t number_on_chain(const struct chain_record *record, const struct member_head *m,
+                                const struct block_id *block)
 {
-    return is_final ? &m->facts.finalized : &m->safe_head;
+    const bool is_ancestor = chain_history_hash(record, block->number) == NULL && block->number < m->head.number &&
+                             chain_history_has(record, &m->head);
+    return is_ancestor || chain_history_has(record, block) ? block->number : 0;
 }
 
-/* The highest block of this chain that a majority has reached; 0: none. */
-static uint64_t find_reached(const struct chain_record *record, const struct member_heads *members, bool is_final)
+static uint64_t finalized_of(const struct chain_record *record, const struct member_head *m)
 {
-    uint64_t best = 0;
-    for (const struct member_head *a = members->of; a < members->of + members->count; a++) {
-        member_set reached = 0;
-        for (unsigned i = 0; i < members->count; i++) {
-            const struct block_id *block = pick(&members->of[i], is_final);
-            if (block->number >= pick(a, is_final)->number && chain_record_has(record, block))
-                reached |= 1u << i;
-        }
-        if (pick(a, is_final)->number > best && member_heads_are_majority(members, reached))
-            best = pick(a, is_final)->number;
-    }
-    return best;
+    return number_on_chain(record, m, &m->facts.finalized);
 }
 
-/* The highest L1 block that the op-nodes of a majority have seen. */
-static uint64_t find_l1_number(const struct member_heads *members)
+static uint64_t safe_of(const struct chain_record *record, const struct member_head *m)
 {
-    uint64_t best = 0;
-    for (const struct member_head *a = members->of; a < members->of + members->count; a++) {
+    return number_on_chain(record, m, &m->safe_head);
+}
+
+static uint64_t l1_head_of(const struct chain_record *record, const struct member_head *m)
+{
+    (void)record;
+    return m->facts.node_l1.head.number;
+}
+
+/* The highest number that a quorum has reached; 0: none. */
+static uint64_t find_reached(const struct chain_record *record, const struct member_heads *members, number_fn number_of)
+{
+    uint64_t numbers[CLUSTER_SERVERS_MAX], best = 0;
+    for (unsigned i = 0; i < members->count; i++)
+        numbers[i] = number_of(record, &members->of[i]);
+    for (unsigned candidate = 0; candidate < members->count; candidate++) {
         member_set reached = 0;
         for (unsigned i = 0; i < members->count; i++)
-            reached |= (member_set)(members->of[i].facts.node_l1.head.number >= a->facts.node_l1.head.number) << i;
-        if (a->facts.node_l1.head.number > best && member_heads_are_majority(members, reached))
-            best = a->facts.node_l1.head.number;
+            reached |= (member_set)(numbers[i] >= numbers[candidate]) << i;
+        if (numbers[candidate] > best && member_heads_are_majority(members, reached))
+            best = numbers[candidate];
     }
     return best;
 }
 
-static uint64_t lower(uint64_t a, uint64_t b)
+struct safe_marks safe_marks_find(const struct chain_record *record, const struct member_heads *members)
 {
-    return a < b ? a : b;
+    struct safe_marks marks = chain_record_marks(record);
+    marks.finalized = limit_longer(marks.finalized, find_reached(record, members, finalized_of));
+    marks.safe = limit_longer(limit_longer(marks.safe, marks.finalized), find_reached(record, members, safe_of));
+    return marks;
 }
 
-void safe_mark_update(struct safe_mark *mark, const struct chain_record *record, const struct member_heads *members)
+void safe_marks_attach(const struct chain *chain, const struct member_heads *members, unsigned level,
+                       struct proposal *p)
+{
+    p->has_marks = level >= LEVEL_SAFE_MARKS && chain_record_level(chain->record) >= LEVEL_ORDERS;
+    /* The reports were checked against the applied chain. After a move, the same heights may hold other blocks. */
+    if (p->has_marks && !chain->is_moving && p->kind != PROPOSAL_MOVE && p->kind != PROPOSAL_REPLACE)
+        p->marks = safe_marks_find(chain->record, members);
+    p->marks.safe = limit_shorter(p->marks.safe, p->block.number);
+    p->marks.finalized = limit_shorter(p->marks.finalized, p->block.number);
+}
+
+void prune_mark_update(struct prune_mark *mark, const struct chain_record *record, const struct member_heads *members)
 {
     const struct block_id *head = chain_record_head(record);
-    uint64_t safe = find_reached(record, members, false), final = find_reached(record, members, true);
-    uint64_t l1_number = find_l1_number(members);
+    const struct safe_marks stored = chain_record_marks(record);
+    const uint64_t safe = find_reached(record, members, safe_of), l1_number = find_reached(record, members, l1_head_of);
     if (head == NULL)
         return;
     if (safe != 0 && l1_number != 0) {
-        mark->next = lower(mark->next, safe);
-        if (mark->next > mark->safe && l1_number >= mark->next_l1 + SAFE_MARGIN_L1_BLOCKS)
-            mark->safe = mark->next;
-        if (mark->next <= mark->safe) {
+        mark->next = limit_shorter(mark->next, safe);
+        if (mark->next > mark->number && l1_number >= mark->next_l1 + SAFE_MARGIN_L1_BLOCKS)
+            mark->number = mark->next;
+        if (mark->next <= mark->number) {
             mark->next = safe;
             mark->next_l1 = l1_number;
         }
     }
-    mark->final = lower(final > mark->final ? final : mark->final, head->number);
-    mark->safe = lower(mark->final > mark->safe ? mark->final : mark->safe, head->number);
-    mark->next = lower(mark->next, head->number);
+    mark->number = limit_shorter(limit_longer(mark->number, stored.finalized), stored.safe);
+    mark->next = limit_shorter(mark->next, head->number);
+    mark->claimed = limit_shorter(limit_longer(mark->claimed, stored.safe), head->number);
+    for (const struct member_head *m = members->of; m < members->of + members->count; m++)
+        if (m->counts)
+            mark->claimed = limit_longer(mark->claimed, safe_of(record, m));
 }

@@ -1,18 +1,28 @@
-/* How far the chain is safe and final on L1, by the word of a majority. Pure. */
+/* How far the chain is safe and finalized on L1, and which retained payloads that makes unnecessary. Pure. */
 #ifndef OC_CONSENSUS_HEAD_SAFE_MARK_H
 #define OC_CONSENSUS_HEAD_SAFE_MARK_H
 
+#include "consensus/head/chain.h"
 #include "consensus/head/member_heads.h"
 
-/* A reorg can take a batch out of L1 again. So a block counts as safe only when it has been so for one epoch of L1, or
- * is final. */
+/* An L1 reorg can remove a batch again. So a payload is pruned only when its block has been safe for one L1 epoch, or
+ * is finalized. */
 #define SAFE_MARGIN_L1_BLOCKS 32
 
-struct safe_mark {
-    uint64_t safe, final;
-    uint64_t next, next_l1; /* a higher safe block, and L1's height when it became that */
+/* The marks of the record, or what a quorum reports now if that is higher. */
+struct safe_marks safe_marks_find(const struct chain_record *record, const struct member_heads *members);
+/* Lets a proposal carry them, if the cluster's feature level allows it. */
+void safe_marks_attach(const struct chain *chain, const struct member_heads *members, unsigned level,
+                       struct proposal *p);
+
+struct prune_mark {
+    uint64_t number;        /* payloads up to this block may be deleted. It never exceeds the record's safe mark */
+    uint64_t next, next_l1; /* a higher safe block, and L1's height when it became safe */
+    /* The highest block that any one op-node has called safe. After execution-layer sync, op-node does that without
+     * asking L1, so this only silences the alarm about the retention cap. */
+    uint64_t claimed;
 };
 
-void safe_mark_update(struct safe_mark *mark, const struct chain_record *record, const struct member_heads *members);
+void prune_mark_update(struct prune_mark *mark, const struct chain_record *record, const struct member_heads *members);
 
 #endif

@@ -108,8 +108,8 @@ uint64_t fetch_deadline_ms(const struct node *n)
 
 static bool is_in_chain(const struct chain_record *record, const struct proposal *p)
 {
-    const uint8_t *parent_hash = chain_record_hash(record, p->block.number - 1);
-    return p->record != NULL && chain_record_has(record, &p->block) && parent_hash != NULL &&
+    const uint8_t *parent_hash = chain_history_hash(record, p->block.number - 1);
+    return p->record != NULL && chain_history_has(record, &p->block) && parent_hash != NULL &&
            memcmp(parent_hash, p->parent_hash, HASH_SIZE) == 0;
 }
 
@@ -137,7 +137,7 @@ int fetch_take_block(struct node *n, uint64_t from_id, uint64_t number, struct e
 
 bool fetch_may_bring(const struct node *n, uint64_t number)
 {
-    if (!kept_is_on_disk(n) || number < chain_record_first(window_record(n->window)))
+    if (!kept_is_on_disk(n) || number < chain_history_first(window_record(n->window)))
         return false;
     bool is_stuck = n->fetch.backoff_ms != 0 && n->fetch.number == kept_first(n) - 1;
     return n->kept.is_walking || n->kept.disk.is_loading || (is_worth_asking(n, number) && !is_stuck);

@@ -18,7 +18,7 @@ bool kept_is_on_disk(const struct node *n)
 
 bool kept_name_block(const struct node *n, uint64_t number, struct block_id *ret_block)
 {
-    const uint8_t *hash = chain_record_hash(window_record(n->window), number);
+    const uint8_t *hash = chain_history_hash(window_record(n->window), number);
     ret_block->number = number;
     if (hash != NULL)
         memcpy(ret_block->hash, hash, HASH_SIZE);
@@ -58,6 +58,12 @@ bool kept_has(const struct node *n, const struct block_id *block)
     return (kept_is_on_disk(n) && storage_has_block(n->storage, block)) || find_in_memory(n, block) != NULL;
 }
 
+bool kept_has_number(const struct node *n, uint64_t number)
+{
+    struct block_id block;
+    return kept_name_block(n, number, &block) && kept_has(n, &block);
+}
+
 int kept_read(struct node *n, const struct block_id *block, struct entry **ret_entry)
 {
     struct entry *e = find_in_memory(n, block);
@@ -79,21 +85,57 @@ uint64_t kept_first(const struct node *n)
         return UINT64_MAX;
     if (!kept_is_on_disk(n))
         return oldest->block.number + (oldest->record == NULL);
-    uint64_t recorded = chain_record_first(window_record(n->window));
+    uint64_t recorded = chain_history_first(window_record(n->window));
     return n->kept.first > recorded ? n->kept.first : recorded;
+}
+
+static uint64_t count_from(const struct node *n, uint64_t first)
+{
+    const struct block_id *head = window_head(n->window);
+    return head != NULL && first <= head->number ? head->number - first + 1 : 0;
 }
 
 uint64_t kept_count(const struct node *n)
 {
-    const struct block_id *head = window_head(n->window);
-    return head != NULL && kept_first(n) <= head->number ? head->number - kept_first(n) + 1 : 0;
+    const uint64_t first = kept_first(n);
+    uint64_t count = count_from(n, first);
+    const struct block_range *a;
+    for (size_t i = 0; (a = chain_history_adoption_back(window_record(n->window), i)) != NULL && a->last >= first; i++)
+        count -= a->last - limit_longer(a->first, first) + 1;
+    return count;
+}
+
+/* An op-node below a gap gets the blocks up to the gap. One above it must not get those, because kona-node would
+ * rewind to them and could not cross the gap again. */
+static uint64_t find_replay_first(const struct node *n)
+{
+    const uint64_t first = kept_first(n), next = n->self_head.number + 1;
+    const struct block_range *a;
+    if (next < first)
+        return kept_has_number(n, next) ? next : first;
+    for (size_t i = 0; (a = chain_history_adoption_back(window_record(n->window), i)) != NULL; i++)
+        if (a->first <= next)
+            return limit_longer(first, a->last + 1);
+    return first;
+}
+
+uint64_t kept_replay_depth(const struct node *n)
+{
+    return count_from(n, find_replay_first(n));
+}
+
+uint64_t kept_report(const struct node *n)
+{
+    if (kept_is_on_disk(n) && (n->kept.is_walking || n->kept.disk.is_loading))
+        return chain_history_first(window_record(n->window)) + 1;
+    return limit_longer(limit_shorter(kept_first(n), find_replay_first(n)), 1);
 }
 
 /* Of the record's first block, mostly only the hash was ever known. */
 bool kept_wants(const struct node *n, uint64_t number)
 {
     return kept_is_on_disk(n) && number >= n->kept.rule.from && number <= n->kept.top.number &&
-           number > chain_record_first(window_record(n->window));
+           number > chain_history_first(window_record(n->window));
 }
 
 bool kept_has_room(const struct node *n, uint64_t number)
@@ -101,13 +143,14 @@ bool kept_has_room(const struct node *n, uint64_t number)
     const struct kept_state *disk = &n->kept.disk;
     /* What the limit has cost comes back only when a whole file fits. Else it would come and go for ever. */
     uint64_t needed = number <= disk->capped_number ? disk->step_bytes : 0;
-    return number >= n->kept.rule.floor || disk->file_bytes + needed < disk->limit_bytes;
+    return number >= n->kept.rule.floor || disk->file_bytes - disk->quarantine_bytes + needed < disk->limit_bytes;
 }
 
 bool kept_is_capped(const struct node *n)
 {
     uint64_t missing = kept_first(n) - 1;
-    return !n->kept.is_walking && !n->kept.disk.is_loading && kept_wants(n, missing) && !kept_has_room(n, missing);
+    return !n->kept.is_walking && !n->kept.disk.is_loading && missing > n->prune.claimed && kept_wants(n, missing) &&
+           !kept_has_room(n, missing);
 }
 
 void kept_begin_anew(struct kept_blocks *k)
@@ -132,7 +175,7 @@ static void follow_head(struct kept_blocks *k, const struct chain_record *record
     const struct block_id *head = chain_record_head(record);
     if (block_id_equal(head, &k->top))
         return;
-    bool is_extended = k->first <= k->top.number && chain_record_has(record, &k->top);
+    bool is_extended = k->first <= k->top.number && chain_history_has(record, &k->top);
     k->joined_first = k->first;
     k->joined_end = is_extended ? k->top.number + 1 : 0;
     k->top = *head;
@@ -143,10 +186,13 @@ static void follow_head(struct kept_blocks *k, const struct chain_record *record
 static void walk_down(struct node *n)
 {
     struct kept_blocks *k = &n->kept;
-    struct block_id block;
     for (unsigned step = 0; k->is_walking && step < WALK_STEPS_MAX; step++) {
-        k->is_walking = k->first > 0 && kept_name_block(n, k->first - 1, &block) && kept_has(n, &block);
-        if (k->is_walking && --k->first == k->joined_end && k->joined_first < k->joined_end)
+        const struct block_range *adopted = chain_history_adoption_of(window_record(n->window), k->first - 1);
+        k->is_walking = k->first > 0 && (adopted != NULL || kept_has_number(n, k->first - 1));
+        if (!k->is_walking)
+            return;
+        k->first = adopted != NULL ? adopted->first : k->first - 1;
+        if (k->first == k->joined_end && k->joined_first < k->joined_end)
             k->first = k->joined_first;
     }
 }
@@ -155,12 +201,13 @@ static void walk_down(struct node *n)
 
 static void set_rule(struct node *n)
 {
-    uint64_t recorded = chain_record_first(window_record(n->window));
+    uint64_t recorded = chain_history_first(window_record(n->window));
     struct keep_rule rule = {
         .head = n->kept.top.number, .floor = window_at(n->window, 0)->block.number, .max_bytes = n->config.keep_bytes};
-    rule.from = rule.max_bytes > 0 && n->safe_number < rule.floor ? n->safe_number + 1 : rule.floor;
+    rule.from = rule.max_bytes > 0 && n->prune.number < rule.floor ? n->prune.number + 1 : rule.floor;
     if (rule.from < recorded)
         rule.from = recorded;
+    memcpy(rule.quarantines, chain_record_quarantines(window_record(n->window)), sizeof rule.quarantines);
     if (memcmp(&rule, &n->kept.rule, sizeof rule) != 0)
         storage_set_keep_rule(n->storage, &rule);
     n->kept.rule = rule;

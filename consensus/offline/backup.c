@@ -26,7 +26,7 @@ struct copy {
     char to[PATH_MAX - sizeof PARTIAL_SUFFIX];
     char partial[PATH_MAX]; /* its name until it is complete and checked */
     int from_fd, lock_fd, partial_fd, parent_fd;
-    bool is_restore;
+    bool is_restore, is_dry_run;
     struct identity_file identity;
 };
 
@@ -128,7 +128,7 @@ static int check_target(const struct copy *c)
                 name);
         return EXIT_USAGE;
     }
-    if (lstat(c->to, &st) != 0)
+    if (c->is_dry_run || lstat(c->to, &st) != 0)
         return EXIT_DONE;
     if (c->is_restore)
         return rmdir(c->to) == 0 ? EXIT_DONE : offline_fail(c->to, "stop op-conductor and move it away first", -errno);
@@ -165,6 +165,11 @@ static int check_copy(const struct copy *c)
                s.last_index, s.found.lost_tail_index == 0 ? "checked" : "it has lost its end");
     else
         fprintf(stderr, "the copy of %s has failed its check, and is removed\n", c->from);
+    if (code == EXIT_DONE && c->is_restore) {
+        printf("If the cluster still has a quorum, a restore discards no block. If a new cluster is forced from this "
+               "backup:\n");
+        offline_print_cost(&s);
+    }
     offline_close(&s);
     return code;
 }
@@ -189,9 +194,9 @@ static int make_copy(struct copy *c)
         code = renew_identity(c);
     if (code == EXIT_DONE)
         code = check_copy(c);
-    if (code == EXIT_DONE)
+    if (code == EXIT_DONE && !c->is_dry_run)
         code = finish_copy(c);
-    if (code == EXIT_DONE)
+    if (code == EXIT_DONE && !c->is_dry_run)
         return fsync(c->parent_fd) != 0 ? offline_fail(c->to, "cannot sync its directory", -errno) : EXIT_DONE;
     (void)for_each_file(c, c->partial_fd, remove_file, "cannot remove it");
     (void)rmdir(c->partial);
@@ -231,11 +236,13 @@ int backup_make(const char *dir, const char *to)
     return code;
 }
 
-int backup_restore(const char *from, const char *dir)
+int backup_restore(const char *from, const char *dir, bool is_dry_run)
 {
-    struct copy c = {.from = from, .is_restore = true};
+    struct copy c = {.from = from, .is_restore = true, .is_dry_run = is_dry_run};
     int code = run(&c, dir);
-    if (code == EXIT_DONE)
+    if (code == EXIT_DONE && is_dry_run)
+        printf("This was a dry run: nothing was changed. A restore needs %s to be missing or empty.\n", c.to);
+    else if (code == EXIT_DONE)
         printf("%s is restored. The server may have voted since the backup, so it counts as another member now.\n"
                "If its cluster lives, start it. The leader adds it again; with --raft.auto-rejoin=false, run "
                "conductorctl add-voter there.\n"

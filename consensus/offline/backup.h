@@ -6,13 +6,16 @@
 #ifndef OC_CONSENSUS_OFFLINE_BACKUP_H
 #define OC_CONSENSUS_OFFLINE_BACKUP_H
 
+#include <stdbool.h>
+
 /* Copies the storage directory `dir` to `to`, which must not exist. The copy gets that name only after it was read
  * back.
  */
 int backup_make(const char *dir, const char *to);
 
 /* Makes the storage directory `dir` from a backup of this or an earlier release. `dir` must be missing or empty, and
- * have the server's name. If root runs this, the files get the owner of the directory above. */
-int backup_restore(const char *from, const char *dir);
+ * have the server's name. If root runs this, the files get the owner of the directory above. A dry run
+ * checks and prices a temporary copy, and leaves `dir` alone. */
+int backup_restore(const char *from, const char *dir, bool is_dry_run);
 
 #endif

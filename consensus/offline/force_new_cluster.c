@@ -3,8 +3,6 @@
 #include "consensus/disk/event_file.h"
 #include "consensus/entries/configuration.h"
 #include "consensus/entries/identity.h"
-#include "consensus/head/payload_window.h"
-#include "consensus/offline/offline.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -59,22 +57,11 @@ static int find_members(struct force *f)
 
 static void show_head(const struct force *f)
 {
-    const struct driver_recovered *r = &f->log.found;
-    struct window *w = window_new(WINDOW_PAYLOADS_DEFAULT, WINDOW_BYTES_DEFAULT);
-    if (w == NULL)
-        return;
-    if (r->snapshot != NULL)
-        (void)window_restore(w, r->snapshot);
-    for (unsigned i = 0; i < r->entry_count; i++)
-        if (entry_type(r->entries[i]) == ENTRY_COMMAND &&
-            (r->snapshot == NULL || r->first_index + i > r->snapshot->index))
-            (void)window_apply(w, r->first_index + i, r->entries[i]);
-    const struct block_id *head = window_head(w);
+    const struct block_id *head = window_head(f->log.window);
     if (head != NULL)
         printf("  unsafe head %" PRIu64 "\n", head->number);
     else
         printf("  no unsafe head\n");
-    window_free(w);
 }
 
 static void show(const struct force *f)
@@ -85,7 +72,6 @@ static void show(const struct force *f)
     for (unsigned i = 0; i < f->members.count; i++)
         printf("  member %s%s\n", f->members.members[i].address,
                f->members.members[i].role == MEMBER_VOTER ? "" : " (no vote)");
-    (void)fflush(stdout);
 }
 
 static bool is_answer(const char *question, const char *wanted)
@@ -126,7 +112,7 @@ static void record_event(const struct force *f)
     event_file_note(f->dir, &r);
 }
 
-static int run(struct force *f, bool is_yes)
+static int run(struct force *f, enum offline_mode mode)
 {
     int code = find_members(f);
     if (code)
@@ -136,28 +122,37 @@ static int run(struct force *f, bool is_yes)
         printf("It is the only member already: nothing to do.\n");
         return EXIT_DONE;
     }
-    if (!is_yes && !is_wanted(f))
+    offline_print_cost(&f->log);
+    if (mode == OFFLINE_DRY_RUN) {
+        printf("This was a dry run: nothing was changed.\n");
+        return EXIT_DONE;
+    }
+    (void)fflush(stdout);
+    if (mode == OFFLINE_ASK && !is_wanted(f))
         return EXIT_USAGE;
     int rc = storage_force_new_cluster(f->log.storage, f->raft_id, f->self->address, f->log.last_index);
     if (rc != 0)
         return offline_fail(f->dir, "cannot write the new configuration", rc);
     record_event(f);
     printf(
-        "%s is the only member of a new cluster. Start it, resume it (conductorctl resume), empty the storage of the "
-        "other members, and start them. Unless they are in --raft.initial-members, add them (conductorctl "
-        "add-voter).\n",
-        f->identity->name);
+        "%s is the only member of a new, paused cluster. Start it, then stop the other members and empty their "
+        "storage.\n%s\n"
+        "Then start the other members. Unless they are in --raft.initial-members, add them (conductorctl add-voter).\n",
+        f->identity->name,
+        window_orders(f->log.window)->halt.kind != HALT_NONE
+            ? "The halt stays in force. conductorctl resume would end it: run that only when the chain may continue."
+            : "When op-node has the newest blocks, run conductorctl resume.");
     return EXIT_DONE;
 }
 
-int force_new_cluster(const char *dir, bool is_yes)
+int force_new_cluster(const char *dir, enum offline_mode mode)
 {
     struct force f = {.dir = dir};
     int code = become_owner(&f);
     if (code == EXIT_DONE)
         code = offline_open(dir, &f.log);
     if (code == EXIT_DONE)
-        code = run(&f, is_yes);
+        code = run(&f, mode);
     offline_close(&f.log);
     return code;
 }

@@ -4,11 +4,11 @@
 #ifndef OC_CONSENSUS_OFFLINE_FORCE_NEW_CLUSTER_H
 #define OC_CONSENSUS_OFFLINE_FORCE_NEW_CLUSTER_H
 
-#include <stdbool.h>
+#include "consensus/offline/offline.h"
 
-/* dir is the server's own storage directory. Asks on the terminal unless is_yes. Prints what it finds and does to
+/* dir is the server's own storage directory. Prints what it finds and does to
  * stdout, and errors to stderr. Returns an exit code: 0 done (or nothing to do), 1 failed, 2 wrong usage or not
  * confirmed. */
-int force_new_cluster(const char *dir, bool is_yes);
+int force_new_cluster(const char *dir, enum offline_mode mode);
 
 #endif

@@ -1,10 +1,12 @@
 #include "consensus/offline/offline.h"
 
 #include "consensus/disk/identity_file.h"
-#include "consensus/head/payload_window.h"
+#include "consensus/head/discard_cost.h"
 #include "shared/base/err.h"
 
+#include <ctype.h>
 #include <errno.h>
+#include <inttypes.h>
 #include <limits.h>
 #include <stdio.h>
 #include <unistd.h>
@@ -28,6 +30,20 @@ int offline_check_directory(const char *dir)
     return EXIT_USAGE;
 }
 
+static int replay(const char *dir, struct offline_storage *s)
+{
+    const struct driver_recovered *r = &s->found;
+    s->window = window_new(WINDOW_PAYLOADS_DEFAULT, WINDOW_BYTES_DEFAULT);
+    int rc = s->window == NULL ? -ENOMEM : r->snapshot != NULL ? window_restore(s->window, r->snapshot) : 0;
+    if (rc != 0)
+        return offline_fail(dir, "cannot load the snapshot", rc);
+    for (unsigned i = 0; i < r->entry_count; i++)
+        if (entry_type(r->entries[i]) == ENTRY_COMMAND &&
+            (r->snapshot == NULL || r->first_index + i > r->snapshot->index))
+            (void)window_apply(s->window, r->first_index + i, r->entries[i]);
+    return EXIT_DONE;
+}
+
 int offline_open(const char *dir, struct offline_storage *ret)
 {
     char text[STORAGE_TEXT_SIZE];
@@ -49,13 +65,36 @@ int offline_open(const char *dir, struct offline_storage *ret)
         ret->last_index = found->snapshot->index;
         ret->last_term = found->snapshot->term;
     }
-    return rc == 0 ? EXIT_DONE : EXIT_NOT_DONE;
+    return rc == 0 ? replay(dir, ret) : EXIT_NOT_DONE;
 }
 
 void offline_close(struct offline_storage *s)
 {
     for (unsigned i = 0; i < s->found.entry_count; i++)
         entry_unref(s->found.entries[i]);
+    window_free(s->window);
     snapshot_unref(s->found.snapshot);
     storage_close(s->storage);
+}
+
+void offline_print_cost(const struct offline_storage *s)
+{
+    const struct halt *halt = &window_orders(s->window)->halt;
+    struct discard_case c = {
+        .operation = DISCARD_LOG_TAIL, .record = window_record(s->window), .lost_entries = UINT64_MAX};
+    const struct safe_marks marks = chain_record_marks(c.record);
+    struct discard_cost cost;
+    if (window_head(s->window) != NULL)
+        c.head = *window_head(s->window);
+    discard_cost_find(&c, &cost);
+    printf("%s\n", cost.text);
+    if (marks.safe != 0)
+        printf("When this log ended, block %" PRIu64 " was safe and block %" PRIu64 " finalized.\n", marks.safe,
+               marks.finalized);
+    if (halt->kind == HALT_NONE)
+        return;
+    printf("The chain is halted in this log, and a new cluster inherits the halt. Reason: ");
+    for (const char *at = halt->reason[0] != '\0' ? halt->reason : "none was given"; *at != '\0'; at++)
+        (void)putchar(iscntrl((unsigned char)*at) ? '?' : *at);
+    printf("\n");
 }

@@ -193,6 +193,14 @@ static void pause_fields(struct layout *l, struct msg_self_record *r)
     u64(l, &r->lifts_halt);
 }
 
+static void recovery_fields(struct layout *l, struct msg_self_record *r)
+{
+    block_fields(l, &r->derivation.local_safe);
+    u64(l, &r->derivation.current_l1);
+    u64(l, &r->retained_from);
+    u64(l, &r->applied_index);
+}
+
 static void member_fields(struct layout *l, struct member *m)
 {
     uint32_t role = m->role;
@@ -357,6 +365,7 @@ void frame_put_record(struct frame_out *out, const struct frame_record *record)
     facts_fields(&l, &r.record.facts);
     fitness_fields(&l, &r.record);
     pause_fields(&l, &r.record);
+    recovery_fields(&l, &r.record);
     finish_small(out, (struct frame_fields){.kind = FRAME_RECORD}, &l);
 }
 
@@ -467,6 +476,9 @@ int frame_get_record(const uint8_t *data, size_t len, struct frame_record *ret)
     end += sizeof ret->record.pause_word + sizeof ret->record.lifts_halt;
     if (len >= end)
         pause_fields(&l, &ret->record);
+    end += sizeof ret->record.derivation + sizeof ret->record.retained_from + sizeof ret->record.applied_index;
+    if (len >= end)
+        recovery_fields(&l, &ret->record);
     if (ret->record.pause_word >= WORD_COUNT)
         ret->record.pause_word = WORD_UNTOLD; /* from a later version */
     if (ret->record.fitness.ability >= ABILITY_COUNT)

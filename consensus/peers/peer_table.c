@@ -1,7 +1,7 @@
 /* The table of members, with the data that each has sent about itself. */
+#include "consensus/entries/level.h"
 #include "consensus/peers/peers_internal.h"
 
-#include "consensus/entries/level.h"
 #include "shared/base/clock.h"
 #include "shared/base/err.h"
 
@@ -282,14 +282,6 @@ const char *peers_refusal(const struct peers *p, uint64_t id)
 {
     const struct peer *peer = peers_find(p, id);
     return peer != NULL ? peer->refusal : "";
-}
-
-unsigned peers_proposal_level(const struct peers *p)
-{
-    unsigned level = p->self.proposal_level;
-    for (unsigned i = 0; i < p->membership.count; i++)
-        level = level_with_member(level, peers_announced_level(p, p->membership.members[i].id));
-    return level;
 }
 
 unsigned peers_announced_level(const struct peers *p, uint64_t id)

@@ -90,8 +90,6 @@ bool peers_get_record(const struct peers *p, uint64_t id, uint64_t now_ms, struc
 const char *peers_version(const struct peers *p, uint64_t id);
 /* Returns why a member refuses connections, or connections with TLS, or "". Borrowed. */
 const char *peers_refusal(const struct peers *p, uint64_t id);
-/* Returns the level that the cluster may use (see level.h). */
-unsigned peers_proposal_level(const struct peers *p);
 /* Returns the level in a member's last hello, or 0 if it was never connected. Works for this node, too. */
 unsigned peers_announced_level(const struct peers *p, uint64_t id);
 /* Returns when something last arrived from a member; 0: never. */

@@ -1,11 +1,15 @@
 #include "consensus/requests/adopt_head.h"
 
 #include "consensus/node.h"
+#include "consensus/requests/cost_request.h"
 #include "consensus/requests/leader_view.h"
 #include "consensus/requests/members.h"
 #include "shared/base/clock.h"
 #include "shared/base/err.h"
 #include "shared/base/log.h"
+
+#include <inttypes.h>
+#include <stdio.h>
 
 /* Just after a start, no member has asked its execution client yet what a higher block builds on. */
 #define ANCESTRY_NS UINT64_C(4000000000)
@@ -44,12 +48,40 @@ static bool wait_for_ancestry(struct node *n, uint64_t request_id)
     return true;
 }
 
+static void judge(struct node *n, const struct leader_view *leader, struct msg_cost_result *priced,
+                  struct head_verdict *verdict)
+{
+    const struct msg_adopt_head *req = &n->head_watch.order;
+    const struct recovery_advice *advice = &n->recovery.advice;
+    const struct discard_cost *cost = &priced->cost;
+    move_head_judge(n, leader, clock_mono_ms()); /* a report may have withdrawn the advice since the last look */
+    cost_find(n, &(struct msg_cost){.operation = DISCARD_ADOPT_HEAD, .head = req->head}, priced);
+    judge_head(&(struct head_case){.record = leader->chain.record,
+                                   .members = &leader->members,
+                                   .ordered = &req->head,
+                                   .is_forced = req->is_forced != 0 || advise_names_head(n, &req->head)},
+               verdict);
+    const uint64_t state = block_id_equal(&advice->head, &req->head) ? advice->state : RECOVERY_NONE;
+    if (state == RECOVERY_REFUSED)
+        verdict->reason = REWIND_INVALID;
+    if (state == RECOVERY_UNPROVEN) /* then the other op-nodes must leave the blocks, too */
+        verdict->reason = REWIND_L1_REORG;
+    const size_t len = strlen(verdict->text);
+    if (verdict->rc == OC_ECONFLICT && req->head.number <= chain_record_head(leader->chain.record)->number)
+        snprintf(verdict->text + len, sizeof verdict->text - len,
+                 ": %s%" PRIu64 " acknowledged blocks would be given up (safe: %" PRIu64 ", finalized: %" PRIu64
+                 ", recoverable: %" PRIu64 "). To give them up, use --force",
+                 cost->bound == COST_AT_LEAST ? "at least " : "", cost->count, cost->safe_count, cost->finalized_count,
+                 cost->recoverable_count);
+}
+
 static void try_order(struct node *n, uint64_t request_id)
 {
     const struct msg_adopt_head *req = &n->head_watch.order;
     struct log_wait *w = &n->adoption;
     struct leader_view leader;
     struct head_verdict verdict = {0};
+    struct msg_cost_result priced;
     int rc = node_check_leader(n);
     if (rc == 0 && !node_view(n).leader_ready)
         rc = OC_ETRANSFER;
@@ -60,18 +92,7 @@ static void try_order(struct node *n, uint64_t request_id)
         chain_head(&leader.chain) != NULL ? *chain_head(&leader.chain) : (struct block_id){0};
     if (block_id_equal(&before, &req->head))
         goto out; /* it is the head already */
-    /* Blocks that no op-node can use need no --force. */
-    bool is_useless = refused_block_is_above(n, &req->head);
-    judge_head(&(struct head_case){.record = leader.chain.record,
-                                   .members = &leader.members,
-                                   .ordered = &req->head,
-                                   .is_forced = req->is_forced != 0 || is_useless},
-               &verdict);
-    if (is_useless && n->refused.block.number != 0)
-        verdict.reason = REWIND_INVALID;
-    else if (block_id_equal(&n->head_watch.unproven,
-                            &req->head)) /* then the other op-nodes must leave the blocks, too */
-        verdict.reason = REWIND_L1_REORG;
+    judge(n, &leader, &priced, &verdict);
     rc = verdict.rc;
     if (verdict.must_wait && wait_for_ancestry(n, request_id))
         return;
@@ -83,7 +104,8 @@ static void try_order(struct node *n, uint64_t request_id)
     if (rc != 0)
         goto out;
     LOG_WARN("Adopting the unsafe head that an operator has chosen", LOG_U("number", req->head.number),
-             LOG_HASH("hash", req->head.hash), LOG_U("instead_of", before.number), LOG_HASH("its_hash", before.hash));
+             LOG_HASH("hash", req->head.hash), LOG_U("instead_of", before.number), LOG_HASH("its_hash", before.hash),
+             LOG_S("cost", priced.cost.text));
     w->request_id = request_id;
     w->deadline_ns = req->deadline_mono_ns;
     w->done = finish;

@@ -36,6 +36,9 @@ void ask_healthd(struct node *n, const struct leader_view *v, uint64_t now_ms)
     /* Gossip is often faster than the news of a commit. So only a head that stays ahead is worth a question. */
     if (head != NULL && n->self_head.number > head->number && now_ms >= n->head_changed_ms + PACE_ANSWER_MS)
         q.ancestor_number = head->number;
+    const struct block_range *adopted = chain_history_adoption_of(v->chain.record, n->self_head.number);
+    if (adopted != NULL && n->self_head.number < adopted->last)
+        q.ancestor_number = adopted->first - 1;
     list_origins(v->chain.record, &q);
     if (memcmp(&q, &n->head_watch.question, sizeof q) == 0)
         return;

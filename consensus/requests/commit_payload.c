@@ -137,6 +137,7 @@ static void judge(struct node *n, const struct block_id *block, const struct pay
     leader_view_take(n, &leader);
     in.is_halted = leader.is_halted;
     judge_payload(&in, verdict);
+    safe_marks_attach(&leader.chain, &leader.members, node_level(n), &verdict->proposal);
     if (verdict->answer == JUDGE_CONFLICT || verdict->answer == JUDGE_GAP)
         note_misfit(n, &in, &leader, verdict->answer == JUDGE_GAP, payload);
 }

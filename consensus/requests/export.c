@@ -54,14 +54,17 @@ static int choose(struct node *n, struct payload_export *job, uint64_t now_ns)
     if (job->request.above_number >= head->number)
         return 1;
     kept_tick(n, now_ns / 1000000);
-    job->has_gap = number < kept_first(n);
-    if (job->has_gap && now_ns < job->patience_ns && fetch_may_bring(n, number)) {
+    job->has_gap = !kept_has_number(n, number);
+    if (job->has_gap && number < kept_first(n) && now_ns < job->patience_ns && fetch_may_bring(n, number)) {
         job->next_turn_ns = now_ns + LOOK_AGAIN_NS;
         return 0;
     }
     if (job->has_gap) {
         uint64_t oldest = window_at(n->window, 0)->block.number;
         number = oldest > kept_first(n) ? oldest : kept_first(n);
+        const struct block_range *adopted = chain_history_adoption_back(window_record(n->window), 0);
+        if (adopted != NULL && number <= adopted->last)
+            number = adopted->last + 1;
     }
     if (number > head->number)
         return 1;
@@ -223,15 +226,29 @@ static void send_payload(struct node *n, const struct payload_read *read, struct
     fd_close(&fd);
 }
 
+static bool name_block(const struct node *n, const struct msg_payload_get *req, struct block_id *ret_block)
+{
+    const struct chain_record *record = window_record(n->window);
+    const struct block_id *head = window_head(n->window);
+    const uint64_t number = req->block.number;
+    if (req->is_discarded == 0)
+        return head != NULL && kept_name_block(n, number != 0 ? number : head->number, ret_block);
+    const uint8_t *hash =
+        hash_is_known(req->block.hash) ? req->block.hash : chain_record_discarded_hash(record, number);
+    if (hash == NULL)
+        return false;
+    ret_block->number = number;
+    memcpy(ret_block->hash, hash, HASH_SIZE);
+    return !chain_history_has(record, ret_block);
+}
+
 void export_get_payload(struct node *n, const struct chan_msg *msg)
 {
     const struct msg_payload_get *req = msg->body;
-    const struct block_id *head = window_head(n->window);
-    struct payload_read read = {.is_waiting = true, .request_id = msg->request_id};
+    struct payload_read read = {
+        .is_waiting = true, .is_discarded = req->is_discarded != 0, .request_id = msg->request_id};
     struct entry *e = NULL;
-    int rc = head != NULL && kept_name_block(n, req->number != 0 ? req->number : head->number, &read.block)
-                 ? kept_read(n, &read.block, &e)
-                 : OC_EUNKNOWN;
+    int rc = name_block(n, req, &read.block) ? kept_read(n, &read.block, &e) : OC_EUNKNOWN;
     for (unsigned i = 0; rc == 0 && i < EXPORTS_IN_FLIGHT_MAX; i++)
         if (!n->payload_reads[i].is_waiting) {
             n->payload_reads[i] = read;
@@ -254,7 +271,8 @@ void export_take_read(struct node *n, const struct block_id *block, struct entry
     for (struct payload_read *read = n->payload_reads; read < n->payload_reads + EXPORTS_IN_FLIGHT_MAX; read++)
         if (read->is_waiting && block_id_equal(&read->block, block)) {
             read->is_waiting = false;
-            send_payload(n, read, chain_record_has(window_record(n->window), block) ? e : NULL, OC_EUNKNOWN);
+            const bool is_valid = read->is_discarded || chain_history_has(window_record(n->window), block);
+            send_payload(n, read, is_valid ? e : NULL, OC_EUNKNOWN);
         }
     for (struct payload_export *job = n->exports; job < n->exports + EXPORTS_IN_FLIGHT_MAX; job++) {
         if (job->state != EXPORT_READING || !block_id_equal(&job->block, block))

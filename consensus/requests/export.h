@@ -31,7 +31,7 @@ struct payload_export {
 
 /* A PAYLOAD_GET that waits for the disk. */
 struct payload_read {
-    bool is_waiting;
+    bool is_waiting, is_discarded;
     uint64_t request_id;
     struct block_id block;
 };

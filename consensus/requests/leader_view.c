@@ -8,6 +8,7 @@ static void take_report(struct member_head *head, const struct msg_self_record *
     head->is_heard = age_ms <= LIMIT_EVIDENCE_MS;
     head->has_told = hash_is_known(record->unsafe_head.hash) || record->reason == READY_WITNESS;
     head->answers = record->health_unknown == 0 && record->reason != READY_NODE_DOWN;
+    head->is_witness = record->reason == READY_WITNESS;
     head->refuses = record->reason == READY_REFUSES;
     head->head = record->unsafe_head;
     head->origin = record->unsafe_origin;
@@ -15,6 +16,9 @@ static void take_report(struct member_head *head, const struct msg_self_record *
     head->went_back = record->went_back;
     head->went_back_from = record->went_back_from;
     head->facts = record->facts;
+    head->derivation = record->derivation;
+    head->retained_from = record->retained_from;
+    head->applied_index = record->applied_index;
 }
 
 void leader_view_take(const struct node *n, struct leader_view *ret)
@@ -37,6 +41,7 @@ void leader_view_take(const struct node *n, struct leader_view *ret)
         struct msg_self_record record;
         uint64_t age_ms;
         *head = (struct member_head){.id = m->id,
+                                     .address = m->address,
                                      .is_self = m->id == n->raft_id,
                                      .voter = m->role == MEMBER_VOTER,
                                      .is_placeholder = identity_is_placeholder(m)};

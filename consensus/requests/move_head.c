@@ -1,6 +1,6 @@
 #include "consensus/requests/move_head.h"
 
-#include "consensus/head/l1_evidence.h"
+#include "consensus/entries/level.h"
 #include "consensus/head/placement.h"
 #include "consensus/node.h"
 #include "consensus/requests/ask_healthd.h"
@@ -19,17 +19,33 @@ static int propose(struct node *n, const struct leader_view *v, struct proposal 
         return -ENOMEM;
     p->expected_valid = v->chain.has_head;
     p->expected = v->chain.head;
+    safe_marks_attach(&v->chain, &v->members, node_level(n), p);
     int rc = node_propose(n, e, p, ret_index, ret_term);
     if (rc != 0)
         entry_unref(e);
     return rc;
 }
 
+/* A commit can time out for op-node and still reach a quorum. op-node has not published such a block. */
+static uint8_t count_unacknowledged(const struct node *n, const struct chain *chain)
+{
+    uint8_t count = 0;
+    for (const uint8_t *hash;
+         count < ACKNOWLEDGEMENTS_MAX && (hash = chain_hash(chain, chain->head.number - count)) != NULL; count++)
+        if (acknowledgements_get(&n->commits.acknowledgements, node_view(n).term, hash) != ACK_NEVER)
+            break;
+    return count;
+}
+
 int move_head_propose(struct node *n, const struct leader_view *v, const struct head_verdict *verdict,
                       uint64_t *ret_index, uint64_t *ret_term)
 {
-    struct proposal p = {
-        .kind = PROPOSAL_MOVE, .block = verdict->head, .reason = verdict->reason, .evidence = verdict->evidence};
+    struct proposal p = {.kind = PROPOSAL_MOVE,
+                         .block = verdict->head,
+                         .reason = verdict->reason,
+                         .evidence = verdict->evidence,
+                         .keeps_history = verdict->keeps_history,
+                         .unacknowledged = count_unacknowledged(n, &v->chain)};
     bool is_back = v->chain.has_head && verdict->head.number <= v->chain.head.number;
     if (node_level(n) < proposal_kind_level(p.kind))
         p.kind = PROPOSAL_REWIND;
@@ -39,46 +55,6 @@ int move_head_propose(struct node *n, const struct leader_view *v, const struct 
 }
 
 /* ---- every member ---- */
-
-static bool has_derived_another(const struct head_case *c, const struct member_head *m)
-{
-    const struct block_id *head = chain_record_head(c->record);
-    const struct block_id *theirs =
-        head != NULL && m->safe_head.number > head->number ? &m->facts.ancestor : &m->safe_head;
-    return theirs->number != 0 && chain_record_hash(c->record, theirs->number) != NULL &&
-           !chain_record_has(c->record, theirs);
-}
-
-/* Whether a reorg that nobody saw can be why this op-node is not on the head. It may as well be syncing, or stuck. */
-static bool may_be_right(const struct head_case *c, const struct member_head *m, enum placement placement)
-{
-    if (chain_record_gave_up(c->record, &m->head) != REWIND_NONE) /* L1 may have returned to it */
-        return placement == PLACED_DEAD && c->has_stood_still;
-    return placement == PLACED_ELSEWHERE || m->head.number < chain_record_first(c->record) ||
-           l1_evidence_lacks_next_origin(c, m);
-}
-
-/* The head of an op-node that contradicts the chain, where no majority says so. One that only may be right is named if
- * nobody confirms the chain. */
-static struct block_id find_unproven(const struct head_case *c, const struct head_verdict *verdict)
-{
-    struct block_id behind = {0};
-    bool is_confirmed = false;
-    for (const struct member_head *m = c->members->of; m < c->members->of + c->members->count; m++) {
-        if (!m->counts || !m->answers || !hash_is_known(m->head.hash) || head_verdict_is_by_l1(verdict))
-            continue;
-        enum placement placement = placement_find(c, verdict, m);
-        bool has_returned = c->has_stood_still && chain_record_gave_up(c->record, &m->safe_head) == REWIND_L1_REORG;
-        if (placement == PLACED_IN_DOUBT || placement == PLACED_TOO_DEEP || has_derived_another(c, m) || has_returned)
-            return m->head;
-        is_confirmed |= l1_evidence_confirms_head(c, m);
-        if (m->head.number >= behind.number && may_be_right(c, m, placement))
-            behind = m->head;
-    }
-    if (is_confirmed)
-        return (struct block_id){0};
-    return behind;
-}
 
 void move_head_take_own_report(struct node *n, const struct msg_self_record *record, uint64_t now_ms)
 {
@@ -90,8 +66,9 @@ void move_head_take_own_report(struct node *n, const struct msg_self_record *rec
     n->head_watch.went_back_ns = record->went_back_ns;
     n->head_watch.rebuilt.is_repeated = record->went_back_again != 0;
     /* Blocks that op-node derives from L1 are no sign of a sequencer. */
-    bool is_derived =
-        record->facts.node_l1.head.number != 0 && block_id_equal(&record->unsafe_head, &record->safe_head);
+    bool is_derived = record->facts.node_l1.head.number != 0 &&
+                      (block_id_equal(&record->unsafe_head, &record->safe_head) ||
+                       block_id_equal(&record->unsafe_head, &record->derivation.local_safe));
     if (record->unsafe_head.number > n->self_high)
         n->self_moved_ms = now_ms;
     if (is_derived)
@@ -116,9 +93,8 @@ void move_head_judge(struct node *n, const struct leader_view *v, uint64_t now_m
     n->is_dirty |= placement != w->placement || (self != NULL && hash_is_known(self->went_back.hash));
     w->placement = placement;
     w->placed_head = n->self_head;
-    w->unproven =
-        now_ms >= n->head_changed_ms + LIMIT_NO_BLOCK_MS ? find_unproven(&c, &w->verdict) : (struct block_id){0};
     w->chain = v->members.chain;
+    advise_update(n, &c, now_ms);
 }
 
 /* ---- the leader ---- */
@@ -133,10 +109,11 @@ static bool is_due(const struct node *n, const struct leader_view *v, bool is_se
         return (placement == PLACED_LEFT || placement == PLACED_DEAD || placement == PLACED_ELSEWHERE) &&
                !verdict->must_wait;
     switch (verdict->evidence.kind) {
-    case EVIDENCE_BAD_HASH:
-        return true;
+    case EVIDENCE_BAD_HASH: /* if L1 has the block, the fault lies with the clients or with the retained payload */
+        return verdict->head.number >= chain_record_marks(v->chain.record).safe;
     case EVIDENCE_REFUSED:
-        return n->config.drop_refused != 0 && refused_block_has_lasted(n, &verdict->head, now_ms);
+        return n->config.drop_refused != 0 && advise_names_head(n, &verdict->head) &&
+               now_ms >= n->recovery.since_ms + LIMIT_REFUSAL_MS;
     case EVIDENCE_DESCENDS:
         if (v->is_halted) /* else a halted chain would grow by gossip */
             return false;
@@ -151,17 +128,6 @@ static bool is_due(const struct node *n, const struct leader_view *v, bool is_se
     }
 }
 
-static void log_unproven(struct node *n, uint64_t now_ms)
-{
-    struct head_watch *w = &n->head_watch;
-    if (!hash_is_known(w->unproven.hash) || now_ms < w->unproven_logged_ms + LIMIT_NO_BLOCK_MS)
-        return;
-    w->unproven_logged_ms = now_ms;
-    LOG_ERROR("An op-node went back, but no majority can tell whether L1 has reorganised. If it has, give the newer "
-              "blocks up with conductorctl adopt-head NUMBER HASH --force. Setting --l1.rpc avoids this",
-              LOG_U("number", w->unproven.number), LOG_HASH("hash", w->unproven.hash));
-}
-
 /* This is also the first entry of level 3, so it is written even if no op-node says which chain it follows. */
 static bool must_name_chain(const struct node *n, const struct leader_view *v)
 {
@@ -171,6 +137,19 @@ static bool must_name_chain(const struct node *n, const struct leader_view *v)
             memcmp(&v->members.chain, chain_record_id(v->chain.record), sizeof v->members.chain) != 0);
 }
 
+/* Blocks carry the marks. But batches still reach L1 during a halt or a stall, and then the marks need an entry that
+ * leaves the head alone. The same entry opens level 5. */
+static bool must_store_marks(const struct node *n, const struct leader_view *v, uint64_t now_ms)
+{
+    const struct safe_marks stored = chain_record_marks(v->chain.record);
+    struct proposal p = {.kind = PROPOSAL_NAME_CHAIN, .block = v->chain.head};
+    safe_marks_attach(&v->chain, &v->members, node_level(n), &p);
+    const bool have_risen = p.marks.safe > stored.safe || p.marks.finalized > stored.finalized;
+    return v->chain.has_head && p.has_marks &&
+           (chain_record_level(v->chain.record) < LEVEL_SAFE_MARKS ||
+            (have_risen && now_ms >= n->head_changed_ms + LIMIT_EVIDENCE_MS));
+}
+
 static void lead(struct node *n, const struct leader_view *v, bool is_sequencing, uint64_t now_ms)
 {
     const struct head_verdict *verdict = &n->head_watch.verdict;
@@ -178,24 +157,23 @@ static void lead(struct node *n, const struct leader_view *v, bool is_sequencing
     uint64_t index, term;
     if (node_check_leader(n) != 0 || !node_view(n).leader_ready || v->chain.is_moving)
         return;
-    log_unproven(n, now_ms);
     if (is_due(n, v, is_sequencing, now_ms)) {
         const struct head_verdict copy = *verdict; /* a cluster of one may apply the entry, and judge again, at once */
         if (move_head_propose(n, v, &copy, &index, &term) == 0 && copy.evidence.kind == EVIDENCE_DESCENDS)
             report_move_adoption(n, &v->chain.head, &copy);
-    } else if (must_name_chain(n, v)) {
+    } else if (must_name_chain(n, v) || must_store_marks(n, v, now_ms)) {
         (void)propose(n, v, &name, &index, &term);
     }
 }
 
 void move_head_look(struct node *n, const struct leader_view *v, uint64_t now_ms)
 {
-    struct head_watch *w = &n->head_watch;
+    struct chain_record *record = window_record(n->window);
+    if (chain_record_level(record) < LEVEL_SAFE_MARKS)
+        chain_record_raise_marks(record, safe_marks_find(record, &v->members));
     move_head_judge(n, v, now_ms);
-    refused_block_look(n, v, now_ms);
-    safe_mark_update(&w->safe, v->chain.record, &v->members);
-    n->safe_number = w->safe.safe;
-    chain_record_forget_below(window_record(n->window), w->safe.final);
+    prune_mark_update(&n->prune, record, &v->members);
+    chain_record_forget_below(record, chain_record_marks(record).finalized);
     ask_healthd(n, v, now_ms);
     lead(n, v, false, now_ms);
 }

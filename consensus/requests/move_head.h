@@ -5,6 +5,7 @@
 
 #include "consensus/head/judge_head.h"
 #include "consensus/head/safe_mark.h"
+#include "shared/proto/recovery.h"
 
 #include <stdint.h>
 
@@ -23,10 +24,7 @@ struct head_watch {
     struct head_verdict verdict;
     enum placement placement;
     struct block_id placed_head;
-    struct block_id unproven; /* see page_consensus */
-    uint64_t unproven_logged_ms;
     struct chain_id chain;
-    struct safe_mark safe;
     struct msg_question question; /* the last one that was sent */
 };
 

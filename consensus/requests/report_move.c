@@ -26,7 +26,7 @@ bool report_move_prepare(const struct node *n, struct entry *e, struct msg_head_
         p.kind == PROPOSAL_NAME_CHAIN || (p.block.number > head->number && !hash_is_known(p.evidence.lost.hash)))
         return false;
     /* Below another block than the chain has, more blocks may differ. */
-    bool is_other = chain_record_hash(record, p.block.number) != NULL && !chain_record_has(record, &p.block);
+    bool is_other = chain_history_contradicts(record, &p.block);
     *ret = (struct msg_head_event){.kind = HEAD_REWOUND,
                                    .reason = p.reason,
                                    .term = node_view(n).term,
@@ -35,6 +35,8 @@ bool report_move_prepare(const struct node *n, struct entry *e, struct msg_head_
                                    .head = *head,
                                    .block = p.block,
                                    .evidence = p.evidence};
+    const uint64_t count = head->number + 1 - ret->from_number;
+    ret->acknowledged_count = count - limit_shorter(p.unacknowledged, count);
     name_witnesses(n, ret);
     const struct epoch *epoch = chain_record_epoch_of(record, ret->from_number);
     if (epoch == NULL)
@@ -61,13 +63,15 @@ static const char *reason_text(uint32_t reason)
 void report_move_rewind(struct node *n, const struct msg_head_event *event)
 {
     uint64_t blocks = event->head.number + 1 - event->from_number;
-    LOG_WARN("Gave up blocks of the unsafe chain", LOG_S("reason", reason_text(event->reason)), LOG_U("blocks", blocks),
+    LOG_WARN(event->acknowledged_count > 0 ? "Gave up blocks of the unsafe chain"
+                                           : "Discarded blocks that were never acknowledged",
+             LOG_S("reason", reason_text(event->reason)), LOG_U("blocks", blocks),
              LOG_U("new_head", event->block.number), LOG_HASH("hash", event->block.hash),
              LOG_U("old_head", event->head.number), LOG_HASH("old_hash", event->head.hash),
              LOG_U("l1_block", event->lost_l1.number), LOG_HASH("l1_hash", event->lost_l1.hash),
              LOG_S("witnesses", event->witnesses));
-    n->rewinds_total++;
-    n->rewound_blocks_total += blocks;
+    n->rewinds_total += event->acknowledged_count > 0;
+    n->rewound_blocks_total += event->acknowledged_count;
     publish_page(n); /* the supervisor reads it when it gets the message */
     channels_send_supervisor(n->channels, MSG_HEAD_EVENT, 0, event, -1);
 }

@@ -111,6 +111,13 @@ groups:
           summary: "The chain of {{ $labels.job }} waits for proof of a reorg of L1"
           description: "An op-node went back, and no majority can tell whether L1 has reorganised. `conductorctl doctor` on the leader says how to check L1, and how to go on."
 
+      - alert: OpConductorStateMismatch
+        expr: op_conductor_state_mismatches_total > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "The replicated state of {{ $labels.instance }} failed a consistency check"
+          description: "A log entry was invalid, or left the state machine inconsistent. The node keeps running. Save the output of `conductorctl report`, and report the defect."
+
       - alert: OpConductorL1EndpointUseless
         expr: op_conductor_l1_endpoint{state=~"silent|other_chain"} == 1
         for: 2m

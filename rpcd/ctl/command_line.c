@@ -72,8 +72,10 @@ static const struct command commands[] = {
      "make this node claim to lead, whatever Raft says"},
     {"adopt-head", "NUMBER HASH", 2, 2, ASKS | ASKS_TWICE | FOR_LEADER, METHOD_ADOPT_HEAD, NULL,
      "make this block the unsafe head"},
-    {"adopt-head majority", "", 0, 0, ASKS | ASKS_TWICE | FOR_LEADER, METHOD_COUNT, ctl_adopt_majority,
-     "give up the blocks that most op-nodes refuse"},
+    {"adopt-head majority", "", 0, 0, ASKS | ASKS_TWICE | FOR_LEADER, METHOD_ADOPT_HEAD, NULL,
+     "rewind to where the op-nodes can continue, if doctor advises it"},
+    {"discarded", "", 0, 0, 0, METHOD_COUNT, ctl_discarded,
+     "print the quarantined payloads that adopt-head has discarded, as JSON, newest first"},
     {"accept-loss", "", 0, 0, ASKS | ASKS_TWICE, METHOD_ACCEPT_LOSS, NULL,
      "give up the entries that this node's Raft log has lost"},
     {"backup", "DIR TO", 2, 2, 0, METHOD_COUNT, ctl_run_offline_tool,
@@ -138,8 +140,12 @@ static const struct option {
     {"--heartbeat-timeout", NULL, "MS", false, FIELD(heartbeat_timeout), "doctor, bench-disk",
      "the election timeout that a vote must fit into (default: 300; doctor asks the node)"},
     {"--dir", NULL, "DIR", true, FIELD(dir), "doctor", "also measure the disk of this directory"},
-    {"--force", NULL, NULL, false, FIELD(is_forced), "remove, demote, adopt-head, transfer, drain, node restart",
+    {"--force", NULL, NULL, false, FIELD(is_forced),
+     "remove, demote, adopt-head, adopt-head majority, transfer, drain, node restart",
      "proceed even if members are not ready, the chain stops or acknowledged blocks are lost"},
+    {"--dry-run", NULL, NULL, false, FIELD(is_dry_run),
+     "remove, demote, adopt-head, adopt-head majority, accept-loss, restore, force-new-cluster",
+     "show which blocks would be discarded and whether they can still return; change nothing"},
 };
 #define OPTION_COUNT (sizeof options / sizeof options[0])
 

@@ -7,21 +7,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Explains what a dangerous command does and asks for confirmation. */
-static int confirm(const struct ctl_request *req)
-{
-    char impact[1024];
-    cJSON *status = NULL;
-    if (req->is_yes || !req->is_dangerous)
-        return CTL_OK;
-    int code = ctl_ask(stderr, req, "conductor_status", "[]", &status);
-    if (code == CTL_OK && ctl_describe_impact(req, status, impact, sizeof impact) &&
-        !ctl_confirm(req->command, impact, req->is_twice))
-        code = CTL_USAGE;
-    cJSON_Delete(status);
-    return code;
-}
-
 /* Without a leader, rpcd answers an empty name, like the Go op-conductor. */
 static int explain_no_leader(const struct ctl_request *req, const cJSON *answer)
 {
@@ -42,9 +27,13 @@ static int run(struct ctl_request *req)
     cJSON *result = NULL;
     int code = ctl_aim(req);
     if (code == CTL_OK)
+        code = ctl_resolve_head(req);
+    if (code == CTL_OK && req->is_dry_run && req->run != ctl_run_offline_tool)
+        return ctl_dry_run(req);
+    if (code == CTL_OK)
         code = ctl_check_head(req);
     if (code == CTL_OK)
-        code = confirm(req);
+        code = ctl_confirm_request(req);
     if (code != CTL_OK)
         return code;
     if (req->run != NULL)

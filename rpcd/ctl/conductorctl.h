@@ -32,23 +32,25 @@ typedef int (*ctl_run_fn)(const struct ctl_request *req);
 /* The parsed command line. */
 struct ctl_request {
     bool is_help, is_version, is_json, is_follow, is_watch, is_ready, is_leading, is_all, is_rolling;
-    bool is_yes;                /* --yes */
-    bool is_forced;             /* --force */
-    const char *rpc;            /* a URL, or the path of a Unix socket */
-    bool is_rpc_given;          /* by --rpc */
-    bool is_reached;            /* that conductor has answered */
-    const char *ca;             /* --ca */
-    const char *node;           /* the member that gets the calls; NULL: the conductor at `rpc` */
-    bool is_for_leader;         /* ctl_aim sets `node` */
-    char leader[CTL_NAME_SIZE]; /* room for that name */
-    const char *version;        /* of conductorctl */
-    const char *reason;         /* of a halt */
-    const char *command;        /* "status", "node stop", … */
-    const char *method;         /* the RPC method to call */
-    ctl_run_fn run;             /* runs the command; NULL: the command is one call of `method` */
-    char *params;               /* a JSON array, malloc'd */
-    const char *dir;            /* NULL: not given */
-    const char *limit;          /* this and the next six: digits, or NULL */
+    bool is_yes;                         /* --yes */
+    bool is_forced;                      /* --force */
+    bool is_dry_run;                     /* --dry-run */
+    const char *rpc;                     /* a URL, or the path of a Unix socket */
+    bool is_rpc_given;                   /* by --rpc */
+    bool is_reached;                     /* that conductor has answered */
+    const char *ca;                      /* --ca */
+    const char *node;                    /* the member that gets the calls; NULL: the conductor at `rpc` */
+    bool is_for_leader;                  /* ctl_aim sets `node` */
+    char leader[CTL_NAME_SIZE];          /* room for that name */
+    char head_number[24], head_hash[72]; /* room for the words of adopt-head majority */
+    const char *version;                 /* of conductorctl */
+    const char *reason;                  /* of a halt */
+    const char *command;                 /* "status", "node stop", … */
+    const char *method;                  /* the RPC method to call */
+    ctl_run_fn run;                      /* runs the command; NULL: the command is one call of `method` */
+    char *params;                        /* a JSON array, malloc'd */
+    const char *dir;                     /* NULL: not given */
+    const char *limit;                   /* this and the next six: digits, or NULL */
     const char *since;
     const char *lines;
     const char *timeout;           /* seconds */
@@ -122,6 +124,12 @@ bool ctl_confirm(const char *what, const char *warning, bool is_twice);
 /* Pure: describes how a dangerous command affects sequencing, from the status of the node asked. Returns false if it
  * has no effect, so that no confirmation is needed. */
 bool ctl_describe_impact(const struct ctl_request *req, const cJSON *status, char *ret, size_t size);
+/* Shows what a dangerous command does and costs, and asks for confirmation. Returns an exit code. */
+int ctl_confirm_request(const struct ctl_request *req);
+int ctl_dry_run(const struct ctl_request *req);
+/* Gives adopt-head majority its block, so that the one that is confirmed is the one that is adopted. Returns an exit
+ * code; CTL_OK for all other commands. */
+int ctl_resolve_head(struct ctl_request *req);
 
 /* For adopt-head without --force: refuses a block above the unsafe head that may not build on it. Returns an exit code;
  * CTL_OK for all other commands. */
@@ -150,7 +158,7 @@ int ctl_flashblocks(const struct ctl_request *req);
 int ctl_wait_ready(const struct ctl_request *req);
 int ctl_bootstrap(const struct ctl_request *req);
 int ctl_doctor(const struct ctl_request *req);
-int ctl_adopt_majority(const struct ctl_request *req);
+int ctl_discarded(const struct ctl_request *req);
 int ctl_bench_disk(const struct ctl_request *req);
 int ctl_token(const struct ctl_request *req);
 int ctl_pki_init(const struct ctl_request *req);

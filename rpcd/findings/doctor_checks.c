@@ -183,6 +183,12 @@ void doctor_judge_kept_blocks(struct doctor_report *r, const cJSON *status)
                    "this node keeps only the newest %" PRIu64 " blocks, because its limit is %.0f MB. Older ones that "
                    "are not safe yet are lost if all execution clients lose them",
                    field_number(kept, "blocks"), (double)field_number(kept, "limit_bytes") / 1e6);
+    if (field_number(kept, "damaged") > 0)
+        doctor_add(
+            r, DOCTOR_WARNING, "kept-damage",
+            "check the disk of --raft.storage.dir. Payloads that are still needed are fetched from other members. "
+            "A restart of this conductor clears the count",
+            "retained payloads or files that were damaged or missing: %" PRIu64, field_number(kept, "damaged"));
 }
 
 void doctor_judge_node(struct doctor_report *r, const cJSON *status)
@@ -249,8 +255,8 @@ static void judge_quorum(struct doctor_report *r, const struct cluster_counts *c
         doctor_add(
             r, DOCTOR_ERROR, "quorum",
             "start the missing voters, or repair the network between them. If they run, run conductorctl members on "
-            "one of them: this node may have been removed while it was down. Only if they are lost for good, run "
-            "conductorctl force-new-cluster on the node with the newest log",
+            "one of them: this node may have been removed while it was down. The chain continues by itself when they "
+            "are back. If it cannot wait, or their disks are lost, see emergencies.md",
             "%u of %u voters are in contact, %u are needed: no block can be committed", c->reached, c->voters, needed);
     else if (c->reached == needed && c->reached < c->voters)
         doctor_add(r, DOCTOR_WARNING, "quorum", "start the missing voter, or remove it and add another",
@@ -371,40 +377,6 @@ static void judge_leader(struct doctor_report *r, const cJSON *status, const cha
                    member_head(leader), field_number(committed, "number"));
 }
 
-static void judge_lost_blocks(struct doctor_report *r, const cJSON *status)
-{
-    const cJSON *highest = field_get(status, "majority_head");
-    if (cJSON_IsObject(highest))
-        doctor_add(
-            r, DOCTOR_ERROR, "lost-blocks",
-            "start a node whose execution client still has them. If there is none, or if L1 has replaced them, run "
-            "conductorctl adopt-head majority: it gives them up",
-            "no op-node has the blocks from %" PRIu64 " to %" PRIu64 ", and the conductors do not keep so many",
-            field_number(highest, "number") + 1, field_number(field_get(status, "unsafe_head"), "number"));
-}
-
-static void judge_refused_block(struct doctor_report *r, const cJSON *status)
-{
-    const cJSON *refused = field_get(status, "refused_block"), *server;
-    char names[200] = "";
-    size_t len = 0;
-    if (!cJSON_IsObject(refused)) {
-        judge_lost_blocks(r, status);
-        return;
-    }
-    cJSON_ArrayForEach(server, field_get(status, "servers"))
-    {
-        if (strcmp(member_reason(server), "refuses_block") == 0 && len < sizeof names)
-            len += (size_t)snprintf(names + len, sizeof names - len, "%s%s", len > 0 ? ", " : "",
-                                    field_text(server, "id"));
-    }
-    doctor_add(r, DOCTOR_ERROR, "refused-block",
-               "compare the versions of op-node and of the execution clients. If the leader's are wrong, run "
-               "conductorctl adopt-head majority: it goes back to the newest block that a majority has",
-               "most op-nodes refuse block %" PRIu64 " (%s), and nobody can take over: %s",
-               field_number(refused, "number"), field_text(refused, "hash"), names);
-}
-
 /* A leader sends the missing entries again. Without a leader, the missing entries may be why there is none. */
 static void judge_lost_end(struct doctor_report *r, const cJSON *status, bool has_leader)
 {
@@ -421,8 +393,8 @@ static void judge_lost_end(struct doctor_report *r, const cJSON *status, bool ha
     }
     doctor_add(r, has_leader ? DOCTOR_WARNING : DOCTOR_ERROR, "lost-end",
                has_leader ? "wait: the leader sends the missing entries again"
-                          : "start these nodes. Only if they and their disks are lost for good, run conductorctl "
-                            "accept-loss here. Acknowledged blocks that only they had are lost then",
+                          : "start these nodes. If they and their disks are lost for good, conductorctl accept-loss "
+                            "--dry-run shows the cost of continuing without them",
                "the Raft log of this node has lost its newest entries, up to entry %" PRIu64
                ". Until it has heard from these nodes, it votes only for a log that has them: %s",
                field_number(status, "lost_index"), names);
@@ -444,6 +416,10 @@ static void judge_level(struct doctor_report *r, const cJSON *status)
                        "when you no longer need the way back, upgrade that node, or remove its --raft.max-level",
                        "%s keeps the cluster at level %" PRIu64 ", and this release knows level %" PRIu64,
                        field_text(server, "id"), level, highest);
+        else if (level == 0 && field_number(status, "level") < highest)
+            doctor_add(r, DOCTOR_WARNING, "level", "start that node. formats.md lists what each level adds",
+                       "%s has not announced its feature level, so the cluster stays at level %" PRIu64 " of %" PRIu64,
+                       field_text(server, "id"), field_number(status, "level"), highest);
     }
 }
 
@@ -458,6 +434,10 @@ void doctor_judge_cluster(struct doctor_report *r, const cJSON *status)
                    member_explain_no_leader(status));
         return;
     }
+    if (field_number(status, "state_mismatches") > 0)
+        doctor_add(r, DOCTOR_WARNING, "state-mismatch", "save the output of conductorctl report, and report the defect",
+                   "log entries that were invalid, or left the replicated state inconsistent: %" PRIu64,
+                   field_number(status, "state_mismatches"));
     if (doctor_judge_outside(r, status))
         return;
     if (leader[0] == '\0')
@@ -466,7 +446,7 @@ void doctor_judge_cluster(struct doctor_report *r, const cJSON *status)
                    "there is no leader");
     else
         judge_leader(r, status, leader);
-    judge_refused_block(r, status);
+    doctor_judge_recovery(r, status);
     judge_lost_end(r, status, leader[0] != '\0');
     judge_quorum(r, &c);
     judge_level(r, status);

@@ -51,14 +51,15 @@ static void judge_size(struct doctor_report *r, const cJSON *client, enum client
 
 static void judge_too_large(struct doctor_report *r, const cJSON *status, const cJSON *client)
 {
-    const cJSON *head = field_get(status, "node_head");
     char fix[sizeof r->findings[0].fix];
-    snprintf(fix, sizeof fix,
-             "%s. If no node has the block and it may be lost, give it up instead: conductorctl adopt-head %" PRIu64
-             " %s --force",
+    /* The block is retained, so discarding it is never the only way out. While another op-node has it, it is no way. */
+    snprintf(fix, sizeof fix, "%s%s",
              field_is(client, "has_engine") ? "the conductor's log says why --engine.rpc does not take it"
                                             : SET_ENGINE ", and restart them",
-             field_number(head, "number"), field_text(head, "hash"));
+             cJSON_IsObject(field_get(status, "recovery"))
+                 ? ". If that is impossible, conductorctl adopt-head majority --force --dry-run shows the cost of "
+                   "discarding the block"
+                 : "");
     doctor_add(r, DOCTOR_ERROR, "large_blocks", fix,
                "op-node lacks block %" PRIu64 ", which is too large for its RPC: %" PRIu64 " bytes",
                field_number(field_get(client, "block"), "number"), field_number(client, "block_bytes"));

@@ -2,14 +2,9 @@
  * whether they are enough to prove a reorg of L1. */
 #include "rpcd/fields/member.h"
 #include "rpcd/findings/findings.h"
-#include "shared/payload/hex.h"
-#include "shared/payload/json.h"
-#include "shared/payload/l1_origin.h"
-#include "shared/proto/message_bodies.h"
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 /* A minute of Ethereum. Providers often differ by a block or two. */
@@ -159,55 +154,4 @@ void doctor_judge_evidence(struct doctor_report *r, const cJSON *status)
         judge_endpoint(r, status, server);
     }
     judge_endpoints(r, status);
-}
-
-/* ---- a reorg that nobody can prove ---- */
-
-static struct l1_origin read_origin(const cJSON *payload)
-{
-    struct l1_origin origin = {0};
-    struct payload_view view;
-    char *json = cJSON_PrintUnformatted(payload), why[TEXT_SIZE];
-    const size_t size = json != NULL ? payload_json_record_bound(strlen(json)) : 0;
-    uint8_t *record = size > 0 ? malloc(size) : NULL;
-    const int64_t len =
-        record != NULL ? payload_record_from_json(json, strlen(json), record, size, why, sizeof why) : -1;
-    if (len > 0 && payload_view_parse(record, (size_t)len, &view) == 0)
-        origin = l1_origin_read(&view);
-    free(record);
-    free(json);
-    return origin;
-}
-
-/* If L1 has the origin of the newest block, it has those of all older ones. */
-static void describe_check(const cJSON *payload, char *ret, size_t size)
-{
-    const struct l1_origin origin = read_origin(payload);
-    char hex[2 * sizeof origin.hash];
-    hex_encode(origin.hash, sizeof origin.hash, hex);
-    if (origin.is_known)
-        snprintf(ret, size,
-                 "ask an L1 node that you trust for block %" PRIu64 " (0x%" PRIx64 "). If its hash is 0x%.*s, there "
-                 "was no reorg: repair op-node's L1 endpoint",
-                 origin.number, origin.number, (int)sizeof hex, hex);
-    else
-        snprintf(ret, size, "check L1 yourself: conductorctl doctor on the leader names the L1 block and its hash");
-}
-
-void doctor_judge_unproven(struct doctor_report *r, const cJSON *status, const cJSON *payload)
-{
-    const cJSON *block = field_get(status, "unproven");
-    const uint64_t number = field_number(block, "number");
-    char check[256], fix[sizeof r->findings[0].fix];
-    if (!cJSON_IsObject(block))
-        return;
-    describe_check(payload, check, sizeof check);
-    snprintf(fix, sizeof fix,
-             "start the voters that are down, or give them --l1.rpc. Or %s. Only if L1 has another hash, run: "
-             "conductorctl adopt-head %" PRIu64 " %.66s --force",
-             check, number, field_text(block, "hash"));
-    doctor_add(r, DOCTOR_ERROR, "unproven", fix,
-               "the chain stands still at block %" PRIu64 ": an op-node went back to block %" PRIu64
-               ", and no majority can tell whether L1 has reorganised",
-               field_number(field_get(status, "unsafe_head"), "number"), number);
 }

@@ -45,9 +45,9 @@ const char *doctor_severity_name(enum doctor_severity severity)
 static size_t rank_of(const char *check)
 {
     static const char *const order[] = {
-        "process",    "stopped", "member", "cluster", "lost-end", "halt",  "drained", "quorum",
-        "op-node",    NULL, /* all others */
-        "all-paused", "leader",  "waits",  "contact", "health",   "ready", "lag",     "successor",
+        "process",    "stopped",      "member",      "cluster",     "lost-end", "halt",  "drained", "quorum",
+        "op-node",    "large_blocks", "catching-up", "lost-blocks", NULL, /* all others */
+        "all-paused", "leader",       "waits",       "contact",     "health",   "ready", "lag",     "successor",
     };
     size_t rank = 0;
     for (size_t i = 0; i < sizeof order / sizeof order[0]; i++) {
@@ -72,7 +72,7 @@ const struct doctor_finding *doctor_next_step(const struct doctor_report *r)
     return next;
 }
 
-void doctor_judge_status(struct doctor_report *r, const cJSON *status, const cJSON *payload)
+void doctor_judge_status(struct doctor_report *r, const cJSON *status)
 {
     doctor_judge_orders(r, status);
     doctor_judge_node(r, status);
@@ -81,5 +81,4 @@ void doctor_judge_status(struct doctor_report *r, const cJSON *status, const cJS
     doctor_judge_l1(r, status);
     doctor_judge_evidence(r, status);
     doctor_judge_disks(r, status);
-    doctor_judge_unproven(r, status, payload);
 }

@@ -18,7 +18,7 @@ enum doctor_severity { DOCTOR_OK, DOCTOR_WARNING, DOCTOR_ERROR };
 struct doctor_finding {
     enum doctor_severity severity;
     const char *check;  /* a stable name, for scripts */
-    char text[512];     /* what was found */
+    char text[896];     /* what was found */
     char fix[512];      /* what to do; "" if nothing is wrong */
     const char *advice; /* what could be better, although nothing is wrong; "": nothing */
 };
@@ -40,8 +40,8 @@ const struct doctor_finding *doctor_next_step(const struct doctor_report *r);
 
 /* `status` is the result of conductor_status. These functions also say what is well. */
 
-/* Runs all the checks below. payload: see doctor_judge_unproven. */
-void doctor_judge_status(struct doctor_report *r, const cJSON *status, const cJSON *payload);
+/* Runs all the checks below. */
+void doctor_judge_status(struct doctor_report *r, const cJSON *status);
 /* Names a halt, pauses that hold the chain, and the members that are drained. */
 void doctor_judge_orders(struct doctor_report *r, const cJSON *status);
 /* Checks the node itself: its processes, op-node, health, pause and stop. */
@@ -56,12 +56,12 @@ void doctor_judge_evidence(struct doctor_report *r, const cJSON *status);
 void doctor_judge_client(struct doctor_report *r, const cJSON *status);
 /* Checks how long the members' disks take for a write, against the election timeout. */
 void doctor_judge_disks(struct doctor_report *r, const cJSON *status);
-/* payload: the result of conductor_latestUnsafePayload, or NULL. */
-void doctor_judge_unproven(struct doctor_report *r, const cJSON *status, const cJSON *payload);
 /* Parts of doctor_judge_node. */
 void doctor_judge_waits(struct doctor_report *r, const cJSON *status);
 void doctor_judge_kept_blocks(struct doctor_report *r, const cJSON *status);
-/* Part of doctor_judge_cluster. Returns false if the node is a member. */
+/* Parts of doctor_judge_cluster. */
+void doctor_judge_recovery(struct doctor_report *r, const cJSON *status);
+/* Returns false if the node is a member. */
 bool doctor_judge_outside(struct doctor_report *r, const cJSON *status);
 
 /* Whether the member was heard lately, and its report is not old. */

@@ -1,7 +1,8 @@
-/* Requests to consensus other than commits: changes of the membership and of the head, and the newest payload. */
+/* Requests to consensus other than commits: changes of the membership and of the head, their cost, and payloads. */
 #include "rpcd/channels.h"
 #include "rpcd/methods/methods.h"
 #include "rpcd/rpcd.h"
+#include "rpcd/status/recovery_json.h"
 #include "shared/base/clock.h"
 #include "shared/base/err.h"
 #include "shared/base/fd.h"
@@ -98,7 +99,8 @@ void change_member(struct rpc_call *call)
 static bool take_hash(struct rpc_call *call, unsigned index, uint8_t ret_hash[HASH_SIZE])
 {
     char text[2 * HASH_SIZE + 8];
-    if (json_string_decode(call->args.value[index], text, sizeof text) == 2 + 2 * HASH_SIZE && text[0] == '0' &&
+    if (index < call->args.count &&
+        json_string_decode(call->args.value[index], text, sizeof text) == 2 + 2 * HASH_SIZE && text[0] == '0' &&
         text[1] == 'x' && hex_decode(text + 2, 2 * (size_t)HASH_SIZE, ret_hash) == 0)
         return true;
     rpc_reply_error(call, JSONRPC_INVALID_PARAMS, "invalid argument %u: want a block hash, 0x and 64 hex digits",
@@ -125,6 +127,48 @@ void accept_loss(struct rpc_call *call)
 {
     const struct msg_empty nothing = {0};
     ask_consensus(call, MSG_ACCEPT_LOSS, &nothing, HEAD_TIMEOUT_MS, on_answer);
+}
+
+static void on_cost(void *ctx, int rc, const void *body, int *fd)
+{
+    struct msg_cost_result result;
+    struct text json = {0};
+    (void)fd;
+    if (rc < 0) {
+        reply_failure(ctx, rc);
+        return;
+    }
+    memcpy(&result, body, sizeof result);
+    result.cost.text[sizeof result.cost.text - 1] = '\0';
+    if (result.rc != 0) {
+        rpc_reply_outcome(ctx, result.rc, result.cost.text);
+        return;
+    }
+    recovery_put_cost(&json, &result.cost, result.needs_force != 0);
+    rpc_reply_text(ctx, &json);
+}
+
+void answer_discard_cost(struct rpc_call *call)
+{
+    struct msg_cost req = {.operation = DISCARD_LOG_TAIL};
+    char command[32];
+    if (!rpc_take_string(call, 0, command, sizeof command))
+        return;
+    if (strcmp(command, "adopt-head") == 0 && rpc_take_u64(call, 2, &req.head.number)) {
+        req.operation = DISCARD_ADOPT_HEAD;
+        if (!take_hash(call, 1, req.head.hash))
+            return;
+    } else if ((strcmp(command, "remove") == 0 || strcmp(command, "demote") == 0) && call->args.count == 2) {
+        req.operation = DISCARD_MEMBER;
+        if (!rpc_take_string(call, 1, req.member, sizeof req.member))
+            return;
+    } else if (strcmp(command, "accept-loss") != 0) {
+        rpc_reply_error(call, JSONRPC_INVALID_PARAMS,
+                        "invalid arguments: want adopt-head with a hash and a number, remove or demote with a name, or "
+                        "accept-loss");
+        return;
+    }
+    ask_consensus(call, MSG_COST, &req, HEAD_TIMEOUT_MS, on_cost);
 }
 
 /* A payload that is converted to JSON for a client. */
@@ -201,4 +245,13 @@ void answer_latest_payload(struct rpc_call *call)
 {
     const struct msg_payload_get get = {0};
     ask_consensus(call, MSG_PAYLOAD_GET, &get, PAYLOAD_TIMEOUT_MS, on_payload);
+}
+
+void answer_discarded_payload(struct rpc_call *call)
+{
+    struct msg_payload_get get = {.is_discarded = 1};
+    if (!rpc_take_u64(call, 0, &get.block.number))
+        rpc_reply_error(call, JSONRPC_INVALID_PARAMS, "invalid argument 0: want a block number");
+    else if (call->args.count < 2 || call->args.value[1].at[0] != '"' || take_hash(call, 1, get.block.hash))
+        ask_consensus(call, MSG_PAYLOAD_GET, &get, PAYLOAD_TIMEOUT_MS, on_payload);
 }

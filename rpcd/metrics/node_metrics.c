@@ -260,7 +260,13 @@ static void put_chain(struct text *out, const struct page_consensus *p)
                       p->kept_is_capped != 0);
     metrics_put_gauge(out, "op_conductor_unproven_reorg",
                       "1 while the chain stands still, because no majority can tell whether L1 has reorganised.",
-                      heads_is_known(&p->unproven));
+                      p->recovery.state == RECOVERY_UNPROVEN);
+    put_counter(out, "op_conductor_kept_damaged_total",
+                "Retained payloads or files that were found damaged or missing.", p->kept_damaged_total);
+    metrics_put_gauge(out, "op_conductor_safe_mark_number", "Highest block that a quorum has reported as safe.",
+                      p->marks.safe);
+    put_counter(out, "op_conductor_state_mismatches_total",
+                "Log entries that were invalid, or left the replicated state inconsistent.", p->mismatches_total);
 }
 
 static void put_orders(struct text *out, const struct page_consensus *p, const char *own_id)

@@ -25,5 +25,5 @@ const struct method *method_get(enum method_id id)
 bool method_is_passable(const struct method *m)
 {
     return m->kind != KIND_PROXY && m->id != METHOD_COMMIT && m->id != METHOD_LATEST_PAYLOAD &&
-           m->id != METHOD_NODE_LOGS && m->id != METHOD_ON_MEMBER;
+           m->id != METHOD_DISCARDED_PAYLOAD && m->id != METHOD_NODE_LOGS && m->id != METHOD_ON_MEMBER;
 }

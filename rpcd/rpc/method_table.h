@@ -54,6 +54,8 @@ enum method_kind {
     X(LATEST_PAYLOAD, "conductor_latestUnsafePayload", "", KIND_OWN, READ, answer_latest_payload)                      \
     X(ADOPT_HEAD, "conductor_adoptHead", "us?b", KIND_LEADER, OPERATE, adopt_head)                                     \
     X(ACCEPT_LOSS, "conductor_acceptLoss", "", KIND_OWN, OPERATE, accept_loss)                                         \
+    X(DISCARD_COST, "conductor_discardCost", "s?su", KIND_OWN, READ, answer_discard_cost)                              \
+    X(DISCARDED_PAYLOAD, "conductor_discardedPayload", "u?s", KIND_OWN, READ, answer_discarded_payload)                \
     X(COMMIT, "conductor_commitUnsafePayload", "e", KIND_OWN, NODE, commit_payload)                                    \
     X(BLOCK_BY_NUMBER, "eth_getBlockByNumber", "jb", KIND_PROXY, READ, ask_execution)                                  \
     X(SET_MAX_DA_SIZE, "miner_setMaxDASize", "jj", KIND_PROXY, BATCHER, ask_execution)                                 \

@@ -93,6 +93,7 @@ static void describe_head(const struct event_record *r, char *ret, size_t size)
         {"ahead", "op-node is ahead of consensus; refused block:"},
         {"replaced", "UNSAFE REORG: op-node left the acknowledged blocks again, so its own replace them; first block:"},
         {"rewound", "UNSAFE REORG: the cluster gave up acknowledged blocks; new head:"},
+        {"withdrawn", "the cluster discarded blocks that it had never acknowledged; new head:"},
         {"adopted", "the chain continued without consensus; adopting the head that a majority reports:"},
     };
     snprintf(ret, size, "an event that this version does not know (%s)", r->subject);

@@ -1,6 +1,7 @@
 /* Writes the shared pages as JSON. rpcd/methods/descriptions.toml describes the fields. */
 #include "rpcd/status/flashblocks.h"
 #include "rpcd/status/heads.h"
+#include "rpcd/status/recovery_json.h"
 #include "rpcd/status/status.h"
 
 #include "shared/base/clock.h"
@@ -288,14 +289,18 @@ static void put_consensus(struct text *o, const struct page_consensus *p, bool i
     text_put(o, ",\"outside\":");
     text_add_json(o, p->outside);
     text_put(o, ",\"majority_head\":");
-    put_block(o, true, &p->majority_head);
+    put_block(o, p->recovery.is_advised != 0, &p->recovery.head);
     text_put(o, ",\"unproven\":");
-    put_block(o, true, &p->unproven);
+    put_block(o, p->recovery.state == RECOVERY_UNPROVEN, &p->recovery.head);
     text_put(o, ",\"last_good\":");
     put_block(o, true, &p->last_good);
     put_chain(o, &p->chain);
-    text_put(o, ",\"kept\":{\"blocks\":%" PRIu64 ",\"bytes\":%" PRIu64 ",\"limit_bytes\":%" PRIu64 ",\"capped\":%s}",
-             p->kept_count, p->kept_bytes, p->kept_limit_bytes, bool_text(p->kept_is_capped != 0));
+    text_put(o,
+             ",\"kept\":{\"blocks\":%" PRIu64 ",\"bytes\":%" PRIu64 ",\"limit_bytes\":%" PRIu64
+             ",\"capped\":%s,\"quarantine_bytes\":%" PRIu64 ",\"damaged\":%" PRIu64 "}",
+             p->kept_count, p->kept_bytes, p->kept_limit_bytes, bool_text(p->kept_is_capped != 0), p->quarantine_bytes,
+             p->kept_damaged_total);
+    recovery_put_status(o, p);
     text_put(o, ",\"level\":%" PRIu64 ",\"highest_level\":%" PRIu64, p->level, p->highest_level);
     text_put(o, ",\"election_timeout_ms\":%" PRIu64 ",\"disk_ms\":%" PRIu64, p->election_timeout_ms, p->disk_ms);
     hex_encode(p->cluster_id, sizeof p->cluster_id, hex);

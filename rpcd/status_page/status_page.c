@@ -38,7 +38,7 @@ static void put_next_step(cJSON *status, struct text *o)
     const struct doctor_finding *next = NULL;
     if (report != NULL) {
         report->count = 0;
-        doctor_judge_status(report, status, NULL);
+        doctor_judge_status(report, status);
         next = doctor_next_step(report);
     }
     o->failed |= report == NULL;

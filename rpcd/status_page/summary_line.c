@@ -175,8 +175,12 @@ void summary_judge(const struct page_consensus *c, const struct page_supervisor 
         set(ret, VERDICT_BAD, "No majority confirms that this node leads, so it cannot commit blocks.");
     else if (c->leader_id[0] == '\0')
         set(ret, VERDICT_BAD, "This node knows no leader, so it cannot commit blocks.");
-    else if (hash_is_known(c->unproven.hash))
+    else if (c->recovery.state == RECOVERY_UNPROVEN)
         set(ret, VERDICT_BAD, "The chain stands still: no majority can tell whether L1 has reorganised.");
+    else if (c->recovery.state == RECOVERY_CATCHING_UP)
+        set(ret, VERDICT_BAD, "The chain is stalled while the op-nodes catch up.");
+    else if (c->recovery.state == RECOVERY_STUCK || c->recovery.state == RECOVERY_LOST)
+        set(ret, VERDICT_BAD, "The chain is stalled: no op-node has the newest blocks.");
     else if (c->transferring != 0)
         set(ret, VERDICT_WARN, "Leadership is being handed over.");
     else

@@ -101,8 +101,7 @@ static inline uint64_t limit_late_ms(const struct pace *p, uint64_t disk_ms)
 #define LIMIT_NO_BLOCK_MS (10 * PACE_ANSWER_MS)
 /* … and adopts a higher one once that has stood still for this long. Else another sequencer still builds on it. */
 #define LIMIT_ADOPT_MS (LIMIT_NO_BLOCK_MS / 2)
-/* A majority must refuse a block this long before it is given up, and all must lack blocks this long before people hear
- * of it. */
+/* A majority must refuse a block this long before it is given up. */
 #define LIMIT_REFUSAL_MS LIMIT_EVIDENCE_MS
 /* An execution client that is only slow counts as gone if op-node's head has not moved for this long either. */
 #define LIMIT_SLOW_CLIENT_MS (3 * PACE_ANSWER_MS)

@@ -26,6 +26,11 @@ static inline bool hash_is_known(const uint8_t hash[HASH_SIZE])
     return memcmp(hash, NONE, HASH_SIZE) != 0;
 }
 
+/* Consecutive block numbers, both inclusive. */
+struct block_range {
+    uint64_t first, last;
+};
+
 /* Which chain it is. */
 struct chain_id {
     uint64_t l1_id, l2_id;
@@ -73,6 +78,13 @@ struct chain_facts {
     struct l1_view endpoint;   /* only with L1_ENDPOINT_ANSWERS */
 };
 
+/* How far an op-node has derived the chain from L1. */
+struct derivation_report {
+    /* local_safe_l2. With interop, safe_l2 also waits for other chains, but op-node reorgs by this head. */
+    struct block_id local_safe;
+    uint64_t current_l1; /* the L1 block that it is reading; 0 while it resets or its execution client syncs */
+};
+
 /* L1 is final after 96 blocks at most. */
 #define ORIGINS_ASKED_MAX 128
 
@@ -87,6 +99,20 @@ struct msg_question {
 };
 
 /* ---- conclusions ---- */
+
+/* The highest blocks that the op-nodes of a quorum have reported as safe and as finalized. */
+struct safe_marks {
+    uint64_t safe, finalized;
+};
+
+#define QUARANTINES_MAX 16
+
+/* Blocks that an operator has discarded. Their payloads stay on disk while the retention cap leaves room. */
+struct quarantine {
+    struct block_range blocks;
+    uint8_t last_hash[HASH_SIZE];
+    uint64_t index; /* of the log entry that discarded them; 0: the slot is unused */
+};
 
 /* These numbers are stored in the log. */
 enum evidence_kind {

@@ -170,8 +170,9 @@ struct msg_head_event {
     struct block_id block; /* the refused payload, or the new head */
     /* REWOUND: the first block that was given up, and the L1 block that it builds on. All zero: not known. */
     struct block_id first, lost_l1;
-    struct evidence evidence;  /* REWOUND, ADOPTED. EVIDENCE_NONE: the entry is of a level that stores none */
-    char witnesses[TEXT_SIZE]; /* their names, with commas */
+    uint64_t acknowledged_count; /* REWOUND: how many of the discarded blocks may have been acknowledged */
+    struct evidence evidence;    /* REWOUND, ADOPTED. EVIDENCE_NONE: the entry is of a level that stores none */
+    char witnesses[TEXT_SIZE];   /* their names, with commas */
 };
 
 /* Why a node cannot sequence. */
@@ -269,6 +270,8 @@ struct msg_self_record {
     uint64_t disk_ms;    /* consensus fills it in: how long a durable write takes lately */
     uint64_t pause_word; /* enum pause_word */
     uint64_t lifts_halt; /* the serial of a halt by pauses that a resume of this node has ended; 0: none */
+    struct derivation_report derivation;
+    uint64_t retained_from, applied_index; /* consensus fills them in: see kept_report() */
     /* Not for peers: */
     uint64_t asks_for_halt;   /* see pause_watch.h */
     uint64_t is_building;     /* see facts_is_building() */
@@ -357,7 +360,7 @@ struct msg_health {
     struct block_id unsafe_head; /* op-node's unsafe_l2 */
     uint64_t unsafe_timestamp;
     struct block_id unsafe_origin; /* the L1 block that the unsafe head builds on */
-    struct block_id safe_head;
+    struct block_id safe_head, local_safe_head;
     uint64_t safe_timestamp;
     struct block_id l1_head;
     uint64_t status_ns;     /* when op-node was last asked for a status that it answered */
@@ -571,14 +574,6 @@ struct msg_member_result {
     char text[TEXT_SIZE];
 };
 
-/* An operator tells consensus to adopt another head. At least one member must have reported it. */
-struct msg_adopt_head {
-    struct block_id head;
-    uint64_t deadline_mono_ns;
-    uint32_t is_forced; /* even if it replaces acknowledged blocks */
-    uint32_t reserved;
-};
-
 struct msg_order {
     struct order order;
     uint64_t is_forced; /* even if no voter is left that may sequence */
@@ -586,7 +581,8 @@ struct msg_order {
 };
 
 struct msg_payload_get {
-    uint64_t number; /* 0: the head */
+    struct block_id block; /* by its number; 0: the head */
+    uint64_t is_discarded; /* a block that is no longer in the chain. Its hash is optional */
 };
 
 struct msg_payload_result {

@@ -4,6 +4,7 @@
 
 #include "shared/proto/call_bodies.h"
 #include "shared/proto/message_bodies.h"
+#include "shared/proto/recovery.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -3,7 +3,7 @@
 #ifndef OC_SHARED_SHM_PAGE_CONTENTS_H
 #define OC_SHARED_SHM_PAGE_CONTENTS_H
 
-#include "shared/proto/message_bodies.h"
+#include "shared/proto/recovery.h"
 #include "shared/shm/duration_counts.h"
 
 #include <stddef.h>
@@ -67,16 +67,18 @@ struct page_consensus {
     uint64_t rewinds_total;        /* how often acknowledged blocks were given up … */
     uint64_t rewound_blocks_total; /* … and how many */
     struct block_id refused;       /* a majority of the op-nodes does not take this block; all zero: none */
-    struct block_id majority_head; /* the head to go back to: see conductor_status */
     struct chain_id chain;         /* that this cluster sequences */
     uint64_t placement;            /* enum placement, of … */
     struct block_id placed_head;   /* … this head of this node's op-node */
-    /* A voter's op-node went back to this block, perhaps because of a reorg of L1. No majority can prove that, and the
-     * chain stands still. All zero: it is not so. */
-    struct block_id unproven;
-    struct block_id last_good; /* with PLACED_DOOMED: the newest block that stays; all zero: not known */
-    /* The blocks that this node can give to op-node: the newest ones, without a gap. */
+    struct block_id last_good;     /* with PLACED_DOOMED: the newest block that stays; all zero: not known */
+    struct recovery_advice recovery;
+    struct safe_marks marks;
+    uint64_t mismatches_total; /* entries that were invalid, or left the state machine inconsistent */
+    struct quarantine quarantines[QUARANTINES_MAX];
+    uint64_t quarantine_bytes;
+    uint64_t replay_depth; /* retained payloads help this node's op-node if it lacks at most so many blocks */
     uint64_t kept_count, kept_bytes;
+    uint64_t kept_damaged_total;
     uint64_t kept_limit_bytes; /* by the flag, or by the free space if that allows less */
     uint64_t kept_is_capped;   /* that limit has cost blocks that are still not safe */
     uint64_t disk_bytes;

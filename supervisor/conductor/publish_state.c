@@ -75,6 +75,8 @@ void report_record(struct conductor *c)
         .wall_ms = c->report.record.wall_ms,
         .unsafe_origin = f->node.health.unsafe_origin,
         .safe_head = f->node.health.safe_head,
+        .derivation = {.local_safe = f->node.health.local_safe_head,
+                       .current_l1 = f->node.health.el_syncing != NODE_YES ? f->node.health.derived_l1 : 0},
         .late_ms = facts_late_ns(f) / MS_NS,
     };
     place_report(&f->place, &f->node.health, &r);

@@ -317,7 +317,8 @@ void events_note_head(struct conductor *c, const struct msg_head_event *m)
     if (m->kind >= sizeof names / sizeof names[0])
         return;
     snprintf(text, sizeof text, "consensus head %" PRIu64 ", from %" PRIu64, m->head.number, m->from_number);
-    struct event_record r = event_record_make(RECORDED_HEAD, names[m->kind], text);
+    const bool is_unpublished = m->kind == HEAD_REWOUND && m->acknowledged_count == 0;
+    struct event_record r = event_record_make(RECORDED_HEAD, is_unpublished ? "withdrawn" : names[m->kind], text);
     r.head = m->block;
     if (m->evidence.kind != EVIDENCE_NONE)
         add_evidence(&r, m);

@@ -2,7 +2,7 @@
 two blocks, and compares it with what this fault may cost.
 
 Two rules hold for all faults. While a majority and one able node exist, no block is later than Fault.bound_ms. And no handover
-goes to a node that is no better (rules.py)."""
+goes to a node that is no better (rules.py). All the while, an operator runs any destructive command that the product names."""
 import dataclasses
 import itertools
 import math
@@ -16,6 +16,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "tests/devnet"))
 sys.dont_write_bytecode = True
 import cluster as cl
+import obedient
 import preload
 import resources
 import rules
@@ -101,6 +102,7 @@ class Campaign:
         self.asked = []  # its transfers, as (source, target)
         self.judged_ms = 0  # handovers are judged up to here
         self.handover_count = 0
+        self.operator = obedient.ObedientOperator(cluster)
 
     # ---- for the faults ----
 
@@ -268,6 +270,8 @@ class Campaign:
                                  f"{after.status()['term']}")
         self.problems += self.watch.sample(self.c.nodes)
         self.problems += self.log_marks()
+        while self.operator.obeyed:  # the cluster recovers from every fault here by itself
+            self.problems.append(f"the operator was told to run {self.operator.obeyed.pop()}")
         self.judge_handovers()
         return quiet, self.conclude(fault, start, self.quiet_since_ms, note, end)
 

@@ -2,6 +2,7 @@
 import time
 
 from campaign import Fault
+import old_state
 
 HEALTHY = {"peers_connected": 5, "boost_status": 200, "no_l1": 0, "freeze_head": 0}
 SECONDS = 5  # longer than a difference in health must last before a leader hands over
@@ -77,6 +78,13 @@ def death_on_slow_disks(ch):
     return node.name
 
 
+def old_clients(ch):
+    """The stall outlasts two L1 blocks, so that the obedient operator sees any advice that rests on them."""
+    with old_state.rederiving(ch.c, lambda n, sim: ch.harm(n).start(sim_extra=sim)):
+        time.sleep(35)
+    ch.c.wait_sequencer(60)
+
+
 def faults():
     found = [
         Fault("no op-node has peers", switched(2, SECONDS, peers_connected=0), "shared", same_leader=True),
@@ -85,6 +93,7 @@ def faults():
         Fault("no peers, leader and a follower", switched(1, SECONDS, peers_connected=0), "shared", extra_ms=200),
         Fault("builder is down, leader", switched(0, SECONDS, boost_status=503), "op-node", extra_ms=200),
         Fault("no op-node builds for 10 s", all_stall, "shared", extra_ms=None, no_missed=False, halts=True),
+        Fault("all clients restart on an old state", old_clients, "shared", extra_ms=None, no_missed=False, halts=True),
         Fault("writes take 100 ms on all nodes", slow_disks(100), "shared", extra_ms=200, same_leader=True),
         Fault("SIGKILL node while all writes take 300 ms", death_on_slow_disks, "shared", extra_ms=None,
               no_missed=False, beyond_bound_ms=SLOW_ELECTION_MS),

@@ -39,9 +39,9 @@ void describe(struct world *w)
                                              : "unknown to consensus",
                   (unsigned)w->blocks[o->safe].id.number, o->pending_count, (unsigned)o->state);
         if (h->cons.up)
-            world_log(w, h, "%s%s, head %u, placement %u, unproven %u, ready reason %u", h->lost ? "lost " : "",
+            world_log(w, h, "%s%s, head %u, placement %u, recovery %u, ready reason %u", h->lost ? "lost " : "",
                       h->cons_page.body.leader_ready ? "leader" : "follower", (unsigned)h->cons_page.body.head.number,
-                      (unsigned)h->cons_page.body.placement, (unsigned)h->cons_page.body.unproven.number,
+                      (unsigned)h->cons_page.body.placement, (unsigned)h->cons_page.body.recovery.state,
                       (unsigned)h->sup_page.ready_reason);
     }
 }

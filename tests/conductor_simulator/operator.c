@@ -312,7 +312,8 @@ uint64_t operator_due_ms(const struct world *w)
 static void look(struct world *w)
 {
     w->operator.look_ms = w->now_ms + LOOK_MS;
-    operator_choose_head(w);
+    if (!operator_obey(w))
+        operator_choose_head(w);
     operator_restart_clients(w);
     operator_put_clients_back(w);
     for (unsigned i = 0; i < w->host_count; i++)

@@ -91,5 +91,5 @@ void operator_put_clients_back(struct world *w)
     for (struct host *h = w->hosts; h < w->hosts + w->host_count; h++)
         is_done &= !put_back(h);
     if (is_done && leader != NULL && leader->rpc.up && op->move == MOVE_NONE)
-        operator_force_head(leader, &w->blocks[good].id);
+        operator_adopt_head(leader, &w->blocks[good].id, true);
 }

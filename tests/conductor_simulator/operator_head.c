@@ -212,11 +212,11 @@ static bool is_standby_ahead(const struct world *w)
     return standbys > voters;
 }
 
-void operator_force_head(struct host *leader, const struct block_id *head)
+void operator_adopt_head(struct host *leader, const struct block_id *head, bool is_forced)
 {
     struct world *w = leader->world;
     const struct msg_adopt_head m = {
-        .head = *head, .is_forced = 1, .deadline_mono_ns = (w->now_ms + ANSWER_MS) * UINT64_C(1000000)};
+        .head = *head, .is_forced = is_forced, .deadline_mono_ns = (w->now_ms + ANSWER_MS) * UINT64_C(1000000)};
     world_log(w, leader, "operator chooses block %" PRIu64 " as the head", head->number);
     w->forced_heads++;
     w->was_resumed |= !w->has_chain; /* a first head ends the pause of a new cluster */
@@ -237,12 +237,14 @@ void operator_choose_head(struct world *w)
         opnode_kill(&leader->opnode, 500, 0);
         return;
     }
-    const struct block_id unproven = find_unproven(w, leader->cons_page.body.unproven);
+    const struct recovery_advice *advice = &leader->cons_page.body.recovery;
+    const struct block_id unproven =
+        advice->state == RECOVERY_UNPROVEN ? find_unproven(w, advice->head) : (struct block_id){0};
     if (hash_is_known(unproven.hash))
-        operator_force_head(leader, &unproven);
-    else if (is_unproven(w, &leader->cons_page.body.majority_head)) /* "No op-node has the newest blocks" */
-        operator_force_head(leader, &leader->cons_page.body.majority_head);
+        operator_adopt_head(leader, &unproven, true);
+    else if (advice->state == RECOVERY_STUCK && is_unproven(w, &advice->head))
+        operator_adopt_head(leader, &advice->head, true);
     else if (has_returned(w, leader) || is_beyond_choice(w, leader) || has_kept_refused(w, leader) ||
              (!w->has_chain && leader->opnode.up && is_standby_ahead(w)))
-        operator_force_head(leader, &w->blocks[leader->opnode.head].id);
+        operator_adopt_head(leader, &w->blocks[leader->opnode.head].id, true);
 }

@@ -119,16 +119,10 @@ bool peers_is_connected(const struct peers *p, uint64_t id)
     return to != NULL && world_is_connected(p->host->world, p->host->index, to->index) && to->cons.up;
 }
 
-unsigned peers_proposal_level(const struct peers *p)
-{
-    (void)p;
-    return LEVEL_HIGHEST;
-}
-
 unsigned peers_announced_level(const struct peers *p, uint64_t id)
 {
-    (void)id;
-    return peers_proposal_level(p);
+    (void)p, (void)id;
+    return LEVEL_HIGHEST;
 }
 
 uint64_t peers_tls_refused_total(const struct peers *p)

@@ -447,6 +447,7 @@ static const struct scenario SCENARIOS[] = {
     {"no gossip", scenario_no_gossip, 2, false},
     {"lost answers", scenario_lost_answers, 4, false},
     {"lost blocks", scenario_lost_blocks, 3, false},
+    {"a deep loss", scenario_deep_loss, 1, false},
     {"a wrong op-node", scenario_wrong_op_node, 2, false},
     {"a reorg", scenario_reorg, 8, true},
     {"a misleading L1", scenario_misleading_l1, 5, true},

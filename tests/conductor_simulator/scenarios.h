@@ -18,6 +18,7 @@ void scenario_reorg(struct world *w);
 void scenario_misleading_l1(struct world *w);
 void scenario_stuck_endpoints(struct world *w);
 void scenario_lost_blocks(struct world *w);
+void scenario_deep_loss(struct world *w);
 void scenario_wrong_op_node(struct world *w);
 
 /* ---- scenarios_progress.c: faults in a settled cluster, where the rules of truth.h are tight ---- */

@@ -97,6 +97,45 @@ void scenario_lost_blocks(struct world *w)
     w->l1.batches_from_ms = 0;
 }
 
+/* ---- all execution clients restart below the retained payloads, and derivation takes a while ---- */
+
+static bool has_pruned(const struct world *w, uint64_t number)
+{
+    for (const struct host *h = w->hosts; h < w->hosts + w->host_count; h++)
+        if (h->cons.up && h->cons_page.body.head.number <= number + h->cons_page.body.kept_count)
+            return false;
+    return true;
+}
+
+/* Without a quorum of op-nodes there is no safe mark, and all payloads stay. */
+static bool can_prune(const struct world *w)
+{
+    unsigned op_nodes = 0;
+    for (const struct host *h = w->hosts; h < w->hosts + w->host_count; h++)
+        op_nodes += world_is_voter(h) && !h->witness;
+    return op_nodes > world_count_voters(w) / 2;
+}
+
+void scenario_deep_loss(struct world *w)
+{
+    (void)begin(w);
+    const uint64_t old = w->blocks[w->chain_head].id.number, stall_ms = 10000 + dice_below(&w->dice, 30000);
+    const bool is_power_cut = dice_chance(&w->dice, 50);
+    for (const uint64_t end_ms = w->now_ms + 900000; can_prune(w) && !has_pruned(w, old); run_ms(w, 1000))
+        if (w->now_ms > end_ms)
+            world_fail(w, "the conductors prune no payload");
+    for (struct host *h = w->hosts; h < w->hosts + w->host_count; h++) {
+        if (h->absent)
+            continue;
+        opnode_kill(&h->opnode, 500, (unsigned)(w->blocks[h->opnode.client_head].id.number - old));
+        faults_hit(h, HOST_ADOPTS_NOTHING, w->now_ms + stall_ms);
+        if (is_power_cut)
+            faults_power_off(h, dice_below(&w->dice, 3000));
+    }
+    run_ms(w, stall_ms);
+    end(w, false);
+}
+
 /* ---- a conductor reaches the wrong op-node: the others go on ---- */
 
 void scenario_wrong_op_node(struct world *w)

@@ -492,10 +492,14 @@ bool operator_is_busy(const struct world *w);
 /* ---- operator_head.c ---- */
 /* A majority of the voters could know that the head is dead, by their op-nodes or by their endpoints. */
 bool operator_is_needless(const struct world *w);
-/* conductorctl adopt-head --force */
-void operator_force_head(struct host *leader, const struct block_id *head);
+/* conductorctl adopt-head */
+void operator_adopt_head(struct host *leader, const struct block_id *head, bool is_forced);
 /* Perhaps does that. */
 void operator_choose_head(struct world *w);
+
+/* ---- operator_obedient.c ---- */
+/* Runs the command that the advice of any member names. Returns whether there was one. */
+bool operator_obey(struct world *w);
 
 /* ---- operator_client.c ---- */
 void operator_restart_clients(struct world *w);

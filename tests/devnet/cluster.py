@@ -270,12 +270,12 @@ class Node:
         """Runs conductorctl on this node, without a terminal, and checks its exit code. Returns what it printed, for --json
         only its stdout. `rpc`: where to ask instead of the node's RPC port."""
         secret = {"OP_CONDUCTOR_RPC_JWT_SECRET": str(self.cluster.dir / "jwt.hex")} if self.cluster.secret else {}
-        if code == 0 and "adopt-head" in args and ("--force" in args or "majority" in args):
+        if code == 0 and "adopt-head" in args and "--dry-run" not in args and ("--force" in args or "majority" in args):
             self.cluster.note_forced()
         out = subprocess.run([self.cluster.bin_dir / "conductorctl", "--rpc", rpc or f"http://{self.host}:{self.rpc_port}", *args],
                              env={**os.environ, **secret}, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=60, check=False)
         text = out.stdout if "--json" in args else out.stdout + out.stderr
-        assert out.returncode == code, f"conductorctl {' '.join(args)} on {self.name}: exit code {out.returncode}, not {code}:\n" \
+        assert out.returncode == code, f"conductorctl {' '.join(map(str, args))} on {self.name}: exit code {out.returncode}, not {code}:\n" \
                                        f"{out.stdout}{out.stderr}"
         return text
 

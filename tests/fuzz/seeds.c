@@ -105,6 +105,43 @@ static void make_frames(void)
 
 /* ---- window, payload ---- */
 
+/* An adoption, and a rewind into the adopted range: as entries, and as a snapshot. */
+static void make_level_5(struct entry *first, const struct block_id *head, struct entry *orders)
+{
+    struct entry *entries[] = {first, orders, proposal_entry_new_bare(PROPOSAL_MOVE),
+                               proposal_entry_new_bare(PROPOSAL_MOVE)};
+    struct proposal p = {.kind = PROPOSAL_MOVE,
+                         .expected_valid = true,
+                         .block = *head,
+                         .reason = REWIND_OPERATOR,
+                         .evidence.kind = EVIDENCE_OPERATOR,
+                         .has_marks = true,
+                         .marks = {9, 8},
+                         .keeps_history = true};
+    struct window *w = window_new(3, SIZE_MAX);
+    struct snapshot *s = snapshot_new();
+    for (unsigned i = 2; i < 4; i++) {
+        p.expected = p.block;
+        p.block = make_block(head->number + 6 - i, 1);
+        proposal_entry_seal(entries[i], &p);
+    }
+    add("E", 1);
+    for (unsigned i = 0; i < 4; i++) {
+        add_part(entry_payload(entries[i]), entry_len(entries[i]));
+        (void)window_apply(w, i + 1, entries[i]);
+    }
+    write_seed("window", "entries-of-level-5");
+    (void)window_save(w, s);
+    add("H", 1);
+    for (unsigned i = 0; i < s->part_count; i++)
+        add_part(entry_payload(s->parts[i]), entry_len(s->parts[i]));
+    write_seed("window", "snapshot-of-level-5");
+    snapshot_unref(s);
+    window_free(w);
+    entry_unref(entries[2]);
+    entry_unref(entries[3]);
+}
+
 static void make_proposals(void)
 {
     const struct block_id a = make_block(10, 1), b = make_block(11, 1), c = make_block(11, 2), d = make_block(20, 1);
@@ -128,6 +165,7 @@ static void make_proposals(void)
     for (size_t i = 0; i < 2; i++)
         add_part(entry_payload(entries[i]), entry_len(entries[i]));
     write_seed("window", "snapshot");
+    make_level_5(entries[0], &a, orders);
     for (size_t i = 0; i < count; i++) {
         add("P", 1);
         add(entry_payload(entries[i]), entry_len(entries[i]));

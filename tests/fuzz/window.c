@@ -91,6 +91,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
             (void)window_apply(w, i + 1, parts[i]);
     while (mode == 'K' && window_release_oldest(w))
         continue;
+    if (!window_is_consistent(w))
+        fail("the window and the block index differ", window_count(w), 0);
     read_all(w);
     save_and_restore(w);
     for (unsigned i = 0; i < count; i++)

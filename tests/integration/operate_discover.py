@@ -108,6 +108,8 @@ def read_all(d, lead, follower):
 def provoke_errors(d, lead, follower):
     block = lead.call("conductor_latestUnsafePayload")
     d.call(lead, "conductor_commitUnsafePayload", block)
+    assert d.call(lead, "conductor_discardCost", "remove", follower.name)["blocks"] == 0
+    assert d.call(lead, "conductor_discardedPayload", 1) is None
     other = {**block, "executionPayload": {**block["executionPayload"], "blockHash": "0x" + "1" * 64}}
     for node, envelope in ((follower, block), (lead, other)):
         assert len(d.refused(node, "conductor_commitUnsafePayload", envelope)) == 2, "its reason is not described"
@@ -116,7 +118,8 @@ def provoke_errors(d, lead, follower):
             ("conductor_restartWorker", "nobody"), ("conductor_events", None, 0), ("conductor_nodeLogs",),
             ("conductor_commitUnsafePayload", {}), ("optimism_outputAtBlock", "one"), ("conductor_acceptLoss",),
             ("conductor_adoptHead", 1, "0x" + "1" * 64), ("conductor_demoteVoter", "nobody", 0),
-            ("conductor_removeServer", follower.name, 999),
+            ("conductor_removeServer", follower.name, 999), ("conductor_discardCost", "remove", "nobody"),
+            ("conductor_discardCost", "accept-loss"), ("conductor_discardCost", "adopt-head", "0x" + "1" * 64, 1),
             ("conductor_addServerAsVoter", "nobody", follower.consensus_addr, 0),
             ("conductor_addServerAsNonvoter", "nobody", f"127.0.0.1:{cl.free_ports(1)[0]}", 0),
             ("conductor_transferLeaderToServer", lead.name, lead.consensus_addr),

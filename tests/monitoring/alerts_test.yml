@@ -286,6 +286,19 @@ tests:
             exp_annotations:
               summary: "The chain of conductors waits for proof of a reorg of L1"
               description: "An op-node went back, and no majority can tell whether L1 has reorganised. `conductorctl doctor` on the leader says how to check L1, and how to go on."
+  - name: the replicated state fails a check
+    interval: 5s
+    input_series:
+      - {series: 'op_conductor_state_mismatches_total{job="conductors",instance="a"}', values: '0x10 1x50'}
+    alert_rule_test:
+      - {eval_time: 50s, alertname: OpConductorStateMismatch}
+      - eval_time: 55s
+        alertname: OpConductorStateMismatch
+        exp_alerts:
+          - exp_labels: {severity: warning, job: conductors, instance: a}
+            exp_annotations:
+              summary: "The replicated state of a failed a consistency check"
+              description: "A log entry was invalid, or left the state machine inconsistent. The node keeps running. Save the output of `conductorctl report`, and report the defect."
   - name: an L1 endpoint is silent, or of another chain
     interval: 5s
     input_series:

@@ -35,6 +35,12 @@ static const char ZERO_L2[] =
     "{\"hash\":\"" ZERO_HASH "\",\"number\":0,\"parentHash\":\"" ZERO_HASH
     "\",\"timestamp\":0,\"l1origin\":{\"hash\":\"" ZERO_HASH "\",\"number\":0},\"sequenceNumber\":0}";
 
+static const struct block_ref *hold_back(const struct sim *s, const struct block_ref *block)
+{
+    const uint64_t limit = (uint64_t)s->mis.value[SW_cross_safe_at];
+    return block != NULL && limit != 0 && block->number > limit ? chain_by_number(s->chain, limit) : block;
+}
+
 static int print_l1(char *out, size_t size, const char *name, const struct l1 *l1, uint64_t number)
 {
     uint8_t hash[32];
@@ -93,11 +99,11 @@ static char *sync_status(const struct sim *s)
         const char *name;
         const struct block_ref *block;
     } l2s[] = {{"unsafe_l2", is_known ? head : NULL},
-               {"safe_l2", is_known ? safe : NULL},
-               {"finalized_l2", safe != NULL ? derivation_finalized_head(s->derivation) : NULL},
+               {"safe_l2", is_known ? hold_back(s, safe) : NULL},
+               {"finalized_l2", safe != NULL ? hold_back(s, derivation_finalized_head(s->derivation)) : NULL},
                {"pending_safe_l2", safe},
                {"cross_unsafe_l2", head},
-               {"local_safe_l2", safe}};
+               {"local_safe_l2", is_known ? safe : NULL}};
     size_t n = 0;
     out[n++] = '{';
     for (size_t i = 0; i < sizeof l1s / sizeof l1s[0]; i++)

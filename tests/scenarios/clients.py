@@ -325,6 +325,8 @@ def block_too_large_to_post(s):
         return is_named and re.search(r"conductorctl (?:--rpc \S+ )?(adopt-head[\w -]*)", said)
 
     words = cl.wait_for(command, 40, "doctor to name the block and a command")[1].split()
+    words = words[:words.index("--dry-run")]
+    assert "1 block" in s.c.wait_leader().ctl(*words, "--dry-run")
     assert s.c.head() == block["number"], "the chain went on without the block"
     s.c.wait_leader().ctl(*words, "--yes")
     wait_acknowledged(s)

@@ -264,9 +264,9 @@ def refused_blocks_and_an_operator(s):
     refuse_a_block(s, recover)
 
 
-@scenario(block_time_ms=100, flags=["--raft.max-level=2"])
+@scenario(block_time_ms=100, flags=["--raft.max-level=2"], sim=["--l1-block-time-ms=2000", "--sim=safe_after_blocks=4000"])
 def all_clients_lost_too_many_blocks(s):
-    """All execution clients lose 150 blocks at once, more than the conductors keep at level 2. `doctor` says so,
+    """All execution clients lose 150 unsafe blocks at once, more than the conductors keep at level 2. `doctor` says so,
     and an operator gives them up."""
     s.wait_moving(170, 60)
 

@@ -218,6 +218,25 @@ def format_4_comes_with_level_4(bin_dir):
         assert first.status()["halt"]["reason"] == "an exploit"
 
 
+def format_5_comes_with_level_5(bin_dir):
+    """From format 4 as dec5e6c stored it. The blocks and the halt stay, also in the first snapshot of the new format."""
+    with cluster(bin_dir, RELEASES[2], flags=SNAPSHOTS) as c:
+        voters, first = c.nodes[:3], c.nodes[0]
+        start(*voters)
+        assert all(knowledge(n) and format_of(n) == 4 for n in voters)
+        halt, leader = first.status()["halt"], c.wait_leader()
+        leader.call("conductor_removeServer", c.nodes[3].name, 0)
+        cl.wait_for(lambda: all(format_of(n) == 5 for n in voters), 20, "format 5")
+        index = leader.status()["last_index"]
+        cl.wait_for(lambda: int(max(storage(first).glob("*.snap")).stem) >= index, 20, "a snapshot of level 5")
+        assert c.stop()[:3] == [0, 0, 0]
+        start(*voters)
+        knows = knowledge(first)
+        assert all(knows[key] == c.told["knowledge"][key] for key in ("head", "window", "payload")), knows
+        assert halt and first.status()["halt"] == halt
+        cl.wait_for(lambda: first.status()["kept"]["blocks"] == knows["head"]["number"], 20, "the retained payloads")
+
+
 def losses_are_noticed(bin_dir):
     for release in RELEASES:
         with cluster(bin_dir, release) as c:
@@ -319,7 +338,7 @@ def backups_are_restored(bin_dir):
 
 
 CASES = {f.__name__: f for f in (opens_whole, format_3_comes_with_level_3, format_4_comes_with_level_4,
-                                 losses_are_noticed, a_cut_log_elects_no_shorter_one,
+                                 format_5_comes_with_level_5, losses_are_noticed, a_cut_log_elects_no_shorter_one,
                                  an_interrupted_migration_is_repeated,
                                  what_is_too_new_stays_untouched, backups_are_restored)}
 

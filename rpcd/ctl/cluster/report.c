@@ -22,7 +22,7 @@ static void add_findings(cJSON *entry)
     struct doctor_report *r = cJSON_IsObject(status) ? calloc(1, sizeof *r) : NULL;
     if (r == NULL)
         return;
-    doctor_judge_status(r, status, NULL);
+    doctor_judge_status(r, status);
     cJSON *list = cJSON_AddArrayToObject(entry, "doctor");
     for (unsigned i = 0; i < r->count && list != NULL; i++) {
         cJSON *item = cJSON_CreateObject();

@@ -120,16 +120,6 @@ static void check_settings(struct doctor_report *r, const struct ctl_request *re
         cJSON_Delete(members[i].answer);
 }
 
-/* Only the leader tells the newest block, and no member passes that question on. NULL: it is not needed, or not known.
- */
-static cJSON *find_unproven_payload(const struct ctl_request *req, const cJSON *status)
-{
-    cJSON *payload = NULL;
-    if (cJSON_IsObject(field_get(status, "unproven")))
-        (void)ctl_call_within(NULL, req->rpc, "conductor_latestUnsafePayload", "[]", CALL_TIMEOUT_MS, &payload);
-    return payload;
-}
-
 /* Only the leader passes this question on to its op-node. */
 static uint64_t find_block_time_ms(const struct ctl_request *req)
 {
@@ -167,12 +157,11 @@ int doctor_exit_code(enum doctor_severity worst)
 int ctl_doctor(const struct ctl_request *req)
 {
     struct doctor_report *r = calloc(1, sizeof *r);
-    cJSON *status = NULL, *payload = NULL;
+    cJSON *status = NULL;
     int code = ctl_call_within(stderr, req->rpc, "conductor_status", "[]", CALL_TIMEOUT_MS, &status);
     if (r == NULL || code != CTL_OK)
         goto out;
-    payload = find_unproven_payload(req, status);
-    doctor_judge_status(r, status, payload);
+    doctor_judge_status(r, status);
     check_settings(r, req, status);
     check_peers(r, req, status);
     if (req->dir != NULL)
@@ -183,7 +172,6 @@ int ctl_doctor(const struct ctl_request *req)
         print_text(r);
     code = doctor_exit_code(doctor_worst(r));
 out:
-    cJSON_Delete(payload);
     cJSON_Delete(status);
     free(r);
     return code;

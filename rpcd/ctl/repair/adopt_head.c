@@ -64,27 +64,30 @@ int ctl_check_head(const struct ctl_request *req)
     return code;
 }
 
-int ctl_adopt_majority(const struct ctl_request *req)
+int ctl_resolve_head(struct ctl_request *req)
 {
-    struct ctl_request call = *req;
     char params[128];
-    cJSON *status = NULL, *result = NULL;
+    cJSON *status = NULL;
+    if (strcmp(req->command, "adopt-head majority") != 0)
+        return CTL_OK;
     int code = ctl_ask(stderr, req, "conductor_status", "[]", &status);
     if (code != CTL_OK)
         return code;
-    const cJSON *head = field_get(status, "majority_head");
-    if (!cJSON_IsObject(head)) {
-        fprintf(stderr, "conductorctl: refused: the op-nodes can follow the cluster. To choose another head all the "
-                        "same, name it\n");
-        code = CTL_REFUSED;
-    } else {
-        snprintf(params, sizeof params, "[%" PRIu64 ",\"%s\"]", field_number(head, "number"), field_text(head, "hash"));
-        call.method = "conductor_adoptHead";
-        code = ctl_ask(stderr, req, call.method, params, &result);
-        if (code == CTL_OK)
-            ctl_print(&call, result);
-    }
+    /* The leader decides whether that head needs --force. Earlier releases have only the second field. */
+    const cJSON *recovery = field_get(status, "recovery");
+    const cJSON *head = recovery != NULL ? field_get(recovery, "head") : field_get(status, "majority_head");
+    snprintf(req->head_number, sizeof req->head_number, "%" PRIu64, field_number(head, "number"));
+    snprintf(req->head_hash, sizeof req->head_hash, "%s", field_text(head, "hash"));
     cJSON_Delete(status);
-    cJSON_Delete(result);
-    return code;
+    if (req->head_hash[0] == '\0') {
+        fprintf(stderr, "conductorctl: refused: as far as the leader knows, the op-nodes can follow the cluster. See "
+                        "conductorctl doctor\n");
+        return CTL_REFUSED;
+    }
+    req->words[req->word_count++] = req->head_number;
+    req->words[req->word_count++] = req->head_hash;
+    snprintf(params, sizeof params, "[%s,\"%s\"%s]", req->head_number, req->head_hash, req->is_forced ? ",true" : "");
+    free(req->params);
+    req->params = strdup(params);
+    return req->params != NULL ? CTL_OK : CTL_REFUSED;
 }

@@ -104,25 +104,16 @@ static bool describe_member_change(struct impact *o, const cJSON *status, const 
     return true;
 }
 
-/* Without --force, consensus refuses a block that is not above the head, so no confirmation is needed. */
+/* Without --force, consensus refuses a rewind that it has not advised, so no confirmation is needed. */
 static bool describe_head(struct impact *o, const struct ctl_request *req, const cJSON *status)
 {
     const cJSON *present = field_get(status, "unsafe_head");
-    const cJSON *majority = field_get(status, "majority_head");
-    bool is_majority = req->word_count == 0;
-    uint64_t head = field_number(present, "number");
-    uint64_t wanted = is_majority ? field_number(majority, "number") : strtoull(req->words[0], NULL, 10);
-    if (is_majority && !cJSON_IsObject(majority))
-        return false; /* it will be refused */
-    if (!cJSON_IsObject(present) || wanted > head) {
-        say(o, "This discards all acknowledged blocks that the new head does not build on: an unsafe reorg.");
-        return true;
-    }
-    say(o,
-        "The unsafe head is %" PRIu64 ". This DISCARDS %" PRIu64 " ACKNOWLEDGED BLOCKS above %" PRIu64
-        ", and all older ones that the new head does not build on: an unsafe reorg.",
-        head, head - wanted, wanted);
-    return req->is_forced || is_majority;
+    const bool is_rewind =
+        cJSON_IsObject(present) && strtoull(req->words[0], NULL, 10) <= field_number(present, "number");
+    say(o, "This moves the unsafe head from block %" PRIu64 " to block %s. %s", field_number(present, "number"),
+        req->words[0],
+        is_rewind ? "That is an UNSAFE REORG." : "If it does not build on the present head, that is an unsafe reorg.");
+    return !is_rewind || req->is_forced || cJSON_IsObject(field_get(status, "majority_head"));
 }
 
 bool ctl_describe_impact(const struct ctl_request *req, const cJSON *status, char *ret, size_t size)

@@ -12,13 +12,14 @@ int ctl_run_offline_tool(const struct ctl_request *req)
     char self[PATH_MAX], path[PATH_MAX + 64], option[64];
     ssize_t n = readlink("/proc/self/exe", self, sizeof self - 1);
     char *slash = n > 0 ? memrchr(self, '/', (size_t)n) : NULL;
-    const char *last = req->word_count == 2 ? req->words[1] : req->is_yes ? "--yes" : NULL;
+    const char *mode = req->is_dry_run ? "--dry-run" : req->is_yes ? "--yes" : NULL;
+    const char *second = req->word_count == 2 ? req->words[1] : mode, *third = req->word_count == 2 ? mode : NULL;
     snprintf(option, sizeof option, "--%s", req->command);
     if (slash != NULL) {
         *slash = '\0';
         for (size_t i = 0; i < sizeof places / sizeof places[0]; i++) {
             snprintf(path, sizeof path, "%s%s/op-conductor-consensus", self, places[i]);
-            (void)execl(path, path, option, req->words[0], last, (char *)NULL);
+            (void)execl(path, path, option, req->words[0], second, third, (char *)NULL);
         }
     }
     fprintf(stderr, "conductorctl: cannot run op-conductor-consensus: it is neither beside conductorctl nor in "

@@ -72,10 +72,16 @@ static void print_abilities(FILE *out, const cJSON *s)
 
 static void print_chain(FILE *out, const cJSON *s)
 {
-    const cJSON *chain = field_get(s, "chain"), *kept = field_get(s, "kept");
+    const cJSON *chain = field_get(s, "chain"), *kept = field_get(s, "kept"), *recovery = field_get(s, "recovery");
     if (cJSON_IsObject(field_get(s, "unproven")))
         fprintf(out, "%-14s an op-node went back to %" PRIu64 " (see conductorctl doctor)\n", "unproven reorg",
                 field_number(field_get(s, "unproven"), "number"));
+    else if (cJSON_IsObject(recovery))
+        fprintf(out, "%-14s %s, op-nodes at block %" PRIu64 " (see conductorctl doctor)\n", "recovery",
+                text(recovery, "state"), field_number(field_get(recovery, "head"), "number"));
+    if (field_number(s, "safe_mark") > 0)
+        fprintf(out, "%-14s %" PRIu64 ", finalized %" PRIu64 "\n", "safe by quorum", field_number(s, "safe_mark"),
+                field_number(s, "finalized_mark"));
     if (cJSON_IsObject(chain))
         fprintf(out, "%-14s %" PRIu64 " on L1 %" PRIu64 ", genesis %s\n", "chain", field_number(chain, "l2_id"),
                 field_number(chain, "l1_id"), text(chain, "genesis"));

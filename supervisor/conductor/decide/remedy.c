@@ -32,7 +32,7 @@ struct remedy remedy_for_trouble(const struct facts *f, const struct remedy_trie
         return (struct remedy){0};
     case TROUBLE_GAP: /* if the blocks are not kept, only that sync can bring them */
         if (f->opts->node_needs_block &&
-            client->block.number + f->cluster.view.kept_count >= f->cluster.view.head.number)
+            client->block.number + f->cluster.view.replay_depth >= f->cluster.view.head.number)
             return (struct remedy){"its execution client lacks blocks that op-node does not take in this mode", true};
         return (struct remedy){0};
     default:

@@ -56,7 +56,7 @@ void fence_look_at_node(struct fence *fence, const struct facts *f, bool is_fed)
         fence->foreign = (struct foreign_blocks){0};
     else if (h->node_reachable)
         foreign_blocks_look(&fence->foreign, f->now_ns, h->unsafe_head.number,
-                            h->derived_l1 != 0 ? h->safe_head.number : 0,
+                            h->derived_l1 != 0 ? limit_longer(h->safe_head.number, h->local_safe_head.number) : 0,
                             (is_fed && h->unsafe_head.number < view->head.number) || may_be_ours(fence, f));
 }
 

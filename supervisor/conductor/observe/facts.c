@@ -120,13 +120,13 @@ bool facts_is_near(const struct facts *f)
     /* When payloads are large, fewer of them may be kept. If nearly nothing is kept, the chain is only new here:
      * op-node's head is reported late, so op-node would seem to lag. */
     const struct page_consensus *view = &f->cluster.view;
-    bool is_kept = count_lacking(f) <= view->kept_count || view->kept_bytes < f->opts->window_bytes / 2;
+    bool is_kept = count_lacking(f) <= view->replay_depth || view->kept_bytes < f->opts->window_bytes / 2;
     return count_lacking(f) <= f->opts->window_payloads && is_kept;
 }
 
 bool facts_can_catch_up(const struct facts *f)
 {
-    return count_lacking(f) <= f->cluster.view.kept_count || facts_is_near(f);
+    return count_lacking(f) <= f->cluster.view.replay_depth || facts_is_near(f);
 }
 
 uint64_t facts_safe_needed(const struct facts *f)

@@ -16,8 +16,7 @@ oc_add_unit_test(rpcd_passed_call SOURCES access/passed_call_test.c LIBS oc_rpcd
 oc_add_unit_test(rpcd_events_json SOURCES status/events_json_test.c LIBS oc_rpcd PkgConfig::CJSON)
 oc_add_unit_test(rpcd_batch SOURCES batch_test.c http_helper.c LIBS oc_rpcd)
 oc_add_unit_test(ctl_commands SOURCES ctl/conductorctl_test.c LIBS oc_ctl)
-oc_add_unit_test(ctl_doctor_evidence SOURCES ctl/doctor_evidence_test.c ${CMAKE_SOURCE_DIR}/tests/l1_attributes.c
-                 LIBS oc_ctl oc_rpcd)
+oc_add_unit_test(ctl_doctor_evidence SOURCES ctl/doctor_evidence_test.c LIBS oc_ctl oc_rpcd)
 oc_add_unit_test(ctl_doctor_client SOURCES ctl/doctor_client_test.c LIBS oc_ctl oc_rpcd)
 oc_add_unit_test(ctl_doctor_disk SOURCES ctl/doctor_disk_test.c LIBS oc_ctl oc_rpcd)
 oc_add_unit_test(ctl_doctor_findings SOURCES ctl/doctor_findings_test.c LIBS oc_ctl)

@@ -308,6 +308,45 @@ static void a_start_reads_only_the_end_of_the_log(void **state)
     assert_int_equal(open_with(f, file_bytes), OC_ECORRUPT);
 }
 
+/* The chain has grown over the discarded heights again, so numbers alone would evict the oldest live file first. */
+static void quarantined_files_stay_and_are_evicted_first(void **state)
+{
+    struct fixture *f = fill(state);
+    struct keep_rule rule = {
+        .from = 9, .floor = 22, .head = 22, .max_bytes = PLENTY, .quarantines = {{.blocks = {23, 40}, .index = 41}}};
+    restart(f);
+    set_rule(f, rule, 4);
+    assert_lacks(f, 2, 8);
+    assert_int_equal(storage_take_kept_state(f->storage).quarantine_bytes, 2 * FILE_BYTES);
+    rule.head = rule.floor = 90;
+    rule.max_bytes = 2 * FILE_BYTES;
+    set_rule(f, rule, 2);
+    for (uint64_t number = 9; number <= 36; number++)
+        assert_int_equal(can_read_as(f, number, 1, TX_BYTES), number <= 22);
+    assert_int_equal(storage_take_kept_state(f->storage).capped_number, 0);
+}
+
+static bool is_indexed(struct fixture *f, uint64_t number)
+{
+    const struct block_id block = make_block(number, 1);
+    return storage_has_block(f->storage, &block);
+}
+
+static void damage_is_found_without_a_reader(void **state)
+{
+    struct fixture *f = fill(state);
+    append_entry(f, 41, make_entry(41, 1, 300000)); /* an intact one that is verified in several pieces */
+    file_change(f, SECOND_FILE, RECORD_BYTES + 4500, "rot", 3);
+    WAIT_FOR(!is_indexed(f, 10));
+    assert_int_equal(unlink(file_path(f, "00000000000000000003.kept")), 0);
+    WAIT_FOR(!is_indexed(f, 16));
+    file_change(f, "00000000000000000037.log", 4500, "rot", 3); /* no ctime gives this one away */
+    WAIT_FOR(!is_indexed(f, 37));
+    for (uint64_t number = 2; number <= 41; number++)
+        assert_int_equal(is_indexed(f, number), number != 10 && number != 37 && (number < 16 || number > 22));
+    assert_int_equal(storage_take_kept_state(f->storage).damaged_total, 3);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, fixture_setup, fixture_teardown)
 
 int main(void)
@@ -326,6 +365,8 @@ int main(void)
         TEST(of_two_blocks_with_one_hash_the_later_one_counts),
         TEST(a_snapshot_from_the_leader_costs_no_block),
         TEST(a_start_reads_only_the_end_of_the_log),
+        TEST(quarantined_files_stay_and_are_evicted_first),
+        TEST(damage_is_found_without_a_reader),
     };
     return cmocka_run_group_tests_name("keeper", tests, NULL, NULL);
 }

@@ -119,7 +119,7 @@ static void below_another_block_it_claims_nothing(void **state)
 static void a_higher_block_of_another_branch_gives_the_head_up(void **state)
 {
     (void)state;
-    chain_record_apply(record,
+    chain_record_apply(record, 1,
                        &(struct proposal){.kind = PROPOSAL_MOVE,
                                           .block = make_block(125, 2),
                                           .reason = REWIND_MAJORITY,
@@ -134,7 +134,7 @@ static void a_block_that_was_never_acknowledged_is_not_given_up(void **state)
     struct proposal p = {.kind = PROPOSAL_REPLACE, .block = make_block(118, 2), .record = (const uint8_t *)""};
     (void)state;
     memcpy(p.parent_hash, make_block(117, 1).hash, HASH_SIZE);
-    chain_record_apply(record, &p);
+    chain_record_apply(record, 1, &p);
     assert_true(has(118, 2) && has(FIRST_BLOCK, 1) && !has(119, 1));
     assert_int_equal(gave_up(119, 1), REWIND_NONE);
 }
@@ -253,7 +253,8 @@ static void bytes_of_another_member_are_checked(void **state)
     } rows[] = {
         {0, 4, 7, OC_ECORRUPT},
         {4, 2, 0, OC_ECORRUPT},
-        {4, 2, 2, OC_EVERSION},
+        {4, 2, 2, OC_ECORRUPT}, /* not of this level */
+        {4, 2, 3, OC_EVERSION},
         {LEVEL, 2, LEVEL_HIGHEST + 1, OC_EVERSION},
         {HEAD, 8, 5, OC_ECORRUPT}, /* more hashes than blocks */
         {COUNTS, 8, 12, OC_ECORRUPT},

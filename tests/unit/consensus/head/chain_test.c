@@ -10,7 +10,7 @@ static enum proposal_result apply(struct entry *e, struct chain_record *also)
     if (also != NULL) {
         assert_int_equal(proposal_accept(e, chain_record_head(also), &p), result);
         if (result == PROPOSAL_ACCEPTED)
-            chain_record_apply(also, &p);
+            chain_record_apply(also, 1, &p);
     }
     entry_unref(e);
     return result;

@@ -25,7 +25,7 @@ void history_extend(struct chain_record *r, uint64_t first, uint64_t last, uint6
             .record = UNREAD};
         memcpy(p.parent_hash, head != NULL ? head->hash : make_block(number - 1, fork).hash, HASH_SIZE);
         memcpy(p.origin.hash, make_l1_block(p.origin.number, fork).hash, HASH_SIZE);
-        chain_record_apply(r, &p);
+        chain_record_apply(r, 1, &p);
     }
 }
 
@@ -33,11 +33,29 @@ void history_move(struct chain_record *r, struct block_id head, enum rewind_reas
 {
     struct proposal p = {.kind = PROPOSAL_MOVE, .block = head, .reason = reason};
     p.evidence.kind = reason == REWIND_OPERATOR ? EVIDENCE_OPERATOR : EVIDENCE_L1_HASH;
-    chain_record_apply(r, &p);
+    chain_record_apply(r, 1, &p);
 }
 
 void history_name(struct chain_record *r, const struct chain_id *id)
 {
-    chain_record_apply(r,
+    chain_record_apply(r, 1,
                        &(struct proposal){.kind = PROPOSAL_NAME_CHAIN, .block = *chain_record_head(r), .chain = *id});
+}
+
+void history_enter_level_5(struct chain_record *r)
+{
+    chain_record_apply(r, 1, &(struct proposal){.kind = PROPOSAL_ORDERS});
+    chain_record_apply(
+        r, 1, &(struct proposal){.kind = PROPOSAL_NAME_CHAIN, .chain = *chain_record_id(r), .has_marks = true});
+}
+
+void history_adopt(struct chain_record *r, uint64_t number)
+{
+    chain_record_apply(r, 1,
+                       &(struct proposal){.kind = PROPOSAL_MOVE,
+                                          .block = make_block(number, 1),
+                                          .reason = REWIND_MAJORITY,
+                                          .evidence.kind = EVIDENCE_DESCENDS,
+                                          .has_marks = true,
+                                          .keeps_history = true});
 }

@@ -23,5 +23,8 @@ void history_extend(struct chain_record *r, uint64_t first, uint64_t last, uint6
 /* Moves the head without a commit. */
 void history_move(struct chain_record *r, struct block_id head, enum rewind_reason reason);
 void history_name(struct chain_record *r, const struct chain_id *id);
+void history_enter_level_5(struct chain_record *r);
+/* Adopts a descendant of fork 1. */
+void history_adopt(struct chain_record *r, uint64_t number);
 
 #endif

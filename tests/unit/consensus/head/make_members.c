@@ -13,6 +13,7 @@ void members_open(unsigned count)
     members = (struct member_heads){.count = count};
     for (unsigned i = 0; i < count; i++)
         members.of[i] = (struct member_head){.id = 1 + i,
+                                             .address = i == 0 ? "self@host:1" : "other@host:2",
                                              .is_self = i == 0,
                                              .voter = true,
                                              .is_heard = true,

@@ -137,25 +137,6 @@ static void the_highest_l1_head_is_that_of_a_source_that_counts(void **state)
     assert_null(member_heads_endpoint(&members, m));
 }
 
-/* Then consensus cannot give them the blocks that they lack. */
-static void all_are_too_far_behind(void **state)
-{
-    struct block_id head;
-    (void)state;
-    for (unsigned i = 0; i < 3; i++)
-        members.of[i].head = make_block(98 - i, 1);
-    assert_true(member_heads_find_all_below(&members, 99, &head));
-    assert_int_equal(head.number, 98);
-    members.of[2].head.number = 99;
-    assert_false(member_heads_find_all_below(&members, 99, &head));
-    members.of[2].is_foreign = true;
-    assert_true(member_heads_find_all_below(&members, 99, &head));
-    members.of[2].is_foreign = members.of[2].voter = false;
-    assert_true(member_heads_find_all_below(&members, 99, &head));
-    members.of[1].has_told = false; /* it may have them */
-    assert_false(member_heads_find_all_below(&members, 99, &head));
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -165,7 +146,6 @@ int main(void)
         MEMBERS_TEST(any_difference_makes_a_chain_foreign),
         MEMBERS_TEST(which_chain_it_is_until_the_record_names_it),
         MEMBERS_TEST(the_highest_l1_head_is_that_of_a_source_that_counts),
-        MEMBERS_TEST(all_are_too_far_behind),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -423,7 +423,7 @@ static void proposals_are_checked(void **state)
         assert_int_not_equal(proposal_decode(data, len, &p), 0);
         data[fixed[i]] ^= 0x04;
     }
-    data[4] = 2;
+    data[4] = PROPOSAL_VERSION + 1;
     assert_int_equal(proposal_decode(data, len, &p), OC_EVERSION);
     free(data);
     entry_unref(e);

@@ -4,11 +4,11 @@
 
 #define LATER (L1_HEAD + SAFE_MARGIN_L1_BLOCKS)
 
-static struct safe_mark mark;
+static struct prune_mark mark;
 
 static int setup(void **state)
 {
-    mark = (struct safe_mark){0};
+    mark = (struct prune_mark){0};
     return members_setup(state);
 }
 
@@ -17,8 +17,9 @@ static uint64_t update(uint64_t l1_head)
     for (unsigned i = 0; i < members.count; i++)
         members.of[i].facts.node_l1 = make_blind_view(l1_head, 1);
     member_heads_weigh(&members, record);
-    safe_mark_update(&mark, record, &members);
-    return mark.safe;
+    chain_record_raise_marks(record, safe_marks_find(record, &members));
+    prune_mark_update(&mark, record, &members);
+    return mark.number;
 }
 
 static void report_safe(uint64_t number)
@@ -50,8 +51,9 @@ static void it_takes_the_word_of_a_majority(void **state)
         if (last == 't')
             members.of[2].facts.node_id = members.of[0].facts.node_id;
         if (update(L1_HEAD) != (is_final ? rows[r / 2].want : 0) || update(LATER) != rows[r / 2].want ||
-            mark.final != (is_final ? rows[r / 2].want : 0))
-            fail_msg("row %zu: safe %u, final %u", r / 2, (unsigned)mark.safe, (unsigned)mark.final);
+            chain_record_marks(record).finalized != (is_final ? rows[r / 2].want : 0))
+            fail_msg("row %zu: safe %u, final %u", r / 2, (unsigned)mark.number,
+                     (unsigned)chain_record_marks(record).finalized);
     }
 }
 
@@ -74,8 +76,9 @@ static void one_member_cannot_cut_the_margin_short(void **state)
     (void)update(L1_HEAD);
     members.of[0].facts.node_l1 = make_blind_view(9000, 1);
     member_heads_weigh(&members, record);
-    safe_mark_update(&mark, record, &members);
-    assert_int_equal(mark.safe, 0);
+    chain_record_raise_marks(record, safe_marks_find(record, &members));
+    prune_mark_update(&mark, record, &members);
+    assert_int_equal(mark.number, 0);
 }
 
 static void a_reorg_takes_a_batch_out_again(void **state)
@@ -100,7 +103,34 @@ static void new_blocks_in_place_of_safe_ones_are_not_safe(void **state)
     (void)update(LATER);
     history_extend(record, 108, 120, 2);
     assert_int_equal(update(LATER + 100), 107);
-    assert_int_equal(mark.final, 107);
+    assert_int_equal(chain_record_marks(record).finalized, 107);
+}
+
+static void one_op_node_silences_the_alarm_and_prunes_nothing(void **state)
+{
+    (void)state;
+    members.of[0].safe_head = members.of[0].facts.finalized = make_block(115, 1);
+    (void)update(L1_HEAD);
+    assert_int_equal(update(LATER), 0);
+    assert_int_equal(chain_record_marks(record).safe, 0);
+    assert_int_equal(mark.claimed, 115);
+}
+
+static void nothing_is_pruned_before_its_mark_is_replicated(void **state)
+{
+    (void)state;
+    members.of[0].facts.finalized = members.of[1].facts.finalized = make_block(113, 1);
+    member_heads_weigh(&members, record);
+    prune_mark_update(&mark, record, &members);
+    assert_int_equal(mark.number, 0);
+}
+
+static void safe_blocks_from_before_the_first_commit_count(void **state)
+{
+    (void)state;
+    report_safe(50);
+    (void)update(L1_HEAD);
+    assert_int_equal(chain_record_marks(record).safe, 50);
 }
 
 #define T(f) cmocka_unit_test_setup_teardown(f, setup, members_teardown)
@@ -113,6 +143,9 @@ int main(void)
         T(one_member_cannot_cut_the_margin_short),
         T(a_reorg_takes_a_batch_out_again),
         T(new_blocks_in_place_of_safe_ones_are_not_safe),
+        T(one_op_node_silences_the_alarm_and_prunes_nothing),
+        T(nothing_is_pruned_before_its_mark_is_replicated),
+        T(safe_blocks_from_before_the_first_commit_count),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -188,7 +188,7 @@ static void below_level_3_there_is_only_the_window(void **state)
 static void the_rule_follows_the_safe_block_and_the_window(void **state)
 {
     (void)state;
-    node.safe_number = 10;
+    node.prune.number = 10;
     enter_level_3();
     assert_int_equal(kept_count(&node), HEAD);
     assert_memory_equal(&disk.rule, (&(struct keep_rule){.from = 11, .head = HEAD, .floor = 27, .max_bytes = LIMIT}),
@@ -196,10 +196,10 @@ static void the_rule_follows_the_safe_block_and_the_window(void **state)
     lose(1, 10);
     assert_int_equal(kept_count(&node), 20);
     assert_int_equal(sent.wanted, 0);
-    node.safe_number = HEAD;
+    node.prune.number = HEAD;
     tick(1);
     assert_int_equal(disk.rule.from, 27);
-    node.safe_number = node.config.keep_bytes = 0;
+    node.prune.number = node.config.keep_bytes = 0;
     tick(1);
     assert_int_equal(disk.rule.from, 27);
     assert_false(kept_is_capped(&node));
@@ -242,7 +242,7 @@ static void a_reached_cap_is_an_alert_and_fetches_nothing(void **state)
     lose(1, 9);
     assert_true(kept_is_capped(&node));
     assert_int_equal(sent.wanted, 0);
-    node.safe_number = 9;
+    node.prune.number = 9;
     tick(1);
     assert_false(kept_is_capped(&node));
     disk.state.file_bytes = LIMIT;
@@ -275,7 +275,7 @@ static void it_asks_the_leader_last_and_then_ever_more_rarely(void **state)
 static void it_fetches_down_to_the_safe_block(void **state)
 {
     (void)state;
-    node.safe_number = 3;
+    node.prune.number = 3;
     enter_level_3();
     lose(1, 20);
     for (unsigned round = 0; round < 3; round++, tick(10))
@@ -385,6 +385,39 @@ static void its_parts_must_fit_each_other(void **state)
     snapshot_unref(later);
 }
 
+static void an_adoption_leaves_the_payloads_below_it(void **state)
+{
+    static const struct {
+        uint64_t op_node, depth;
+    } rows[] = {{5, 36}, {HEAD - 1, 36}, {HEAD, 1}, {33, 1}, {35, 1}, {36, 1}};
+    struct entry *e = proposal_entry_new_bare(PROPOSAL_MOVE);
+    (void)state;
+    enter_level_3();
+    chain_record_apply(window_record(node.window), 1, &(struct proposal){.kind = PROPOSAL_ORDERS});
+    proposal_entry_seal(e, &(struct proposal){.kind = PROPOSAL_MOVE,
+                                              .expected_valid = true,
+                                              .expected = make_block(HEAD, 1),
+                                              .block = make_block(35, 1),
+                                              .reason = REWIND_MAJORITY,
+                                              .has_marks = true,
+                                              .keeps_history = true});
+    apply(e);
+    apply(make_entry(36, 1, 1));
+    tick(1);
+    assert_int_equal(kept_count(&node), HEAD + 1);
+    assert_int_equal(disk.rule.from, 1);
+    assert_int_equal(sent.wanted, 0);
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        node.self_head = make_block(rows[i].op_node, 1);
+        assert_int_equal(kept_replay_depth(&node), rows[i].depth);
+    }
+    lose(20, 20);
+    assert_int_equal(sent.wanted, 1);
+    node.self_head = make_block(5, 1); /* it can still get the blocks up to the damaged one */
+    assert_int_equal(kept_replay_depth(&node), 31);
+    assert_int_equal(kept_report(&node), 6);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -401,6 +434,7 @@ int main(void)
         TEST(it_gives_only_blocks_of_the_chain_and_few_at_a_time),
         TEST(from_level_3_on_a_snapshot_has_the_record_and_the_head),
         TEST(its_parts_must_fit_each_other),
+        TEST(an_adoption_leaves_the_payloads_below_it),
     };
     return cmocka_run_group_tests_name("kept_blocks", tests, NULL, NULL);
 }

@@ -249,11 +249,11 @@ static void test_versions_are_told(void **state)
     struct membership m = both();
     peers_sync(a.peers, &m, false);
     assert_string_equal(peers_version(a.peers, b.self.raft_id), "");
-    assert_int_equal(peers_proposal_level(a.peers), LEVEL_COMMON); /* b was not heard, so it may not know level 3 */
+    assert_int_equal(peers_announced_level(a.peers, b.self.raft_id), 0); /* b was not heard */
     assert_true(run_until(&a.connected, 1, WAIT_MS));
     assert_string_equal(peers_version(a.peers, b.self.raft_id), "v1.0.2");
     assert_string_equal(peers_version(a.peers, a.self.raft_id), "v1.0.3");
-    assert_int_equal(peers_proposal_level(a.peers), 2); /* the lowest one */
+    assert_int_equal(peers_announced_level(a.peers, b.self.raft_id), 2);
 }
 
 static void test_gone_and_back(void **state)

@@ -40,6 +40,12 @@ const struct storage_identity *storage_identity(const struct storage *s)
     return &RESUMED;
 }
 
+unsigned node_level(const struct node *n)
+{
+    (void)n;
+    return 5;
+}
+
 int node_check_leader(const struct node *n)
 {
     (void)n;

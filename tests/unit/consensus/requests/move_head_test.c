@@ -55,19 +55,6 @@ int node_propose(struct node *n, struct entry *e, struct proposal *p, uint64_t *
     return 0;
 }
 
-uint64_t node_kept_count(const struct node *n)
-{
-    (void)n;
-    return HEAD_BLOCK - FIRST_BLOCK + 1;
-}
-
-const struct membership *node_membership(const struct node *n)
-{
-    static const struct membership NOBODY;
-    (void)n;
-    return &NOBODY;
-}
-
 void node_server_name(const struct node *n, uint64_t id, char ret_name[SERVER_ID_SIZE])
 {
     (void)n;
@@ -136,7 +123,7 @@ static void refuse_child(const struct rebuilt_block *block, uint64_t received_ns
 
 static void apply_pending(void)
 {
-    chain_record_apply(record, &played.proposal);
+    chain_record_apply(record, 1, &played.proposal);
     entry_unref(played.pending);
     played.pending = NULL;
 }
@@ -213,9 +200,10 @@ static void time_proves_nothing_and_an_operator_is_told(void **state)
     member_asks_l1(SELF, make_view(L1_HEAD, 28, 2));
     member_goes_back(SELF, 111);
     assert_int_equal(look(1000), 0);
-    assert_int_equal(node.head_watch.unproven.number, 0);
+    assert_int_equal(node.recovery.advice.state, RECOVERY_NONE);
     assert_int_equal(look(86400000), 0);
-    assert_block(node.head_watch.unproven, make_block(111, 1));
+    assert_int_equal(node.recovery.advice.state, RECOVERY_UNPROVEN);
+    assert_block(node.recovery.advice.head, make_block(111, 1));
 }
 
 static void a_block_from_before_op_node_went_back_is_no_evidence(void **state)
@@ -259,127 +247,6 @@ static void the_rewind_does_not_wait_for_a_leader_on_another_branch(void **state
     SELF->head = make_block(115, 2);
     assert_int_equal(look(0), 1);
     assert_block(played.proposal.block, make_block(111, 1));
-}
-
-static void an_operator_is_told_of_a_block_that_only_one_has_derived(void **state)
-{
-    struct member_head *other = &members.of[1];
-    (void)state;
-    other->safe_head = make_block(110, 1);
-    assert_int_equal(look(10000), 0);
-    assert_int_equal(node.head_watch.unproven.number, 0);
-    other->head = other->safe_head = make_block(110, 2);
-    assert_int_equal(look(10000), 0);
-    assert_block(node.head_watch.unproven, make_block(110, 2));
-    other->head = other->safe_head = make_block(125, 2);
-    assert_int_equal(look(10000), 0);
-    assert_int_equal(node.head_watch.unproven.number, 0); /* it may build on the head */
-    other->facts.ancestor = make_block(HEAD_BLOCK, 2);
-    assert_int_equal(look(10000), 0);
-    assert_block(node.head_watch.unproven, make_block(125, 2));
-    other->answers = false;
-    assert_int_equal(look(10000), 0);
-    assert_int_equal(node.head_watch.unproven.number, 0);
-}
-
-static void an_operator_is_told_the_highest_head_below_the_record(void **state)
-{
-    static const uint64_t HEADS[] = {87, 91, 83};
-    (void)state;
-    for (unsigned i = 0; i < 3; i++) {
-        members.of[i].head = make_block(FIRST_BLOCK - 1, 1);
-        members.of[i].facts.node_l1 = make_view(FIRST_BLOCK / EPOCH_BLOCKS, 0, 1); /* the next origin, not the head's */
-    }
-    assert_int_equal(look(10000), 0);
-    assert_int_equal(node.head_watch.unproven.number, 0); /* they can be fed */
-    for (unsigned i = 0; i < 3; i++)
-        members.of[i].head = make_block(HEADS[i], 1);
-    assert_int_equal(look(9999), 0);
-    assert_int_equal(node.head_watch.unproven.number, 0);
-    assert_int_equal(look(10000), 0);
-    assert_block(node.head_watch.unproven, make_block(91, 1));
-    members.of[1].is_heard = false;
-    assert_int_equal(look(10000), 0);
-    assert_block(node.head_watch.unproven, make_block(87, 1));
-}
-
-/* L1 may have returned to them, and no op-node on the chain is left to show that. */
-static void op_nodes_that_stay_on_given_up_blocks_are_named_after_a_minute(void **state)
-{
-    (void)state;
-    history_move(record, make_block(111, 1), REWIND_L1_REORG);
-    history_extend(record, 112, 121, 2);
-    for (unsigned i = 0; i < 3; i++) {
-        members.of[i].head = make_block(115, 1);
-        members.of[i].facts.node_l1 = make_view(L1_HEAD, 0, 1);
-        members.of[i].facts.node_l1.confirmed = (struct block_id){0};
-    }
-    assert_int_equal(look(59999), 0);
-    assert_int_equal(node.head_watch.unproven.number, 0);
-    assert_int_equal(look(60000), 0);
-    assert_block(node.head_watch.unproven, make_block(115, 1));
-    members.of[1].head = make_block(116, 3); /* the record never had it, so it cannot be merely late */
-    assert_int_equal(look(10000), 0);
-    assert_block(node.head_watch.unproven, make_block(116, 3));
-    members.of[2].facts.node_l1.confirmed = chain_record_epoch_back(record, 0)->origin;
-    assert_int_equal(look(60000), 0);
-    assert_int_equal(node.head_watch.unproven.number, 0);
-}
-
-/* Nobody saw it go back, so it may just be syncing. */
-static void a_lagging_op_node_is_named_only_if_nobody_confirms_the_heads_origin(void **state)
-{
-    static const struct {
-        uint64_t head, confirmed_l1, want;
-    } rows[] = {
-        {91, 0, 91},   {91, 28, 91},   {91, 29, 0},  /* below the record */
-        {111, 0, 111}, {111, 28, 111}, {111, 29, 0}, /* at the end of an epoch */
-        {110, 0, 0},                                 /* no reorg of L1 ends there */
-    };
-    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        for (unsigned other = 0; other < 3; other += 2) { /* listed before it, and after it */
-            (void)setup(state);
-            members.of[1].head = make_block(rows[i].head, 1);
-            if (rows[i].confirmed_l1 != 0)
-                members.of[other].facts.node_l1 = make_view(rows[i].confirmed_l1, 0, 1);
-            assert_int_equal(look(10000), 0);
-            if (node.head_watch.unproven.number != rows[i].want)
-                fail_msg("row %zu, member %u", i, other);
-        }
-    }
-}
-
-static void an_op_node_that_went_back_is_named_although_another_confirms(void **state)
-{
-    (void)state;
-    SELF->facts.node_l1 = make_view(L1_HEAD, 0, 1);
-    member_goes_back(&members.of[1], 111);
-    assert_int_equal(look(10000), 0);
-    assert_block(node.head_watch.unproven, make_block(111, 1));
-}
-
-static void an_operator_is_told_after_a_minute_that_one_derives_blocks_that_l1_lost(void **state)
-{
-    static const enum rewind_reason REASONS[] = {REWIND_L1_REORG, REWIND_OPERATOR};
-    for (size_t i = 0; i < sizeof REASONS / sizeof REASONS[0]; i++) {
-        (void)setup(state);
-        history_move(record, make_block(111, 1), REASONS[i]);
-        SELF->head = members.of[2].head = members.of[1].facts.ancestor = make_block(111, 1);
-        members.of[1].head = members.of[1].safe_head = make_block(115, 1);
-        assert_int_equal(look(59999), 0);
-        assert_int_equal(node.head_watch.unproven.number, 0); /* it may not have noticed the reorg yet */
-        assert_int_equal(look(60000), 0);
-        assert_int_equal(node.head_watch.unproven.number, REASONS[i] == REWIND_L1_REORG ? 115 : 0);
-    }
-}
-
-static void with_a_proof_no_operator_is_needed(void **state)
-{
-    (void)state;
-    prove_a_reorg();
-    members.of[1].head = make_block(91, 1);
-    assert_int_equal(look(10000), 0);
-    assert_int_equal(node.head_watch.unproven.number, 0);
 }
 
 static void no_member_gets_an_entry_that_it_does_not_know(void **state)
@@ -475,7 +342,7 @@ static void refused_blocks_go_only_with_the_flag(void **state)
             members.of[i].refuses = true;
         }
         assert_int_equal(look(0), 0);
-        assert_block(node.refused.block, make_block(115, 1));
+        assert_block(node.recovery.advice.head, make_block(114, 1));
         assert_int_equal(look(4999), 0);
         assert_int_equal(look(5000), flag);
         assert_int_equal(look(900000), flag);
@@ -565,6 +432,61 @@ static void a_derived_head_need_not_stand_still(void **state)
     assert_int_equal(look(20000), 1);
 }
 
+static void no_safe_block_is_dropped_for_a_fault_of_the_clients(void **state)
+{
+    for (unsigned is_bad_hash = 0; is_bad_hash < 2; is_bad_hash++) {
+        (void)setup(state);
+        node.config.drop_refused = 1;
+        chain_record_raise_marks(record, (struct safe_marks){.safe = 115});
+        for (unsigned i = 1; i < 3; i++) {
+            members.of[i].head = make_block(114, 1);
+            members.of[i].refuses = true;
+            members.of[i].facts.invalid = is_bad_hash ? make_block(115, 1) : (struct block_id){0};
+        }
+        assert_int_equal(look(0), 0);
+        assert_int_equal(look(900000), 0);
+    }
+}
+
+static void the_floor_does_not_restrict_evidence_from_l1(void **state)
+{
+    (void)state;
+    chain_record_raise_marks(record, (struct safe_marks){.safe = 118, .finalized = 115});
+    prove_a_reorg();
+    member_goes_back(SELF, 111);
+    assert_int_equal(look(0), 1);
+    apply_pending();
+    assert_int_equal(chain_record_marks(record).safe, 111);
+}
+
+static void marks_get_an_entry_of_their_own_only_while_no_block_comes(void **state)
+{
+    (void)state;
+    played.level = 5;
+    history_enter_level_5(record);
+    SELF->safe_head = members.of[1].safe_head = make_block(110, 1);
+    assert_int_equal(look(4999), 0);
+    assert_int_equal(look(5000), 1);
+    apply_pending();
+    assert_int_equal(chain_record_marks(record).safe, 110);
+    assert_int_equal(look(900000), 1);
+}
+
+static void a_rewind_says_which_blocks_were_never_acknowledged(void **state)
+{
+    const struct block_id head = make_block(HEAD_BLOCK, 1);
+    for (unsigned was_acknowledged = 0; was_acknowledged < 2; was_acknowledged++) {
+        (void)setup(state);
+        played.level = 5;
+        history_enter_level_5(record);
+        acknowledgements_add(&node.commits.acknowledgements, 0, head.hash);
+        acknowledgements_answer(&node.commits.acknowledgements, 0, head.hash, was_acknowledged);
+        members.of[1].facts.invalid = members.of[2].facts.invalid = head;
+        assert_int_equal(look(0), 1);
+        assert_int_equal(played.proposal.unacknowledged, !was_acknowledged);
+    }
+}
+
 #define T(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
 
 int main(void)
@@ -586,15 +508,12 @@ int main(void)
         T(healthd_is_asked_when_there_is_news),
         T(a_refused_block_keeps_the_supervisors_word_on_a_repeat),
         T(the_rewind_does_not_wait_for_a_leader_on_another_branch),
-        T(an_operator_is_told_of_a_block_that_only_one_has_derived),
-        T(an_operator_is_told_the_highest_head_below_the_record),
-        T(op_nodes_that_stay_on_given_up_blocks_are_named_after_a_minute),
-        T(a_lagging_op_node_is_named_only_if_nobody_confirms_the_heads_origin),
-        T(an_op_node_that_went_back_is_named_although_another_confirms),
-        T(an_operator_is_told_after_a_minute_that_one_derives_blocks_that_l1_lost),
         T(a_block_from_an_earlier_reorg_does_not_speak_against_the_next),
         T(a_derived_head_need_not_stand_still),
-        T(with_a_proof_no_operator_is_needed),
+        T(no_safe_block_is_dropped_for_a_fault_of_the_clients),
+        T(the_floor_does_not_restrict_evidence_from_l1),
+        T(marks_get_an_entry_of_their_own_only_while_no_block_comes),
+        T(a_rewind_says_which_blocks_were_never_acknowledged),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -568,7 +568,7 @@ void node_send_permit(struct cluster *c, unsigned i, bool is_granted)
 int node_get_payload(struct cluster *c, unsigned i, uint64_t number)
 {
     struct cnode *n = &c->nodes[i];
-    struct msg_payload_get req = {.number = number};
+    struct msg_payload_get req = {.block.number = number};
     unsigned before = n->payload_answers;
     assert_int_equal(chan_send(n->rpcd, MSG_PAYLOAD_GET, ++request_id, &req, -1), 0);
     return wait_answer(c, &n->payload_answers, before, &n->rpcd) ? n->payload.rc : OC_ECLOSED;

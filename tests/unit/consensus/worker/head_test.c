@@ -209,6 +209,7 @@ static void test_adopt_head(void **state)
     tell(&tip, &tip, &later);
     assert_int_equal(node_adopt_head(&cluster, 1, &later.id, false), OC_ENOTLEADER);
     assert_int_equal(node_adopt_head(&cluster, 0, &later.id, false), OC_ECONFLICT); /* it may be another branch */
+    assert_non_null(strstr(n->member.text, "--force"));
     cluster.nodes[2].record.facts.ancestor = tip.id;
     tell(&tip, &tip, &later);
     assert_int_equal(node_adopt_head(&cluster, 0, &later.id, false), 0);
@@ -220,7 +221,8 @@ static void test_adopt_head(void **state)
     tell(&tip, &next, &next);
     assert_int_equal(node_adopt_head(&cluster, 0, &tip.id, false), OC_ECONFLICT);
     printf("back: %s\n", n->member.text);
-    assert_non_null(strstr(n->member.text, "up to 4 acknowledged blocks would be given up"));
+    assert_non_null(strstr(n->member.text, ": 3 acknowledged blocks would be given up"));
+    assert_non_null(strstr(n->member.text, "--force"));
     cluster_wait_head(&cluster, 1, &next.id, LEADER_MS);
     assert_int_equal(node_adopt_head(&cluster, 0, &tip.id, true), 0);
     for (unsigned i = 0; i < 3; i++)

@@ -147,6 +147,7 @@ static void nonsense_is_left_out(void **state)
         resume(0);
         assert_int_equal(node_commit(&cluster, 0, &first, WAIT_MS), 0);
         cluster_wait_head(&cluster, 0, &first.id, WAIT_MS);
+        assert_true(i > 0 || node_page(&cluster, 0).mismatches_total == 1);
         node_kill(&cluster, 0);
     }
     block_free(&first);

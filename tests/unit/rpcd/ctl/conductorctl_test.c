@@ -72,14 +72,13 @@ static void before_something_dangerous(void **state)
         {one_dead, {"remove", "c"}, true, {"2 voters remain. The chain stops if one more fails"}},
         {one_dead, {"stop"}, true, {"Sequencing continues on b.", "It keeps its vote"}},
         {"{" NO_CONSENSUS "}", {"stop"}, true, {"unknown who takes over"}},
-        {one_dead, {"adopt-head", "71", "0x1"}, true, {"discards all acknowledged blocks"}},
+        {one_dead, {"adopt-head", "71", "0x1"}, true, {"If it does not build on"}},
         {one_dead, {"adopt-head", "60", "0x1"}, false, {NULL}}, /* it will be refused */
-        {one_dead, {"adopt-head", "60", "0x1", "--force"}, true, {"DISCARDS 10 ACKNOWLEDGED BLOCKS above 60"}},
-        {one_dead, {"adopt-head", "majority"}, false, {NULL}}, /* it will be refused */
+        {one_dead, {"adopt-head", "60", "0x1", "--force"}, true, {"from block 70 to block 60", "UNSAFE REORG"}},
         {"{" WELL ",\"unsafe_head\":{\"number\":70},\"majority_head\":{\"number\":60}" THREE "}",
-         {"adopt-head", "majority"},
+         {"adopt-head", "60", "0x1"},
          true,
-         {"DISCARDS 10 ACKNOWLEDGED BLOCKS above 60"}},
+         {"UNSAFE REORG"}},
         {"{" WELL THREE "}", {"restart", "consensus"}, true, {"a leads"}},
         {follower, {"restart", "consensus"}, false, {NULL}},
         {"{" WELL THREE "}", {"restart", "rpcd"}, false, {NULL}},
@@ -197,6 +196,11 @@ static void doctor_finds(void **state)
          "refused-block", DOCTOR_ERROR, "most op-nodes refuse block 7 (0xab), and nobody can take over: b"},
         {"{" WELL ",\"refused_block\":null,\"majority_head\":{\"number\":7},\"unsafe_head\":{\"number\":99}" THREE "}",
          "lost-blocks", DOCTOR_ERROR, "no op-node has the blocks from 8 to 99"},
+        {"{" WELL ",\"recovery\":{\"state\":\"catching_up\",\"head\":{\"number\":7},\"current_l1\":20,\"target_l1\":90,"
+         "\"eta_s\":600},\"unsafe_head\":{\"number\":99}" THREE "}",
+         "catching-up", DOCTOR_ERROR,
+         "at block 7 of 99. It derives from L1 block 20 of 90. Estimated time left: 10 minutes"},
+        {"{" WELL ",\"state_mismatches\":2" THREE "}", "state-mismatch", DOCTOR_WARNING, "inconsistent: 2"},
         {"{" WELL ",\"servers\":[{\"id\":\"b\",\"suffrage\":0,\"contact_age_ms\":1,\"version\":\"v2\","
          "\"record\":{\"age_ms\":1,\"ready_reason\":\"ready\"}}]}",
          "version", DOCTOR_WARNING, "b runs v2, this node v1"},

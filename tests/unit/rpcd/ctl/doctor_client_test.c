@@ -117,7 +117,7 @@ static void test_each_trouble_has_a_way_out(void **state)
         {TROUBLE_STUCK, false, false, DOCTOR_ERROR, "does not take it", "restart op-node"},
         {TROUBLE_NO_HEAD, false, false, DOCTOR_ERROR, "no head", "--syncmode=consensus-layer"},
         {TROUBLE_TOO_LARGE, false, false, DOCTOR_ERROR, "block 71,", "--engine.jwt-secret"},
-        {TROUBLE_TOO_LARGE, false, false, DOCTOR_ERROR, "2900000 bytes", "conductorctl adopt-head 70 0xab00"},
+        {TROUBLE_TOO_LARGE, false, false, DOCTOR_ERROR, "2900000 bytes", "and restart them"},
         {TROUBLE_TOO_LARGE, false, true, DOCTOR_ERROR, "block 71,", "why --engine.rpc"},
         {TROUBLE_UNAWARE, false, true, DOCTOR_WARNING, "block 71,", "restart op-node"},
     };

@@ -4,8 +4,6 @@
 #include "rpcd/metrics/node_metrics.h"
 #include "rpcd/status/status.h"
 #include "rpcd/status_page/summary_line.h"
-#include "shared/payload/hex.h"
-#include "tests/l1_attributes.h"
 #include "tests/unit/shared/testing.h"
 
 #include <stdio.h>
@@ -59,7 +57,7 @@ static char *finish(struct text *out)
     return text_finish(out, &len);
 }
 
-static void look_with(const cJSON *payload)
+static void look(void)
 {
     static const struct config_common config = {.server_id = "a"};
     struct status s = {.config = &config};
@@ -79,7 +77,7 @@ static void look_with(const cJSON *payload)
     assert_non_null(status);
     report.count = 0;
     doctor_judge_evidence(&report, status);
-    doctor_judge_unproven(&report, status, payload);
+    doctor_judge_recovery(&report, status);
     doctor_judge_kept_blocks(&report, status);
     FILE *out = open_memstream(&printed, &len);
     ctl_print_status(out, status);
@@ -98,7 +96,7 @@ static void expect_part(const char *text, const char *part)
 
 static void expect_findings(unsigned count)
 {
-    look_with(NULL);
+    look();
     if (report.count != count)
         fail_msg("%u findings, not %u: %s", report.count, count, report.findings[0].text);
 }
@@ -216,39 +214,21 @@ static void a_reached_cap_is_named(void **state)
     expect_part(printed, "at the limit");
 }
 
-static cJSON *make_payload(const struct l1_attributes *origin)
-{
-    uint8_t deposit[L1_ATTRIBUTES_BYTES];
-    char hex[2 * sizeof deposit + 1] = "", json[4096];
-    l1_attributes_encode(origin, deposit);
-    hex_encode(deposit, sizeof deposit, hex);
-    snprintf(json, sizeof json,
-             "{\"executionPayload\":{\"parentHash\":\"0x00" ZEROS
-             "\",\"feeRecipient\":\"0x%040d\",\"stateRoot\":\"0x00" ZEROS "\",\"receiptsRoot\":\"0x00" ZEROS
-             "\",\"logsBloom\":\"0x%0512d\",\"prevRandao\":\"0x00" ZEROS
-             "\",\"blockNumber\":\"0x5a\",\"gasLimit\":\"0x1\",\"gasUsed\":\"0x0\",\"timestamp\":\"0x1\",\"extraData\":"
-             "\"0x\","
-             "\"baseFeePerGas\":\"0x1\",\"blockHash\":\"0x01" ZEROS "\",\"transactions\":[\"0x%s\"]}}",
-             0, 0, hex);
-    return cJSON_Parse(json);
-}
-
 static void an_unproven_reorg_gets_its_check_and_its_command(void **state)
 {
     struct verdict v;
-    cJSON *payload = make_payload(&(struct l1_attributes){.number = 498, .hash = {0xee}});
     (void)state;
-    page.unproven = (struct block_id){80, {0x77}};
+    page.recovery = (struct recovery_advice){.state = RECOVERY_UNPROVEN, .head = {80, {0x77}}};
     expect_one("unproven", DOCTOR_ERROR, "went back to block 80");
-    expect_part(report.findings[0].fix, "conductorctl doctor on the leader");
+    assert_null(strstr(report.findings[0].fix, "adopt-head")); /* there is no origin to check */
     expect_part(metrics, "\nop_conductor_unproven_reorg 1\n");
-    look_with(payload);
+    page.recovery.origin = (struct block_id){498, {0xee}};
+    look();
     expect_part(report.findings[0].fix, "block 498 (0x1f2). If its hash is 0xee" ZEROS ",");
-    expect_part(report.findings[0].fix, "conductorctl adopt-head 80 0x77" ZEROS " --force");
+    expect_part(report.findings[0].fix, "conductorctl adopt-head 80 0x77" ZEROS " --force --dry-run");
     summary_judge(&page, NULL, &v);
     assert_int_equal(v.level, VERDICT_BAD);
     expect_part(v.text, "whether L1 has reorganised");
-    cJSON_Delete(payload);
 }
 
 static void a_known_cause_gets_no_advice_for_another(void **state)

@@ -48,7 +48,7 @@ static void expect(const char *json, const char *problems, const char *next)
     cJSON *status = parse(json);
     char found[2048] = "";
     report.count = 0;
-    doctor_judge_status(&report, status, NULL);
+    doctor_judge_status(&report, status);
     const bool may_be_halted = cJSON_IsObject(field_get(status, "halt")) || field_text(status, "outside")[0] != '\0';
     cJSON_Delete(status);
     for (const struct doctor_finding *f = report.findings; f < report.findings + report.count; f++) {

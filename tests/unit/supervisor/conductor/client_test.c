@@ -23,7 +23,7 @@ static void follow_with(enum client_kind kind)
     fake_set_head(f, 10);
     struct page_server *leader = fake_add_server(f, "b", READY_OK);
     leader->record.unsafe_head = leader->record.acknowledged = fake_block(10);
-    f->consensus.kept_count = 10;
+    f->consensus.replay_depth = 10;
     fake_publish(f);
     fake_leadership(f, 1, false, "b");
     f->more.client.kind = kind;
@@ -219,7 +219,7 @@ static void test_a_leader_on_doomed_blocks_is_stopped_and_led_back(void **state)
 {
     (void)state;
     lead_with(CLIENT_KONA);
-    f->consensus.kept_count = 10;
+    f->consensus.replay_depth = 10;
     f->consensus.last_good = fake_block(7);
     fake_place(f, PLACED_DOOMED, 10);
     stay(250, 10, NODE_YES);
@@ -316,7 +316,7 @@ static void test_which_blocks_are_brought(void **state)
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         facts.node.health.unsafe_head = fake_block(rows[i].own);
         facts.node.health.client = (struct client_report){.kind = rows[i].kind, .needs_from = rows[i].needs_from};
-        facts.cluster.view.kept_count = rows[i].kept;
+        facts.cluster.view.replay_depth = rows[i].kept;
         facts.place.placement = rows[i].placement;
         if (bring_above(&q, 100, (unsigned)rows[i].failures) != rows[i].above)
             fail_msg("%s", rows[i].what);

@@ -170,12 +170,12 @@ static void not_from_an_export_that_a_rewind_has_overtaken(void **state)
 static void as_far_back_as_blocks_are_kept(void **state)
 {
     (void)state;
-    f->consensus.kept_count = 993;
+    f->consensus.replay_depth = 993;
     acknowledge(1000);
     check_after(1000, 7);
     check_after(1000, 7);
     fake_expect_none(f, MSG_EXPORT);
-    f->consensus.kept_count++;
+    f->consensus.replay_depth++;
     check_after(0, 7);
     check_after(1000, 7);
     assert_int_equal(f->record.reason, READY_LAGGING);

@@ -281,7 +281,7 @@ static void test_many_blocks_come_in_parts_and_the_start_comes_last(void **state
 {
     struct fake_sent s;
     (void)state;
-    f->consensus.kept_count = 1000;
+    f->consensus.replay_depth = 1000;
     f->consensus.servers[1].record.reason = READY_LAGGING;
     fake_set_head(f, 1010);
     win(10);

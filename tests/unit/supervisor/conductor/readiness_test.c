@@ -309,7 +309,7 @@ static void test_a_window_of_large_payloads(void **state)
     fake_workers_up(f);
     fake_leadership(f, 1, false, "b");
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        f->consensus.kept_count = rows[i].count;
+        f->consensus.replay_depth = rows[i].count;
         f->consensus.kept_bytes = rows[i].bytes;
         fake_publish(f);
         fake_heads(f, 1000 - rows[i].lag, 1000 - rows[i].lag, NODE_NO);

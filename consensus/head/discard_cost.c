@@ -1,0 +1,197 @@
+#include "consensus/head/discard_cost.h"
+
+#include "consensus/head/safe_mark.h"
+
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdio.h>
+
+#define NAME_SHOWN_BYTES 64
+/* For "%.*s". */
+#define NAME_OF(member) (int)limit_shorter(strcspn((member)->address, "@"), NAME_SHOWN_BYTES), (member)->address
+
+/* Where copies of the blocks are. */
+struct sources {
+    struct safe_marks marks;
+    const struct member_head *holder;  /* the op-node with the highest head on this chain; NULL: none */
+    const struct member_head *unknown; /* a member that may have more; NULL: all have reported */
+    uint64_t retained_from;
+    bool has_sequencer; /* some voter is no witness */
+};
+
+/* An op-node that does not derive is resetting or syncing, so its head may still jump. */
+static bool has_reported(const struct member_head *m)
+{
+    const bool derives = m->derivation.current_l1 != 0 || m->retained_from == 0;
+    return m->is_placeholder || (m->is_heard && (m->is_witness || m->is_foreign)) ||
+           (member_head_is_live(m) && derives);
+}
+
+static struct sources find_sources(const struct discard_case *c)
+{
+    struct sources s = {.marks = chain_record_marks(c->record), .retained_from = UINT64_MAX};
+    if (c->members == NULL)
+        return s;
+    s.marks = safe_marks_find(c->record, c->members);
+    for (const struct member_head *m = c->members->of; m < c->members->of + c->members->count; m++) {
+        if (c->operation == DISCARD_MEMBER && m->id == c->member_id)
+            continue;
+        s.has_sequencer |= m->voter && !m->is_witness;
+        if (member_head_is_on_chain(m, c->record) && (s.holder == NULL || m->head.number > s.holder->head.number))
+            s.holder = m;
+        if (!has_reported(m))
+            s.unknown = m;
+        if (m->is_heard && m->retained_from != 0)
+            s.retained_from = limit_shorter(s.retained_from, m->retained_from);
+    }
+    if (c->operation == DISCARD_LOG_TAIL && s.holder != NULL) { /* the marks end with the log */
+        s.marks.safe = limit_longer(s.marks.safe, s.holder->safe_head.number);
+        s.marks.finalized = limit_longer(s.marks.finalized, s.holder->facts.finalized.number);
+    }
+    return s;
+}
+
+static uint64_t head_number(const struct discard_case *c)
+{
+    return chain_record_head(c->record) != NULL ? chain_record_head(c->record)->number : 0;
+}
+
+static uint64_t held_number(const struct sources *s)
+{
+    return s->holder != NULL ? s->holder->head.number : 0;
+}
+
+/* How far a replay of retained payloads takes an op-node that stands at this block. Adopted blocks have no payload. */
+static uint64_t replay_from(const struct discard_case *c, const struct sources *s, uint64_t number)
+{
+    uint64_t last = number + 1 >= s->retained_from ? head_number(c) : number;
+    const struct block_range *a;
+    for (size_t back = 0; (a = chain_history_adoption_back(c->record, back)) != NULL && a->last > number; back++)
+        last = limit_shorter(last, a->first - 1);
+    return limit_longer(last, number);
+}
+
+/* ---- which blocks ---- */
+
+static void set_above(struct discard_cost *cost, enum cost_bound bound, uint64_t kept, uint64_t last)
+{
+    cost->bound = bound;
+    cost->first = kept + 1;
+    cost->count = last - limit_shorter(kept, last);
+}
+
+static void find_adoption(const struct discard_case *c, struct discard_cost *cost)
+{
+    const struct block_id *head = chain_record_head(c->record), *shared = &c->head;
+    /* A higher block shows its branch by its ancestor at the height of the head. */
+    for (unsigned i = 0; head != NULL && c->head.number > head->number && i < c->members->count; i++) {
+        const struct member_head *m = &c->members->of[i];
+        if (block_id_equal(&m->head, &c->head) && m->facts.ancestor.number == head->number)
+            shared = &m->facts.ancestor;
+    }
+    if (chain_history_contradicts(c->record, shared))
+        set_above(cost, COST_AT_LEAST, shared->number - (shared->number > 0), head_number(c));
+    else if (head != NULL && shared->number > head->number)
+        cost->bound = COST_UNKNOWN;
+    else
+        set_above(cost, COST_EXACT, shared->number, head_number(c));
+}
+
+static void find_blocks(const struct discard_case *c, const struct sources *s, struct discard_cost *cost)
+{
+    if (c->operation == DISCARD_ADOPT_HEAD)
+        find_adoption(c, cost);
+    else if (c->operation == DISCARD_MEMBER) /* those that the others could not get without it */
+        set_above(cost, COST_EXACT, replay_from(c, s, limit_longer(s->marks.safe, held_number(s))), head_number(c));
+    else if (c->lost_entries < UINT64_MAX - c->head.number)
+        set_above(cost, COST_AT_MOST, c->head.number, c->head.number + c->lost_entries);
+    else
+        set_above(cost, COST_UNKNOWN, c->head.number, held_number(s));
+}
+
+static uint64_t count_up_to(const struct discard_cost *cost, uint64_t number)
+{
+    return number >= cost->first ? limit_shorter(number - cost->first + 1, cost->count) : 0;
+}
+
+/* ---- the text ---- */
+
+__attribute__((format(printf, 2, 3))) static void say(struct discard_cost *cost, const char *format, ...)
+{
+    const size_t len = strlen(cost->text);
+    va_list args;
+    va_start(args, format);
+    vsnprintf(cost->text + len, sizeof cost->text - len, format, args);
+    va_end(args);
+}
+
+static void say_blocks(const struct discard_case *c, struct discard_cost *cost)
+{
+    if (cost->bound == COST_UNKNOWN && c->operation == DISCARD_ADOPT_HEAD)
+        say(cost,
+            "The cost is unknown: no execution client has shown yet whether block %" PRIu64
+            " descends from the unsafe head, %" PRIu64 ".",
+            c->head.number, head_number(c));
+    else if (cost->bound == COST_UNKNOWN)
+        say(cost, "The cost is unknown: this log ends at block %" PRIu64 ", and any later block would be discarded.",
+            c->head.number);
+    else if (cost->count == 0)
+        say(cost, "No block would be discarded.");
+    else
+        say(cost,
+            "%s%" PRIu64 " block%s (%" PRIu64 " to %" PRIu64 ") would be discarded. Known to be safe: %" PRIu64
+            ", finalized: %" PRIu64 ", recoverable: %" PRIu64 ".",
+            cost->bound == COST_AT_LEAST  ? "The new head is on another branch, so at least "
+            : cost->bound == COST_AT_MOST ? "At most "
+                                          : "",
+            cost->count, cost->count == 1 ? "" : "s", cost->first, cost->first + cost->count - 1, cost->safe_count,
+            cost->finalized_count, cost->recoverable_count);
+}
+
+static void say_sources(const struct discard_case *c, const struct sources *s, struct discard_cost *cost)
+{
+    if (cost->from_l1 == NODE_YES)
+        say(cost, " L1 has batches up to block %" PRIu64 ".", s->marks.safe);
+    else
+        say(cost, cost->from_l1 == NODE_NO ? " L1 has no further batch." : " L1 may have batches for them.");
+    if (s->holder != NULL && cost->from_member == NODE_YES)
+        say(cost, " The op-node of %.*s is at block %" PRIu64 ".", NAME_OF(s->holder), s->holder->head.number);
+    if (s->unknown != NULL)
+        say(cost, " %.*s is down, starting or syncing, and may have them.", NAME_OF(s->unknown));
+    else if (c->members == NULL)
+        say(cost, " Other members and execution clients may have them.");
+    else if (cost->from_member == NODE_NO)
+        say(cost, " No %sop-node in the cluster has them.", c->operation == DISCARD_MEMBER ? "other " : "");
+    if (cost->from_retention == NODE_YES)
+        say(cost, " The conductors retain payloads from block %" PRIu64 ".", s->retained_from);
+    else if (cost->from_retention == NODE_NO && cost->recoverable_count < cost->count)
+        say(cost, " No conductor retains block %" PRIu64 ".", cost->first + cost->recoverable_count);
+}
+
+void discard_cost_find(const struct discard_case *c, struct discard_cost *cost)
+{
+    const struct sources s = find_sources(c);
+    memset(cost, 0, sizeof *cost);
+    find_blocks(c, &s, cost);
+    const enum node_tristate otherwise = c->members == NULL || s.unknown != NULL ? NODE_DONT_KNOW : NODE_NO;
+    /* A retained payload helps only an op-node that has its parent. */
+    const uint64_t reached = limit_longer(limit_longer(cost->first - 1, s.marks.safe), held_number(&s));
+    const uint64_t replayed = replay_from(c, &s, reached);
+    const bool is_retained = replayed > reached || replay_from(c, &s, cost->first - 1) >= cost->first;
+    cost->safe_count = count_up_to(cost, s.marks.safe);
+    cost->finalized_count = count_up_to(cost, s.marks.finalized);
+    cost->recoverable_count = count_up_to(cost, replayed);
+    cost->from_l1 = cost->safe_count > 0 ? NODE_YES : c->is_l1_exhausted ? NODE_NO : NODE_DONT_KNOW;
+    cost->from_member = count_up_to(cost, held_number(&s)) > 0 ? NODE_YES : otherwise;
+    cost->from_retention = c->operation == DISCARD_LOG_TAIL ? NODE_DONT_KNOW
+                           : cost->count > 0 && is_retained ? NODE_YES
+                                                            : otherwise;
+    say_blocks(c, cost);
+    if (cost->count > 0 || c->operation == DISCARD_LOG_TAIL)
+        say_sources(c, &s, cost);
+    if (c->operation == DISCARD_MEMBER && !s.has_sequencer)
+        say(cost,
+            " This is the last sequencer: the chain stalls until another one is added, and %" PRIu64
+            " blocks are not known to be safe.",
+            head_number(c) - s.marks.safe);
+}

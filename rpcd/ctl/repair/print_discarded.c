@@ -1,0 +1,52 @@
+/* conductorctl discarded: prints the quarantined payloads of one node. */
+#include "rpcd/ctl/conductorctl.h"
+#include "rpcd/fields/json_field.h"
+
+#include <inttypes.h>
+
+#define RANGE_BLOCKS_MAX (UINT64_C(1) << 18) /* the block index holds no more */
+
+/* Consensus remembers only the newest discarded hashes, so this follows the parent hashes. */
+static int print_range(const struct ctl_request *req, const cJSON *range)
+{
+    const uint64_t first = field_number(range, "first"), last = field_number(range, "last");
+    uint64_t printed = 0;
+    char hash[72], params[128];
+    snprintf(hash, sizeof hash, "%s", field_text(range, "last_hash"));
+    for (uint64_t number = last; number >= first && last - number < RANGE_BLOCKS_MAX; number--) {
+        cJSON *envelope = NULL;
+        if (hash[0] != '\0')
+            snprintf(params, sizeof params, "[%" PRIu64 ",\"%s\"]", number, hash);
+        else
+            snprintf(params, sizeof params, "[%" PRIu64 "]", number);
+        const int code = ctl_ask(stderr, req, "conductor_discardedPayload", params, &envelope);
+        if (code != CTL_OK)
+            return code;
+        if (cJSON_IsObject(envelope)) {
+            ctl_print_json_line(envelope);
+            printed++;
+        }
+        snprintf(hash, sizeof hash, "%s", field_text(field_get(envelope, "executionPayload"), "parentHash"));
+        cJSON_Delete(envelope);
+    }
+    (void)fflush(stdout);
+    fprintf(stderr, "blocks %" PRIu64 " to %" PRIu64 " were discarded; this node has the payloads of %" PRIu64 "\n",
+            first, last, printed);
+    return CTL_OK;
+}
+
+int ctl_discarded(const struct ctl_request *req)
+{
+    cJSON *status = NULL;
+    int code = ctl_ask(stderr, req, "conductor_status", "[]", &status);
+    const cJSON *ranges = field_get(status, "discarded"), *range;
+    if (code == CTL_OK && cJSON_GetArraySize(ranges) == 0)
+        fprintf(stderr, "this node knows of no discarded blocks\n");
+    cJSON_ArrayForEach(range, ranges)
+    {
+        if (code == CTL_OK)
+            code = print_range(req, range);
+    }
+    cJSON_Delete(status);
+    return code;
+}

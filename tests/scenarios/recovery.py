@@ -1,0 +1,176 @@
+"""No recovery procedure may destroy what waiting would have saved."""
+import json
+import time
+
+from blocks import journal, replaced, wait_acknowledged
+from scene import OutsideNode, WitnessNode, cl, scenario, variants
+import obedient
+import old_state
+
+FAST_L1 = ["--l1-block-time-ms=1000"]
+UNBATCHED = [*FAST_L1, "--sim=safe_after_blocks=4000"]
+SHORT_LOG = ["--raft.window-payloads=16", "--raft.snapshot-threshold=16", "--raft.trailing-logs=8",
+             "--raft.snapshot-interval=1s"]
+
+
+def wait_state(s, state):
+    def look():
+        lead = s.c.leader()
+        return lead and ((lead.try_status() or {}).get("recovery") or {}).get("state") == state and lead
+
+    return cl.wait_for(look, 60, f"the recovery state {state}")
+
+
+def steady_leader(s):
+    """Leadership rotates while no node can build. A halt ends that, so that a command finds the leader."""
+    cl.wait_for(lambda: cl.answers(s.c.wait_leader(), "conductor_halt") or s.c.nodes[0].status()["halt"],
+                20, "the halt")
+    time.sleep(1)
+    return s.c.wait_leader()
+
+
+def retained_files(node):
+    return sorted((node.raft_dir / node.name).glob("*.kept"))
+
+
+@variants(level_5={"sim": FAST_L1, "flags": SHORT_LOG},
+          level_4={"sim": FAST_L1, "flags": [*SHORT_LOG, "--raft.max-level=4"]})
+def clients_restart_below_the_finalized_block(s):
+    """After a power cut, all clients must derive old blocks again. An operator who obeys every advice loses nothing,
+    and adopt-head refuses to go below the safe mark."""
+    with obedient.ObedientOperator(s.c) as operator:
+        with old_state.rederiving(s.c, lambda n, sim: n.start(extra=s.flags, sim_extra=sim)) as sync:
+            assert "the op-nodes catch up" in wait_state(s, "catching_up").ctl("doctor", code=4)
+            lead = steady_leader(s)
+            status = wait_state(s, "stuck").status()
+            cost = json.loads(lead.ctl("adopt-head", "majority", "--dry-run", "--json"))
+            assert cost["needs_force"] and status["majority_head"] is None, status
+            if status["level"] == 5:
+                assert status["safe_mark"] > sync["finalized_l2"]["number"], status
+                assert cost["recoverable"] == cost["blocks"] > cost["safe"] > cost["finalized"] > 0, cost
+            assert "use --force" in lead.ctl("adopt-head", "majority", "--yes", code=1)
+            lead.call("conductor_endHalt")
+        wait_acknowledged(s, timeout=60)
+    assert not operator.obeyed and not replaced(s), (operator.obeyed, replaced(s))
+
+
+@scenario(form=False, sim=UNBATCHED, flags=SHORT_LOG, kinds={i: OutsideNode for i in range(3)})
+def history_outlasts_an_adoption_and_a_rewind(s):
+    """The cluster adopts blocks from an override, and then all clients lose them. The older blocks come back. Only then
+    does doctor advise a rewind, and the payloads that it discards can still be read after a restart."""
+    for n in s.c.nodes:
+        n.start_op_node("--sequencer.stopped")
+    s.begin()
+    s.wait_moving(20)
+    lead = s.c.wait_sequencer()
+    for n in s.c.nodes:
+        n.call("conductor_pause")
+    lead.node_call("admin_overrideLeader")
+    s.wait_moving(5)
+    last = s.c.head()
+    lead.stop_op_node()
+    lead.start_op_node("--sequencer.stopped")
+    lead.ctl("resume", "--all")
+    cl.wait_for(lambda: s.c.head() > last + 30, 60, "the adoption")
+    heads = [s.el_head(n) for n in s.c.nodes]
+    for n in s.c.nodes:
+        n.stop_op_node()
+    for n, head in zip(s.c.nodes, heads):
+        n.start_op_node("--sequencer.stopped", f"--lose-blocks={head - 5}")
+    assert "conductorctl adopt-head majority" in wait_state(s, "lost").ctl("doctor", code=4)
+    assert s.chain_head() == last
+    lead = steady_leader(s)
+    tip = lead.call("conductor_latestUnsafePayload")
+    lost = {e["hash"] for e in journal(s, "acknowledged") if e["number"] > last and e["by"] == "conductor"}
+    assert f"({last + 1} to {s.c.head()})" in s.others(lead)[0].ctl("adopt-head", "majority", "--dry-run")
+    lead.ctl("adopt-head", "majority", "--yes")
+    lead.ctl("resume")
+    old_state.fill_a_file(s.c)
+    s.switch_all(safe_after_blocks=1)
+    node = s.others(s.c.wait_sequencer())[0]
+    cl.wait_for(lambda: node.status()["kept"]["quarantine_bytes"] > 0, 60, "only the quarantine to hold the file")
+    assert node.stop() == 0
+    s.start(node)
+    cl.wait_for(lambda: (x := node.try_status()) and x["kept"]["quarantine_bytes"] > 0, 20, "the quarantine")
+    s.wait_caught_up(node)
+    read = [json.loads(line) for line in node.ctl("discarded", "--json").splitlines()]
+    assert lost and read[0] == tip and {e["executionPayload"]["blockHash"] for e in read} >= lost
+
+
+@scenario(sim=UNBATCHED, flags=SHORT_LOG, block_time_ms=100)
+def damaged_payloads_are_fetched_again(s):
+    """One member's retained file is deleted, and another's rots. Both notice it, and get the payloads back."""
+    old_state.fill_a_file(s.c)
+    first, second = s.others(s.c.wait_sequencer())
+    cl.wait_for(lambda: retained_files(first) and retained_files(second), 30, "retained files")
+    retained_files(first)[0].unlink()
+    with open(retained_files(second)[0], "r+b") as file:
+        file.seek(50_000_000)
+        file.write(b"rot" * 3000)
+    for n in (first, second):
+        cl.wait_for(lambda: n.status()["kept"]["damaged"] > 0, 40, f"{n.name} to notice")
+        cl.wait_for(lambda: old_state.oldest_retained(n) == 1, 60, f"{n.name} to have all payloads again")
+
+
+@scenario(kinds={2: WitnessNode}, block_time_ms=100, flags=[*SHORT_LOG, "--raft.keep-bytes=50000000"])
+def one_sequencer_beside_a_witness(s):
+    """One op-node cannot move the safe mark, but it silences the alarm about the cap. Removing it has a cost."""
+    lead = s.c.wait_sequencer()
+    dead = s.others(lead, s.c.nodes[2])[0]
+    dead.kill_tree()
+    frozen = s.c.head()
+    old_state.fill_a_file(s.c)
+    cl.wait_for(lambda: old_state.oldest_retained(lead) > frozen + 20, 30, "the cap to evict a file")
+    cl.wait_for(lambda: not lead.status()["kept"]["capped"], 10, "the alarm to be silent")
+    assert lead.status()["safe_mark"] <= frozen
+    lead.ctl("remove", dead.name, "--yes")
+    assert "last sequencer" in lead.ctl("remove", lead.name, "--dry-run", "--yes", "--force")
+    assert len(lead.status()["servers"]) == 2
+
+
+@scenario(form=False, sim=UNBATCHED)
+def a_new_cluster_takes_its_level_from_the_founders(s):
+    """The third machine has not started. The other two retain payloads and can halt. force-new-cluster and restore name
+    that halt, and their dry runs change nothing."""
+    first, second, _ = s.c.nodes
+    s.flags += ["--raft.start-active",
+                "--raft.initial-members=" + ",".join(f"{n.name}={n.consensus_addr}" for n in s.c.nodes)]
+    s.start(first)
+    s.start(second)
+    wait_acknowledged(s, 5, 60)
+    assert first.status()["level"] == first.status()["highest_level"]
+    first.ctl("halt", "--reason", "an exploit", "--yes")
+    head, storage, backup = s.c.head(), str(first.raft_dir / first.name), str(s.c.dir / "backup")
+    s.c.stop()
+    first.ctl("backup", storage, backup)
+    identity = open(storage + "/identity", "rb").read()
+    for words in (("force-new-cluster", storage), ("restore", backup, storage)):
+        said = first.ctl(*words, "--dry-run", "--yes")
+        assert f"ends at block {head}" in said and "an exploit" in said, said
+        assert open(storage + "/identity", "rb").read() == identity
+    assert "resume would end it" in first.ctl("force-new-cluster", storage, "--yes")
+
+
+@scenario(form=False)
+def an_upgraded_cluster_waits_for_its_absent_member(s):
+    """The founders respect --raft.max-level. Later the absent member holds the level: it may have the old release."""
+    s.flags += ["--raft.start-active",
+                "--raft.initial-members=" + ",".join(f"{n.name}={n.consensus_addr}" for n in s.c.nodes)]
+    for extra in (["--raft.max-level=3"], []):
+        s.c.stop()
+        for n in s.c.nodes[:2]:
+            n.start(extra=[*s.flags, *extra])
+        wait_acknowledged(s, 10, 60)
+        assert s.c.wait_leader().status()["level"] == 3
+    assert "stays at level 3" in s.c.wait_leader().ctl("doctor", code=4)
+
+
+@scenario()
+def a_replaced_block_is_only_locally_safe(s):
+    """With interop, safe_l2 waits for another chain. L1 then derives another block, and the cluster follows."""
+    s.wait_moving(20)
+    s.switch_all(cross_safe_at=5)
+    number = s.c.head() - 5
+    s.switch_all(l1_replace=number)
+    cl.wait_for(lambda: number + 1 in replaced(s), 30, "the chain to continue from the derived block")
+    wait_acknowledged(s)
