@@ -30,7 +30,8 @@ def encode(data):
 
 
 class Beacon:
-    def __init__(self, period_s, secret):
+    def __init__(self, period_s, secret, final_depth=FINAL_DEPTH):
+        self.depths = 0, min(SAFE_DEPTH, final_depth), final_depth
         self.period_s = period_s
         self.secret = secret
         first = need("L1's client", lambda: block("l1", 0, 0))
@@ -52,7 +53,7 @@ class Beacon:
         return call("l1_engine", 0, f"engine_{method}V3", *params, timeout=120, auth=f"Bearer {token.decode()}")
 
     def choose(self, attributes=None):
-        head, safe, final = (self.chain[max(0, len(self.chain) - 1 - d)][0] for d in (0, SAFE_DEPTH, FINAL_DEPTH))
+        head, safe, final = (self.chain[max(0, len(self.chain) - 1 - d)][0] for d in self.depths)
         return self.engine("forkchoiceUpdated",
                            {"headBlockHash": head, "safeBlockHash": safe, "finalizedBlockHash": final}, attributes)
 

@@ -26,6 +26,8 @@ class Commands:
         self.bin_dir = bin_dir
         self.peer_ids = {}  # by node
         self.tokens = {}  # by role
+        self.witnesses = set()  # the nodes whose conductors start with --raft.witness
+        self.client_flags = {}  # by node: extra flags for both op-geth and op-node, such as a fork override
 
     def program(self, name):
         return shlex.quote(str(self.programs / name))
@@ -81,7 +83,7 @@ class Commands:
         if self.s.client == "reth":
             return self.reth("op-reth", f"el-{n}", rpc, engine, p2p)
         return self.geth(f"el-{n}", "l2-genesis.json", rpc, engine, f"127.0.0.1:{p2p}", self.s.scheme,
-                         self.s.gcmode) + f" --networkid={L2_ID}"
+                         self.s.gcmode) + f" --networkid={L2_ID} {self.client_flags.get(n, '')}"
 
     # ---- block building ----
 
@@ -142,7 +144,7 @@ class Commands:
             line += " --syncmode=execution-layer"
         if not self.is_managed(n):
             line += f" --sequencer.stopped --conductor.enabled --conductor.rpc={self.conductor_url(n, 'node')}"
-        return f"{line} --sequencer.enabled {self.s.node_flags}"
+        return f"{line} --sequencer.enabled {self.s.node_flags} {self.client_flags.get(n, '')}"
 
     def kona_node(self, n):
         # It ignores --p2p.no-discovery, and dials the public bootnodes of --chain. Our chain has none.
@@ -155,8 +157,18 @@ class Commands:
 
     # ---- conductors and batcher ----
 
+    def witness(self, n):
+        return f"""{shlex.quote(str(self.bin_dir / "op-conductor"))} --raft.witness --raft.server.id=seq-{n}
+            --raft.storage.dir={self.file(f"data/con-{n}")} --consensus.addr=127.0.0.1
+            --consensus.port={port("raft", n)} --consensus.tls.ca={self.file("tls/ca.crt")}
+            --consensus.tls.cert={self.file(f"tls/seq-{n}.crt")} --consensus.tls.key={self.file(f"tls/seq-{n}.key")}
+            --rpc.addr=127.0.0.1 --rpc.port={port("con", n)} --rpc.jwt-secret={self.file("secret")}
+            --rpc.admin-socket={self.file(f"admin-{n}.sock")} --log.format=logfmtms"""
+
     def con(self, n, extra=""):
         (self.dir / f"data/con-{n}").mkdir(exist_ok=True)
+        if n in self.witnesses:
+            return self.witness(n)
         flags = f"""--consensus.addr=127.0.0.1 --consensus.port={port("raft", n)} --raft.server.id=seq-{n}
             --raft.storage.dir={self.file(f"data/con-{n}")} --node.rpc={url("node", n)}
             --execution.rpc={self.via_boost("el", n)} --healthcheck.interval=1

@@ -23,6 +23,7 @@ class Settings:
     batcher: int = setting(1, "0: op-batcher starts only after the last play")
     block_time: int = setting(1, "seconds")
     l1_period: int = setting(3, "seconds between two L1 blocks")
+    l1_finality: int = setting(64, "how many blocks L1's finalized block is behind its head")
     l1_confs: int = setting(2, "--sequencer.l1-confs")
     l1_poll: str = setting("1s", "--l1.http-poll-interval")
     verifier_confs: int = setting(0, "--verifier.l1-confs")

@@ -77,7 +77,8 @@ class Stack:
         self.make_keys()
         genesis.write_chains(self.dir, self.settings)
         self.processes.start("l1")
-        self.beacon = Beacon(self.settings.l1_period, bytes.fromhex((self.dir / "jwt").read_text(encoding="ascii")))
+        self.beacon = Beacon(self.settings.l1_period, bytes.fromhex((self.dir / "jwt").read_text(encoding="ascii")),
+                             self.settings.l1_finality)
         self.start_clients(self.nodes)
         need("L1 to reach the present", self.beacon.is_at_present, 600)
         genesis.write_rollup(self.dir, self.settings)
