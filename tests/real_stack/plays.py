@@ -6,8 +6,10 @@ import console
 import failures
 import halts
 import operations
+import recovery
 from faults import ABOVE_CLIENTS
 from reorgs import reorg
+from runbooks import RUNBOOKS
 from stack import MACHINE
 
 # Plays with the same settings share a stack, in the order of this file. A group leaves out those that do not fit it.
@@ -81,12 +83,16 @@ OPERATE_PLAYS = {
     "old_halt_lasts": operate(halts.pauses_last),
     "halt_kona": operate(halts.halt_beside_kona, {"node": "kona-node"},
                          fits=lambda settings: is_operated(settings) and not (settings.follow or settings.elsync))}
-PLAYS = FAULT_PLAYS | OPERATE_PLAYS
+RUNBOOK_PLAYS = {name: Play(partial(recovery.play, function=book.function, anchor=book.anchor, page=book.page),
+                            book.function.__doc__, book.settings,
+                            lambda settings: is_operated(settings) and not settings.is_kona())
+                 for name, book in RUNBOOKS.items()}
+PLAYS = FAULT_PLAYS | OPERATE_PLAYS | RUNBOOK_PLAYS
 
 # One of each kind. The reorg is last: L1 is deep enough by then, and kona-node may stop for good.
 QUICK = [name for name, play in FAULT_PLAYS.items()
          if not play.settings and name not in ("follower_away", "restart_nodes")] + ["reorg_4"]
-GROUPS = {"all": FAULT_PLAYS, "operate": OPERATE_PLAYS,
+GROUPS = {"all": FAULT_PLAYS, "operate": OPERATE_PLAYS, "runbooks": RUNBOOK_PLAYS,
           "quick": {name: PLAYS[name]._replace(settings={}) for name in QUICK}}
 
 

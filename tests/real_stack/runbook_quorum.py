@@ -1,0 +1,198 @@
+"""Stages the runbooks for a cluster that has lost its quorum, temporarily or permanently."""
+import json
+import re
+import shutil
+
+import manual
+from commands import member
+from failures import begin
+from faults import ABOVE_CLIENTS
+from network import SEQUENCERS, call, head, need, sync_status, until
+from procedure import Procedure
+from recovery import wait_safe
+
+NO_QUORUM = "a-majority-is-down-and-the-chain-cannot-wait"
+QUORUM_LOST = "a-majority-is-lost-for-good"
+WITNESSES = (3, 4)
+RECORD_BYTES = 4096  # Records of the Raft log are padded to a multiple of this.
+
+
+def wait_blocks(nodes, count):
+    top = max(map(head, nodes))
+    need(f"{count} more blocks", lambda: min(map(head, nodes)) >= top + count)
+
+
+def destroy(stack, nodes):
+    stack.power_off(nodes)
+    for n in nodes:
+        for what in ("con", "el") if n in SEQUENCERS else ("con",):
+            shutil.rmtree(stack.dir / f"data/{what}-{n}")
+
+
+# ---- temporarily ----
+
+def override(stack, outcome, procedure):
+    """Follows the runbook up to its last step. Returns the node that sequences, and the others."""
+    leader, (survivor, other) = begin(stack, outcome)
+    absent = [leader, other]
+    # Dying just after a block has arrived leaves no acknowledged block that the survivor lacks.
+    top = head(leader)
+    need("a new block on the survivor", lambda: head(survivor) > top and head(survivor) >= head(leader), pause=0.02)
+    stack.power_off(absent)
+    need("the loss of the quorum", lambda: not stack.call(survivor, "conductor_status")["leader"]["id"])
+    procedure.step("status", [survivor])
+    status = json.loads(procedure.step("optimism_syncStatus", [survivor])[survivor])
+    procedure.step("admin_startSequencer", [survivor], HASH=status["unsafe_l2"]["hash"])
+    procedure.step("override", [survivor])
+    wait_safe(stack, outcome, [survivor], "during_override")
+    procedure.step("pause", [])
+    for n in absent:
+        stack.start_machines([n])
+        need("the conductor to return", lambda: stack.ask(n, "conductor_status"))
+        procedure.repeat([n])
+
+    def have_caught_up():
+        return all(stack.is_fresh(sync_status(n)) for n in SEQUENCERS)
+
+    need("all op-nodes to catch up", have_caught_up, outcome.patience_s)
+    outcome.require(stack.active() == [survivor], "the survivor is not the only sequencer")
+    return survivor, absent
+
+
+def no_quorum(stack, outcome, procedure):
+    """two machines are down and the third sequences alone; its blocks must become safe during the override"""
+    survivor, _ = override(stack, outcome, procedure)
+    procedure.step("resume", [survivor])
+
+
+def different_heads(stack, outcome, procedure):
+    """an override ends while every op-node has a different head"""
+    first = Procedure(stack, NO_QUORUM)
+    survivor, others = override(stack, outcome, first)
+    if stack.call(survivor, "conductor_status")["role"] == "leader":
+        stack.conductorctl(survivor, "transfer", *member(others[0]))
+    # Without batches and gossip, the other op-nodes cannot catch up.
+    stack.processes.kill("batcher")
+    for n in others:
+        for peer in set(SEQUENCERS) - {n}:
+            call("node", n, "opp2p_blockPeer", stack.commands.peer_ids[peer])
+            call("node", n, "opp2p_disconnectPeer", stack.commands.peer_ids[peer])
+        wait_blocks([survivor], 4)
+    first.step("resume", [survivor])
+    need("op-node to restart", lambda: not stack.active() and (s := sync_status(survivor)) and s["unsafe_l2"]["number"])
+    outcome.require(len(set(map(head, SEQUENCERS))) == len(SEQUENCERS), "two op-nodes have the same head")
+    top = json.loads(procedure.step("optimism_syncStatus", [survivor])[survivor])["unsafe_l2"]
+    name, address = member(survivor)
+    procedure.step("transfer", [survivor], NAME=name, ADDRESS=address)
+    procedure.step("adopt-head", [survivor], NUMBER=top["number"], HASH=top["hash"])
+    for n in others:
+        for peer in set(SEQUENCERS) - {n}:
+            call("node", n, "opp2p_unblockPeer", stack.commands.peer_ids[peer])
+        call("node", n, "opp2p_connectPeer", stack.commands.peer_address(survivor), timeout=30)
+
+
+# ---- permanently ----
+
+def log_end(text):
+    found = [re.search(rf"\b{word} (\d+)", text) for word in ("term", "entry")]
+    if not all(found):
+        raise ValueError(f"force-new-cluster does not show the last term and entry: {text}")
+    return [int(match[1]) for match in found]
+
+
+def force_new_cluster(stack, outcome, procedure, survivors, unlisted=()):
+    """Returns the height of the newest block that a survivor had."""
+    procedure.step("systemctl stop", survivors)
+    top = max(map(head, survivors))
+    shown = procedure.step("force-new-cluster", survivors, confirm=False)
+    chosen = max(survivors, key=lambda n: log_end(shown[n]))
+    procedure.step("force-new-cluster", [chosen])
+    procedure.step("systemctl start", survivors)
+
+    def newest_head():
+        status = stack.call(chosen, "conductor_status")
+        return status["leader_ready"] and (block := status["node_head"]) and block["number"] >= top and block
+
+    newest = need("the chosen op-node to have the newest block", newest_head)
+    outcome.figures["log_behind"] = newest["number"] - stack.committed(chosen)["number"]
+    outcome.require(outcome.figures["log_behind"] > 0, "op-node is not ahead of the log")
+    procedure.step("adopt-head", [chosen], NUMBER=newest["number"], HASH=newest["hash"])
+    procedure.step("mv", [n for n in survivors if n != chosen])
+    procedure.step("resume", [chosen])
+    wait_safe(stack, outcome, [chosen], "alone")
+    stack.start_clients(SEQUENCERS)
+    procedure.step("systemctl start", [n for n in (*SEQUENCERS, *unlisted) if n != chosen])
+    procedure.step("add-voter", [])
+    for name, address in map(member, unlisted):
+        procedure.repeat([chosen], NAME=name, ADDRESS=address)
+    return top
+
+
+def quorum_lost(stack, outcome, procedure):
+    """three of five voters are destroyed; the two survivors' logs are behind their op-nodes"""
+    # With only three voters there would be no second survivor to compare and to reset.
+    stack.commands.witnesses.update(WITNESSES)
+    for n in WITNESSES:
+        stack.pki("issue", f"seq-{n}")
+        stack.processes.start("con", n)
+        need("the witness", lambda: stack.ask(n, "conductor_status"))
+        stack.call(stack.leader(), "conductor_addServerAsVoter", *member(n), 0, timeout=30)
+    leader, survivors = begin(stack, outcome)
+    for n in survivors:
+        stack.processes.freeze("con", n)
+        wait_blocks(survivors, 2)
+    destroy(stack, [leader, *WITNESSES])
+    need("gossip to arrive", lambda: len(set(map(head, survivors))) == 1)
+    # A thawed conductor would still read the missing entries from its sockets.
+    stack.power_off(survivors, ABOVE_CLIENTS)
+    stack.start_machines(survivors)
+    need("the survivors", lambda: all(map(sync_status, survivors)))
+    return force_new_cluster(stack, outcome, procedure, survivors, WITNESSES)
+
+
+def restore(stack, outcome, procedure):
+    """all Raft storage is lost; one node is restored from an older backup and founds a new cluster"""
+    _, (n, _) = begin(stack, outcome)
+    stack.processes.stop("con", n)
+    procedure.step("backup", [n])
+    stack.start_machines([n])
+    wait_safe(stack, outcome, SEQUENCERS, "after_backup")
+    stack.power_off(SEQUENCERS, ABOVE_CLIENTS)
+    for lost in SEQUENCERS:
+        shutil.rmtree(stack.dir / manual.storage(lost))
+    procedure.step("restore", [n])
+    return force_new_cluster(stack, outcome, Procedure(stack, QUORUM_LOST), [n])
+
+
+# ---- through lost log tails ----
+
+def cut_log_tails(stack, nodes):
+    """Kills all conductors. These nodes return without their last log record."""
+    stack.power_off(SEQUENCERS, ABOVE_CLIENTS)
+    for n in nodes:
+        with max((stack.dir / manual.storage(n)).glob("*.log")).open("r+b") as log:
+            log.truncate((len(log.read().rstrip(b"\0")) - 1) // RECORD_BYTES * RECORD_BYTES)
+    stack.start_machines(nodes)
+    need("the nodes to detect the loss", lambda: all(
+        (stack.ask(n, "conductor_status") or {}).get("lost_index") and sync_status(n) for n in nodes))
+    if until(stack.leaders, 5):
+        raise ValueError("nodes with lost log tails elected a leader")
+
+
+def lost_log_tail(stack, outcome, procedure):
+    """two nodes lose their log tails, twice: first the third node returns, then it is destroyed"""
+    leader, followers = begin(stack, outcome)
+    cut_log_tails(stack, followers)
+    for n, text in procedure.step("doctor", followers).items():
+        outcome.require(f"seq-{leader}" in text, f"doctor on seq-{n} does not name the awaited node")
+    procedure.step("systemctl start", [leader])
+    wait_safe(stack, outcome, SEQUENCERS, "after_return")
+    need("the nodes to be in step", stack.in_step, outcome.patience_s)
+    outcome.require(not outcome.replaced(), "blocks were lost although the awaited node returned")
+    cut_log_tails(stack, followers)
+    destroy(stack, [leader])
+    top = max(map(head, followers))
+    procedure.step("accept-loss", followers)
+    wait_safe(stack, outcome, followers, "after_loss")
+    stack.start_machines([leader])
+    return top

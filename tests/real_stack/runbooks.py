@@ -1,0 +1,23 @@
+"""Which play executes which section of the manual."""
+import collections
+
+import deep_loss
+import manual
+import runbook_halts as halts
+import runbook_quorum as quorum
+import runbook_reorgs as reorgs
+
+Runbook = collections.namedtuple("Runbook", "function anchor settings page", defaults=({}, manual.EMERGENCIES))
+RUNBOOKS = {
+    "runbook_halt": Runbook(halts.halt, "halt-the-chain"),
+    "runbook_halt_no_quorum": Runbook(halts.halt_no_quorum, "a-halt-without-a-quorum"),
+    "runbook_halt_by_pause": Runbook(halts.halt_by_pausing, "a-halt-by-pausing"),
+    "runbook_no_quorum": Runbook(quorum.no_quorum, quorum.NO_QUORUM),
+    "runbook_heads_differ": Runbook(quorum.different_heads, "the-op-nodes-report-different-heads"),
+    "runbook_quorum_lost": Runbook(quorum.quorum_lost, quorum.QUORUM_LOST),
+    "runbook_restore": Runbook(quorum.restore, "backups", page="everyday.md"),
+    "runbook_lost_log_tail": Runbook(quorum.lost_log_tail, "a-node-has-lost-the-end-of-its-log"),
+    "runbook_unproven_reorg": Runbook(reorgs.unproven_reorg, "a-reorg-that-nobody-can-prove", {"l1_rpc": "none"}),
+    "runbook_refused_block": Runbook(reorgs.refused_block, "most-op-nodes-refuse-a-block", {"forks": "jovian=999999"}),
+    "deep_loss": Runbook(deep_loss.deep_loss, "all-execution-clients-lost-blocks", deep_loss.SETTINGS),
+    "deep_loss_obeyed": Runbook(deep_loss.deep_loss_obeyed, "all-execution-clients-lost-blocks", deep_loss.SETTINGS)}
