@@ -2,6 +2,7 @@
 import json
 import re
 import shutil
+import time
 
 import manual
 from commands import member
@@ -14,6 +15,7 @@ from recovery import wait_safe
 NO_QUORUM = "a-majority-is-down-and-the-chain-cannot-wait"
 QUORUM_LOST = "a-majority-is-lost-for-good"
 WITNESSES = (3, 4)
+REACTION_S = 25  # A real operator first waits for the automatic adoption, so the play must not outrun it.
 RECORD_BYTES = 4096  # Records of the Raft log are padded to a multiple of this.
 
 
@@ -81,6 +83,7 @@ def different_heads(stack, outcome, procedure):
     first.step("resume", [survivor])
     need("op-node to restart", lambda: not stack.active() and (s := sync_status(survivor)) and s["unsafe_l2"]["number"])
     outcome.require(len(set(map(head, SEQUENCERS))) == len(SEQUENCERS), "two op-nodes have the same head")
+    time.sleep(REACTION_S)
     top = json.loads(procedure.step("optimism_syncStatus", [survivor])[survivor])["unsafe_l2"]
     name, address = member(survivor)
     procedure.step("transfer", [survivor], NAME=name, ADDRESS=address)
