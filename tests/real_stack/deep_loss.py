@@ -18,6 +18,7 @@ OLD_HEIGHT = 10
 UNBATCHED_BLOCKS = 20  # This is more than two snapshot thresholds.
 STANDSTILL_S = 20
 SLOW_L1_S = 0.2
+AFTERMATH_S = 30  # Bad advice has already failed the play. It continues only to show the damage.
 
 
 def first_retained(stack, n):
@@ -73,20 +74,22 @@ def stage(stack, outcome):
 def deep_loss(stack, outcome, procedure, obey=False):
     """all clients restart on state below the finalized block and the retained payloads; the operator waits"""
     acknowledged = stage(stack, outcome)
-    top, known, obeyed = acknowledged[-1], set(acknowledged), set()
+    top, known, obeyed = acknowledged[-1], set(acknowledged), {}
 
     def attend():
         for n in SEQUENCERS if obey else ():
             for words in advice.given(stack, n):
                 # The advice is wrong even if the product then rejects the command.
                 outcome.require(tuple(words) in obeyed, f"doctor recommended '{' '.join(words)}'")
-                obeyed.add(tuple(words))
+                obeyed.setdefault(tuple(words), time.monotonic())
                 advice.obey(stack, n, words)
         for n in stack.leaders():
             if (committed := stack.committed(n)) and committed["number"] < top.number:
                 outcome.figures.setdefault("rewound_to", committed["number"])
         if forked := [b for b in stack.watch.blocks() if b.number <= top.number and b not in known]:
             raise ValueError(f"acknowledged blocks {heights(forked)} were replaced")
+        if obeyed and time.monotonic() > min(obeyed.values()) + AFTERMATH_S:
+            raise ValueError(f"stopped {AFTERMATH_S} s after the destructive advice")
 
     def wait(what, look, seconds):
         need(what, lambda: attend() or look(), seconds, 1)
