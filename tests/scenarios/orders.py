@@ -19,8 +19,8 @@ def refusal(node, method, *params):
 
 
 def wait_level(s):
-    cl.wait_for(lambda: all((own_dir(n) / "identity").read_bytes()[8] == 4 for n in s.c.nodes), 10,
-                "storage format 4 on all nodes")
+    cl.wait_for(lambda: all((own_dir(n) / "identity").read_bytes()[8] >= 4 for n in s.c.nodes), 10,
+                "storage format 4 or later on all nodes")
 
 
 def wait_halt(kind, *nodes):
@@ -162,6 +162,21 @@ def another_block(lead):
     payload.update(parentHash=payload["blockHash"], blockHash="0x" + "ab" * 32,
                    blockNumber=hex(int(payload["blockNumber"], 16) + 1))
     return envelope
+
+
+@variants(ordered={}, paused={})
+def a_resume_that_causes_a_failover(s):
+    """The paused leader is unhealthy, so it transfers leadership between the two steps of `resume --all`."""
+    wait_level(s)
+    for _ in range(3):
+        halt(s, s.name.rsplit("_", 1)[1])
+        lead = s.c.leader()
+        lead.ctl("pause", "--all")
+        lead.ctl("node", "stop", "--yes")
+        assert "the halt has ended" in lead.ctl("resume", "--all")
+        s.wait_moving()
+        lead.ctl("node", "start")
+        s.wait_ready(lead)
 
 
 @variants(ordered={}, paused={})

@@ -103,21 +103,39 @@ static int check_sequencers(const struct ctl_request *req)
     return able > 0 ? CTL_OK : CTL_REFUSED;
 }
 
+/* The resume itself can cause a failover, because a leader whose op-node is down transfers leadership as soon as it is
+ * unpaused. So a rejected call is repeated with the new leader. Ending a halt twice is harmless. */
+static int ask_leader_to_end_halt(const struct ctl_request *req)
+{
+    const uint64_t begin_ms = clock_mono_ms();
+    for (;;) {
+        const bool is_last = clock_mono_ms() - begin_ms >= ELECTION_MS;
+        struct ctl_request aimed = *req;
+        cJSON *result = NULL;
+        aimed.node = NULL;
+        aimed.is_for_leader = true;
+        if (ctl_aim(&aimed) != CTL_OK)
+            return CTL_REFUSED;
+        const int code = ctl_ask(is_last ? stderr : NULL, &aimed, "conductor_endHalt", "[]", &result);
+        cJSON_Delete(result);
+        if (code == CTL_OK || is_last)
+            return code;
+        ctl_pause_ms(CLUSTER_POLL_MS);
+    }
+}
+
 static int end_halt(const struct ctl_request *req, const cJSON *before)
 {
-    struct ctl_request aimed = *req;
     const cJSON *halt = field_get(before, "halt");
     const bool is_by_pauses = strcmp(field_text(halt, "kind"), "paused") == 0;
     char text[CTL_HALT_SIZE];
     cJSON *result = NULL;
-    int code = CTL_REFUSED;
-    aimed.node = NULL;
-    aimed.is_for_leader = true;
+    int code;
     if (is_by_pauses && !cluster_is_leaders(before)) { /* the leader takes no call, but it hears of the resume */
         result = cluster_wait(req, has_no_halt, NULL, CLUSTER_SETTLE_MS);
         code = has_no_halt(result, NULL) ? CTL_OK : CTL_REFUSED;
-    } else if (ctl_aim(&aimed) == CTL_OK) {
-        code = ctl_ask(stderr, &aimed, "conductor_endHalt", "[]", &result);
+    } else {
+        code = ask_leader_to_end_halt(req);
     }
     cJSON_Delete(result);
     ctl_describe_halt(halt, text, sizeof text);
