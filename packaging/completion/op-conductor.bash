@@ -6,7 +6,7 @@ _op_conductor() {
 complete -o default -F _op_conductor op-conductor
 
 _conductorctl() {
-    local cur=${COMP_WORDS[COMP_CWORD]} prev=${COMP_WORDS[COMP_CWORD - 1]} word words='status leader active members events timeline report settings reload payload flashblocks doctor bench-disk wait-ready halt pause resume drain undrain stop transfer bootstrap add-voter add-nonvoter demote remove node restart override adopt-head accept-loss backup restore force-new-cluster token pki invite call'
+    local cur=${COMP_WORDS[COMP_CWORD]} prev=${COMP_WORDS[COMP_CWORD - 1]} word words='status leader active members events timeline report settings reload payload flashblocks doctor bench-disk wait-ready halt pause resume drain undrain stop transfer bootstrap add-voter add-nonvoter demote remove node restart override adopt-head discarded accept-loss backup restore force-new-cluster token pki invite call'
     case $prev in
         --rpc|--ca) COMPREPLY=($(compgen -f -- "$cur")); return ;;
         bench-disk|backup|restore|force-new-cluster|--dir) COMPREPLY=($(compgen -d -- "$cur")); return ;;
@@ -21,17 +21,18 @@ _conductorctl() {
     for word in "${COMP_WORDS[@]:1:COMP_CWORD-1}"; do
         case $word in
             -*) ;;
-            accept-loss) words='--node' ;;
+            accept-loss) words='--node --dry-run' ;;
             active) words='--node' ;;
-            adopt-head) words='--force' ;;
+            adopt-head) words='--force --dry-run' ;;
             bench-disk) words='--block-time --heartbeat-timeout' ;;
             bootstrap) words='--timeout' ;;
             call) words='--node' ;;
-            demote) words='--force' ;;
+            demote) words='--force --dry-run' ;;
             doctor) words='--block-time --heartbeat-timeout --dir' ;;
             drain) words='--timeout --force' ;;
             events) words='--node --since --limit --follow' ;;
             flashblocks) words='--follow' ;;
+            force-new-cluster) words='--dry-run' ;;
             halt) words='--reason --timeout' ;;
             leader) words='--node' ;;
             members) words='--node' ;;
@@ -39,8 +40,9 @@ _conductorctl() {
             override) words='--node' ;;
             pause) words='--node --all' ;;
             reload) words='--node --all' ;;
-            remove) words='--force' ;;
+            remove) words='--force --dry-run' ;;
             restart) words='--node' ;;
+            restore) words='--dry-run' ;;
             resume) words='--node --all' ;;
             settings) words='--node' ;;
             status) words='--node --watch' ;;
@@ -48,7 +50,7 @@ _conductorctl() {
             timeline) words='--since --limit --follow' ;;
             transfer) words='--force' ;;
             wait-ready) words='--node --ready --leading --timeout' ;;
-            add-nonvoter|add-voter|backup|force-new-cluster|invite|payload|pki|report|restore|token|undrain) words='' ;;
+            add-nonvoter|add-voter|backup|discarded|invite|payload|pki|report|token|undrain) words='' ;;
         esac
     done
     COMPREPLY=($(compgen -W "--rpc --ca --json --yes --help --version $words" -- "$cur"))

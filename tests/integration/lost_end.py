@@ -64,6 +64,7 @@ def lost_end(bin_dir):
         for n in others:
             cl.wait_for(lambda n=n: (s := n.try_status()) and s["lost_index"] > 0, 20, f"{n.name} to know of its loss")
             assert "add --yes" in n.ctl("accept-loss", code=2)
+            assert "would be discarded" in n.ctl("accept-loss", "--dry-run") and n.status()["lost_index"]
             n.ctl("accept-loss", "--yes")
         cl.wait_for(lambda: any(cl.answers(n, "conductor_leader") for n in others), 20, "a leader without the third")
         shutil.rmtree(away.raft_dir)  # it is lost, as was said; what starts there is another node

@@ -8,12 +8,15 @@ import faults
 from failures import CATCH_UP_S
 from network import SEQUENCERS, hash_at, head, need, sync_status
 from outcome import heights
+from procedure import execute
+from recovery import wait_safe
 
 # The block index always covers the newest 1,024 blocks, so nothing is pruned on a shorter chain. An old genesis also
 # puts many L1 blocks before the first batch, and the L2 heads do not move while op-node scans those.
 # Pruning survives a restart only once it is in a Raft snapshot, so snapshots must be frequent.
 SETTINGS = {"genesis_age": 1050, "l1_finality": 4,
             "con_flags": "--raft.snapshot-threshold=8 --raft.snapshot-interval=1s"}
+NO_RETENTION = {"con_flags": SETTINGS["con_flags"] + " --raft.keep-bytes=0 --raft.window-payloads=4"}
 OLD_HEIGHT = 10
 UNBATCHED_BLOCKS = 20  # This is more than two snapshot thresholds.
 STANDSTILL_S = 20
@@ -42,6 +45,13 @@ def copy_state(stack):
     return old
 
 
+def restore_state(stack):
+    stack.power_off(SEQUENCERS)
+    for n in SEQUENCERS:
+        shutil.rmtree(stack.dir / f"data/el-{n}")
+        (stack.dir / f"data/old-{n}").rename(stack.dir / f"data/el-{n}")
+
+
 def stage(stack, outcome):
     """Returns the blocks that were acknowledged before the loss."""
     old = copy_state(stack)
@@ -58,10 +68,7 @@ def stage(stack, outcome):
     need("blocks that are not on L1", lambda: min(map(head, SEQUENCERS)) > batched + UNBATCHED_BLOCKS)
     outcome.restart()
     outcome.figures.update(finalized=height(0, "finalized_l2"), safe=height(0, "safe_l2"))
-    stack.power_off(SEQUENCERS)
-    for n in SEQUENCERS:
-        shutil.rmtree(stack.dir / f"data/el-{n}")
-        (stack.dir / f"data/old-{n}").rename(stack.dir / f"data/el-{n}")
+    restore_state(stack)
     acknowledged = stack.watch.blocks()
     faults.l1_far(stack, SLOW_L1_S)
     stack.start_machines(SEQUENCERS)
@@ -95,7 +102,10 @@ def deep_loss(stack, outcome, procedure, obey=False):
         need(what, lambda: attend() or look(), seconds, 1)
 
     wait("derivation to begin", lambda: all(height(n, "current_l1") for n in SEQUENCERS), outcome.patience_s)
+    wait("doctor to show the progress", lambda: any("derives from L1 block" in f["text"] for f in stack.problems(0)), 30)
     procedure.step("doctor", SEQUENCERS)
+    refusal = execute(stack, 0, ["conductorctl", "adopt-head", "majority"])
+    outcome.require(refusal.returncode == 1, "adopt-head rewound without --force")
     before, begin = json.loads(procedure.step("optimism_syncStatus", [0])[0]), time.monotonic()
     wait("the end of the standstill", lambda: time.monotonic() > begin + STANDSTILL_S, 2 * STANDSTILL_S)
     after = json.loads(procedure.repeat([0])[0])
@@ -111,3 +121,21 @@ def deep_loss(stack, outcome, procedure, obey=False):
 def deep_loss_obeyed(stack, outcome, procedure):
     """the same, but the operator immediately runs every destructive command that doctor names"""
     deep_loss(stack, outcome, procedure, obey=True)
+
+
+def permanent_loss(stack, outcome, procedure):
+    """the newest blocks are neither on L1 nor retained; doctor recommends a rewind only after all batches are derived"""
+    copy_state(stack)
+    wait_safe(stack, outcome, SEQUENCERS, "before")
+    stack.processes.kill("batcher")
+    batched = max(map(head, SEQUENCERS))
+    need("blocks that are not on L1", lambda: min(map(head, SEQUENCERS)) > batched + UNBATCHED_BLOCKS)
+    safe = height(0, "safe_l2")
+    outcome.restart()
+    restore_state(stack)
+    stack.start_machines(SEQUENCERS)
+    need("doctor to recommend a rewind", lambda: ["adopt-head", "majority"] in advice.given(stack, 0), CATCH_UP_S, 1)
+    cost = procedure.step("--dry-run", [0])[0]
+    outcome.require(f"({safe + 1} to " in cost, f"the rewind does not begin above the safe block {safe}: {cost}")
+    procedure.step("adopt-head", [0])
+    return safe

@@ -15,7 +15,7 @@ COMMAND_MAX_S = 120
 DOCTOR_CODES = (0, 4, 5)  # Findings are expected in an emergency.
 
 
-def execute(stack, n, words, confirm=True):
+def execute(stack, n, words):
     """Runs a translated command on node n and records it in log/operator.log. Returns the CompletedProcess."""
     begin = time.strftime("%H:%M:%S")
     if words[0] == "systemctl":
@@ -27,7 +27,7 @@ def execute(stack, n, words, confirm=True):
         # These variables keep conductorctl away from a conductor that is installed on the host.
         env = {"PATH": f"{stack.commands.bin_dir}:{os.defpath}", "OP_CONDUCTOR_CONFIG": f"config-{n}",
                "CONDUCTORCTL_RPC": str(stack.dir / f"admin-{n}.sock")}
-        done = subprocess.run([*words, *(["--yes"] if confirm and words[0] == "conductorctl" else [])], env=env,
+        done = subprocess.run([*words, *(["--yes"] if words[0] == "conductorctl" else [])], env=env,
                               cwd=stack.dir, stdin=subprocess.DEVNULL, capture_output=True, text=True,
                               timeout=COMMAND_MAX_S, check=False)
     with open(stack.dir / "log/operator.log", "a", encoding="utf-8") as log:
@@ -42,25 +42,24 @@ class Procedure:
         self.position = 0
         self.executed = set()
 
-    def step(self, keyword, nodes, confirm=True, **values):
+    def step(self, keyword, nodes, **values):
         """Runs the next block on each node, and returns the output of its last command by node.
 
-        The block must contain the keyword, which detects a play that is out of step with the page. Without `confirm`,
-        the operator declines the prompt, so the command may fail.
+        The block must contain the keyword, which detects a play that is out of step with the page.
         """
         if self.position == len(self.blocks) or keyword not in "\n".join(self.blocks[self.position]):
             raise ValueError(f"block {self.position + 1} of {self.title} should contain '{keyword}'")
         self.position += 1
-        return self.repeat(nodes, confirm, **values)
+        return self.repeat(nodes, **values)
 
-    def repeat(self, nodes, confirm=True, **values):
+    def repeat(self, nodes, **values):
         """Runs the block of the last step again."""
         outputs = {}
         for n in nodes:
             for line in self.blocks[self.position - 1]:
                 words = manual.translate(line, n, values)
-                done = execute(self.stack, n, words, confirm)
-                if confirm and done.returncode not in (DOCTOR_CODES if "doctor" in words else (0,)):
+                done = execute(self.stack, n, words)
+                if done.returncode not in (DOCTOR_CODES if "doctor" in words else (0,)):
                     raise ValueError(f"'{line}' exits with {done.returncode} on seq-{n}: "
                                      f"{(done.stderr or done.stdout).strip()}")
                 outputs[n] = done.stdout

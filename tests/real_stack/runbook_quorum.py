@@ -107,7 +107,7 @@ def force_new_cluster(stack, outcome, procedure, survivors, unlisted=()):
     """Returns the height of the newest block that a survivor had."""
     procedure.step("systemctl stop", survivors)
     top = max(map(head, survivors))
-    shown = procedure.step("force-new-cluster", survivors, confirm=False)
+    shown = procedure.step("--dry-run", survivors)
     chosen = max(survivors, key=lambda n: log_end(shown[n]))
     procedure.step("force-new-cluster", [chosen])
     procedure.step("systemctl start", survivors)

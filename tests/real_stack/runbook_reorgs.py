@@ -7,8 +7,11 @@ import advice
 import reorgs
 from failures import begin
 from network import SEQUENCERS, block, hash_at, need, sync_status, until, url
+from procedure import Procedure
 from recovery import wait_safe
 
+REFUSED_BLOCK = "most-op-nodes-refuse-a-block"
+LATE_FORK = {"forks": "jovian=999999"}
 REORG_DEPTH = 6
 FORK_IN_S = 60  # Two machines must restart before the fork.
 
@@ -84,4 +87,15 @@ def refused_block(stack, outcome, procedure):
     schedule_fork(stack, leader, fork)
     procedure.step("wait-ready", [leader])
     outcome.require(all(hash_at("el", n, last_valid + 1) != refused for n in SEQUENCERS), "the rejected block stayed")
+    return last_valid
+
+
+def read_discarded(stack, outcome, procedure):
+    """after that rewind and a restart, every node still has the discarded payloads"""
+    last_valid = refused_block(stack, outcome, Procedure(stack, REFUSED_BLOCK))
+    need("the nodes to be in step", stack.in_step, outcome.patience_s)
+    lost = {b.hash for b in outcome.replaced()}
+    for n, text in procedure.step("discarded", SEQUENCERS).items():
+        printed = {json.loads(line)["executionPayload"]["blockHash"] for line in text.splitlines()}
+        outcome.require(lost and lost <= printed, f"seq-{n} prints {len(lost & printed)} of {len(lost)} payloads")
     return last_valid

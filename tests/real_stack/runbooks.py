@@ -18,6 +18,8 @@ RUNBOOKS = {
     "runbook_restore": Runbook(quorum.restore, "backups", page="everyday.md"),
     "runbook_lost_log_tail": Runbook(quorum.lost_log_tail, "a-node-has-lost-the-end-of-its-log"),
     "runbook_unproven_reorg": Runbook(reorgs.unproven_reorg, "a-reorg-that-nobody-can-prove", {"l1_rpc": "none"}),
-    "runbook_refused_block": Runbook(reorgs.refused_block, "most-op-nodes-refuse-a-block", {"forks": "jovian=999999"}),
+    "runbook_refused_block": Runbook(reorgs.refused_block, reorgs.REFUSED_BLOCK, reorgs.LATE_FORK),
+    "runbook_discarded": Runbook(reorgs.read_discarded, "read-discarded-blocks", reorgs.LATE_FORK),
+    "runbook_permanent_loss": Runbook(deep_loss.permanent_loss, "blocks-that-cannot-return", deep_loss.NO_RETENTION),
     "deep_loss": Runbook(deep_loss.deep_loss, "all-execution-clients-lost-blocks", deep_loss.SETTINGS),
     "deep_loss_obeyed": Runbook(deep_loss.deep_loss_obeyed, "all-execution-clients-lost-blocks", deep_loss.SETTINGS)}
