@@ -5,6 +5,7 @@
 #include "consensus/dispatch_messages.h"
 #include "consensus/entries/identity.h"
 #include "consensus/entries/level.h"
+#include "consensus/head/state_snapshot.h"
 #include "consensus/load_certificates.h"
 #include "consensus/pass_calls.h"
 #include "shared/base/clock.h"
@@ -76,7 +77,7 @@ static void on_timer(uv_timer_t *timer)
 /* Once this cluster has a block, this server must not form a second cluster for the same chain. */
 static void mark_as_joined(struct node *n)
 {
-    if (n->is_marked || window_head(n->window) == NULL)
+    if (n->is_marked || state_head(n->state) == NULL)
         return;
     n->is_marked = true;
     int rc = member_mark_create(n->config.storage_dir);
@@ -170,8 +171,8 @@ static int open_storage(struct node *n)
     char text[STORAGE_TEXT_SIZE] = "";
     const struct storage_options options = {.dir = n->config.storage_dir,
                                             .name = n->config.common.server_id,
-                                            .is_too_new = window_is_too_new,
-                                            .peek = window_peek_block};
+                                            .is_too_new = state_is_too_new,
+                                            .peek = state_peek_block};
     int rc = storage_open(&options, &n->storage, text);
     if (rc != 0)
         return fail_storage(n, "Cannot open the raft storage", rc, text);
@@ -336,8 +337,8 @@ static int start(struct node *n)
 {
     char address[MEMBER_ADDRESS_SIZE];
     n->head_changed_ms = clock_mono_ms();
-    n->window = window_new((unsigned)n->config.window_payloads, n->config.window_bytes);
-    if (n->window == NULL)
+    n->state = state_new((unsigned)n->config.window_payloads, n->config.window_bytes);
+    if (n->state == NULL)
         return WORKER_EXIT_TRY_LATER;
     if (identity_check_name(n->config.common.server_id)) {
         LOG_CRIT("--raft.server.id must be printable and without '@'", LOG_S("value", n->config.common.server_id));
@@ -427,7 +428,7 @@ static bool close_all(struct node *n)
     for (uint64_t end = clock_mono_ms() + CLOSE_MS; uv_run(&n->loop, UV_RUN_NOWAIT) && clock_mono_ms() < end;)
         (void)usleep(1000);
     export_close(n);
-    window_free(n->window);
+    state_free(n->state);
     worker_close(&n->worker);
     return uv_loop_close(&n->loop) == 0;
 }

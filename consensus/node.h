@@ -5,7 +5,7 @@
 #include "consensus/calls/calls.h"
 #include "consensus/disk/storage.h"
 #include "consensus/formation/formation.h"
-#include "consensus/head/payload_window.h"
+#include "consensus/head/state_machine.h"
 #include "consensus/kept/fetch_blocks.h"
 #include "consensus/kept/give_blocks.h"
 #include "consensus/kept/kept_blocks.h"
@@ -37,7 +37,7 @@ struct node {
     char advertised[SERVER_ADDR_SIZE]; /* host:port */
     int64_t certificate_expires_s;     /* unix time; 0: no TLS */
     struct storage *storage;
-    struct window *window;
+    struct state_machine *state;
     struct head_watch head_watch;
     struct driver *driver;
     struct peers *peers;

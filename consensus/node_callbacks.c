@@ -2,6 +2,7 @@
 #include "consensus/node.h"
 
 #include "consensus/entries/level.h"
+#include "consensus/head/state_snapshot.h"
 #include "consensus/requests/leader_view.h"
 #include "consensus/requests/report_move.h"
 #include "shared/base/clock.h"
@@ -74,7 +75,7 @@ static void io_truncate(void *ctx, uint64_t from_index)
 static void io_save_snapshot(void *ctx, struct snapshot *s, uint64_t keep_from, bool install)
 {
     struct node *n = ctx;
-    if (join_sender(n) && enter_level(n, window_snapshot_level(s)))
+    if (join_sender(n) && enter_level(n, state_snapshot_level(s)))
         storage_save_snapshot(n->storage, s, keep_from, install);
 }
 
@@ -92,16 +93,16 @@ static bool is_news(const struct node *n, uint64_t index)
 
 static enum proposal_result apply_proposal(struct node *n, uint64_t index, struct entry *e)
 {
-    const struct block_id *head = window_head(n->window);
+    const struct block_id *head = state_head(n->state);
     const struct block_id before = head != NULL ? *head : (struct block_id){0};
-    const enum halt_kind halt = (enum halt_kind)window_orders(n->window)->halt.kind;
+    const enum halt_kind halt = (enum halt_kind)state_orders(n->state)->halt.kind;
     struct msg_head_event rewind;
     struct leader_view view;
     bool is_rewind = report_move_prepare(n, e, &rewind);
-    enum proposal_result result = window_apply(n->window, index, e);
+    enum proposal_result result = state_apply(n->state, index, e);
     if (result == PROPOSAL_BESIDE && is_news(n, index))
         order_report(n, halt);
-    if (result != PROPOSAL_ACCEPTED || block_id_equal(&before, window_head(n->window)))
+    if (result != PROPOSAL_ACCEPTED || block_id_equal(&before, state_head(n->state)))
         return result;
     n->head_changed_ms = clock_mono_ms();
     n->recovery.has_seen_commit |= is_news(n, index) && n->self_head.number + 1 >= before.number;
@@ -119,7 +120,7 @@ static int io_apply(void *ctx, uint64_t index, uint64_t term, struct entry *e)
     uint64_t quorum_ns = clock_mono_ns();
     enum proposal_result result = entry_type(e) == ENTRY_COMMAND ? apply_proposal(n, index, e) : PROPOSAL_ACCEPTED;
     /* Every member applies the same entry, so an abort here would crash all of them. */
-    if (result == PROPOSAL_INVALID || !window_is_consistent(n->window)) {
+    if (result == PROPOSAL_INVALID || !state_is_consistent(n->state)) {
         n->mismatches_total++;
         LOG_ERROR(result == PROPOSAL_INVALID ? "A log entry is invalid: this node and every other member ignore it"
                                              : "The payload window and the block index have different heads",
@@ -146,7 +147,7 @@ static int io_restore(void *ctx, const struct snapshot *s)
     n->is_dirty = true;
     n->head_changed_ms = clock_mono_ms();
     kept_begin_anew(&n->kept);
-    return window_restore(n->window, s);
+    return state_snapshot_restore(n->state, s);
 }
 
 /* Limits the log lines, because the sender tries again and again. */
@@ -175,7 +176,7 @@ static int io_check(void *ctx, struct entry *command)
 static int io_check_snapshot(void *ctx, const struct snapshot *s)
 {
     struct node *n = ctx;
-    int rc = window_check_snapshot(n->window, s);
+    int rc = state_snapshot_check(n->state, s);
     if (rc != 0)
         warn_refused(n, "a snapshot", rc);
     return rc;
@@ -184,7 +185,7 @@ static int io_check_snapshot(void *ctx, const struct snapshot *s)
 static int io_take(void *ctx, struct snapshot *s)
 {
     struct node *n = ctx;
-    return window_save(n->window, s);
+    return state_snapshot_save(n->state, s);
 }
 
 static void io_changed(void *ctx)

@@ -27,12 +27,12 @@ const struct membership *node_membership(const struct node *n)
 
 bool node_cluster_counts(const struct node *n)
 {
-    return node_membership(n)->count > 1 || window_head(n->window) != NULL;
+    return node_membership(n)->count > 1 || state_head(n->state) != NULL;
 }
 
 bool node_has_blocks(const struct node *n)
 {
-    return n->has_logged_block || window_head(n->window) != NULL;
+    return n->has_logged_block || state_head(n->state) != NULL;
 }
 
 /* A listed member that has never started announces no level. In an upgraded cluster it may still come with the old
@@ -51,7 +51,7 @@ static unsigned find_announced_level(const struct node *n)
 
 unsigned node_level(const struct node *n)
 {
-    unsigned announced = find_announced_level(n), used = chain_record_level(window_record(n->window));
+    unsigned announced = find_announced_level(n), used = chain_record_level(state_record(n->state));
     return used > LEVEL_COMMON && used > announced ? used : announced;
 }
 

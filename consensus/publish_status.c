@@ -24,7 +24,7 @@ static void fill_server(const struct node *n, const struct member *m, uint64_t n
     if (m->id != n->raft_id)
         s->contact_age_ms = !heard ? UINT64_MAX : now_ms > heard ? now_ms - heard : 0;
     s->is_connected = m->id == n->raft_id || peers_is_connected(n->peers, m->id);
-    s->is_drained = orders_drain(window_orders(n->window), s->id);
+    s->is_drained = orders_drain(state_orders(n->state), s->id);
     s->queued_bytes = peers_queued_bytes(n->peers, m->id);
     s->is_placeholder = identity_is_placeholder(m);
     s->is_absent =
@@ -56,20 +56,20 @@ static void fill_retention(const struct node *n, struct page_consensus *page)
 {
     page->kept_count = kept_count(n);
     page->replay_depth = kept_replay_depth(n);
-    page->kept_bytes = kept_is_on_disk(n) ? n->kept.disk.block_bytes : window_bytes(n->window);
+    page->kept_bytes = kept_is_on_disk(n) ? n->kept.disk.block_bytes : window_bytes(&n->state->window);
     page->kept_limit_bytes = kept_is_on_disk(n) ? n->kept.disk.limit_bytes : n->config.window_bytes;
     page->kept_is_capped = kept_is_capped(n);
     page->kept_damaged_total = n->kept.disk.damaged_total;
     page->quarantine_bytes = n->kept.disk.quarantine_bytes;
-    memcpy(page->quarantines, chain_record_quarantines(window_record(n->window)), sizeof page->quarantines);
+    memcpy(page->quarantines, chain_record_quarantines(state_record(n->state)), sizeof page->quarantines);
 }
 
 void publish_page(struct node *n)
 {
     const struct driver_view view = node_view(n);
-    const struct block_id *head = window_head(n->window);
+    const struct block_id *head = state_head(n->state);
     const struct head_watch *watch = &n->head_watch;
-    const struct chain_id *named = chain_record_id(window_record(n->window)); /* known before the first verdict */
+    const struct chain_id *named = chain_record_id(state_record(n->state)); /* known before the first verdict */
     const size_t used_bytes = page_consensus_bytes(view.membership->count);
     struct page_consensus page; /* an initializer would clear the room for all servers */
     memset(&page, 0, used_bytes);
@@ -94,7 +94,7 @@ void publish_page(struct node *n)
     if (watch->verdict.evidence.kind == EVIDENCE_REFUSED)
         page.refused = watch->verdict.evidence.lost;
     page.recovery = n->recovery.advice;
-    page.marks = chain_record_marks(window_record(n->window));
+    page.marks = chain_record_marks(state_record(n->state));
     page.mismatches_total = n->mismatches_total;
     page.chain = *(chain_id_is_known(named) ? named : &watch->chain);
     page.placement = watch->placement;
@@ -105,8 +105,8 @@ void publish_page(struct node *n)
     page.commits_total = n->commits.ok_total;
     page.commits_failed_total = n->commits.failed_total;
     page.last_commit_us = n->commits.last_us;
-    page.window_count = window_count(n->window);
-    page.window_bytes = window_bytes(n->window);
+    page.window_count = window_count(&n->state->window);
+    page.window_bytes = window_bytes(&n->state->window);
     page.disk_bytes = storage_disk_bytes(n->storage);
     page.disk_ms = driver_disk_ms(n->driver, clock_mono_ms());
     page.certificate_expires_s = (uint64_t)n->certificate_expires_s;
@@ -139,7 +139,7 @@ void publish_leadership(struct node *n)
     struct publisher *p = &n->publisher;
     struct driver_view view = node_view(n);
     const struct storage_identity *identity = storage_identity(n->storage);
-    const struct block_id *head = window_head(n->window);
+    const struct block_id *head = state_head(n->state);
     /* A node that is alone dials nobody, so it would learn too late that the others are back. */
     bool is_lonely = identity->is_forced && view.membership->count == 1;
     struct msg_leadership now = {
@@ -150,7 +150,7 @@ void publish_leadership(struct node *n)
         .fresh_bootstrap = identity->fresh_bootstrap,
         .other_cluster = n->other_cluster == OTHER_CLUSTER_NONE && is_lonely ? OTHER_CLUSTER_AWAY : n->other_cluster,
         .is_unstarted = n->config.listed.count > 0 && !node_has_blocks(n),
-        .orders = orders_for(window_orders(n->window), n->raft_id, n->config.common.server_id),
+        .orders = orders_for(state_orders(n->state), n->raft_id, n->config.common.server_id),
         .head_valid = head != NULL};
     node_server_name(n, view.leader_id, now.leader_id);
     if (p->sent_once && memcmp(&now, &p->sent, sizeof now) == 0)

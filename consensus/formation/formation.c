@@ -148,7 +148,7 @@ static bool is_kept_from_bootstrap(const struct node *n, uint64_t now_ms)
 
 static void tell_peers(struct node *n)
 {
-    const struct block_id *head = window_head(n->window);
+    const struct block_id *head = state_head(n->state);
     n->formation.told.height = head != NULL ? head->number + 1 : node_has_blocks(n);
     peers_set_formation(n->peers, &n->formation.told);
 }

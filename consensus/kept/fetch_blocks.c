@@ -129,7 +129,7 @@ int fetch_take_block(struct node *n, uint64_t from_id, uint64_t number, struct e
     int rc = proposal_check(entry_payload(e), entry_len(e));
     if (rc == 0)
         rc = proposal_decode(entry_payload(e), entry_len(e), &p);
-    if (rc == 0 && p.block.number == number && is_in_chain(window_record(n->window), &p) &&
+    if (rc == 0 && p.block.number == number && is_in_chain(state_record(n->state), &p) &&
         storage_keep_block(n->storage, e) == 0)
         f->block_bytes = entry_len(e);
     return rc;
@@ -137,7 +137,7 @@ int fetch_take_block(struct node *n, uint64_t from_id, uint64_t number, struct e
 
 bool fetch_may_bring(const struct node *n, uint64_t number)
 {
-    if (!kept_is_on_disk(n) || number < chain_history_first(window_record(n->window)))
+    if (!kept_is_on_disk(n) || number < chain_history_first(state_record(n->state)))
         return false;
     bool is_stuck = n->fetch.backoff_ms != 0 && n->fetch.number == kept_first(n) - 1;
     return n->kept.is_walking || n->kept.disk.is_loading || (is_worth_asking(n, number) && !is_stuck);

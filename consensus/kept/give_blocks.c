@@ -14,8 +14,7 @@ void give_take_wish(struct node *n, uint64_t from_id, const struct block_id *blo
 {
     struct block_wishes *w = &n->wishes;
     struct entry *e = NULL;
-    if (chain_history_has(window_record(n->window), block) && has_room_for(w, from_id) &&
-        kept_read(n, block, &e) == 0) {
+    if (chain_history_has(state_record(n->state), block) && has_room_for(w, from_id) && kept_read(n, block, &e) == 0) {
         w->list[w->count].member_id = from_id;
         w->list[w->count++].block = *block;
         return;
@@ -27,7 +26,7 @@ void give_take_wish(struct node *n, uint64_t from_id, const struct block_id *blo
 void give_take_read(struct node *n, const struct storage_block *read)
 {
     struct block_wishes *w = &n->wishes;
-    struct entry *e = chain_history_has(window_record(n->window), &read->block) ? read->entry : NULL;
+    struct entry *e = chain_history_has(state_record(n->state), &read->block) ? read->entry : NULL;
     for (unsigned i = 0; i < w->count; i++)
         if (block_id_equal(&w->list[i].block, &read->block)) {
             peers_send_block(n->peers, w->list[i].member_id, read->block.number, e);

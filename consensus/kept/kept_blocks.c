@@ -11,14 +11,14 @@
 
 bool kept_is_on_disk(const struct node *n)
 {
-    return chain_record_level(window_record(n->window)) >= LEVEL_KEPT_BLOCKS && window_head(n->window) != NULL;
+    return chain_record_level(state_record(n->state)) >= LEVEL_KEPT_BLOCKS && state_head(n->state) != NULL;
 }
 
 /* ---- single blocks ---- */
 
 bool kept_name_block(const struct node *n, uint64_t number, struct block_id *ret_block)
 {
-    const uint8_t *hash = chain_history_hash(window_record(n->window), number);
+    const uint8_t *hash = chain_history_hash(state_record(n->state), number);
     ret_block->number = number;
     if (hash != NULL)
         memcpy(ret_block->hash, hash, HASH_SIZE);
@@ -28,16 +28,16 @@ bool kept_name_block(const struct node *n, uint64_t number, struct block_id *ret
 static bool is_entry_of(struct entry *e, const struct block_id *block)
 {
     struct block_id found;
-    return e != NULL && entry_type(e) == ENTRY_COMMAND && window_peek_block(entry_payload(e), entry_len(e), &found) &&
+    return e != NULL && entry_type(e) == ENTRY_COMMAND && state_peek_block(entry_payload(e), entry_len(e), &found) &&
            block_id_equal(&found, block);
 }
 
 /* Borrowed; NULL: not in memory. */
 static struct entry *find_in_memory(const struct node *n, const struct block_id *block)
 {
-    const struct window_item *oldest = window_at(n->window, 0), *item = NULL;
-    if (oldest != NULL && block->number - oldest->block.number < window_count(n->window))
-        item = window_at(n->window, (unsigned)(block->number - oldest->block.number));
+    const struct window_item *oldest = window_at(&n->state->window, 0), *item = NULL;
+    if (oldest != NULL && block->number - oldest->block.number < window_count(&n->state->window))
+        item = window_at(&n->state->window, (unsigned)(block->number - oldest->block.number));
     if (item != NULL && is_entry_of(item->entry, block))
         return item->entry;
     if (!kept_is_on_disk(n))
@@ -80,18 +80,18 @@ int kept_read(struct node *n, const struct block_id *block, struct entry **ret_e
 
 uint64_t kept_first(const struct node *n)
 {
-    const struct window_item *oldest = window_at(n->window, 0);
+    const struct window_item *oldest = window_at(&n->state->window, 0);
     if (oldest == NULL)
         return UINT64_MAX;
     if (!kept_is_on_disk(n))
         return oldest->block.number + (oldest->record == NULL);
-    uint64_t recorded = chain_history_first(window_record(n->window));
+    uint64_t recorded = chain_history_first(state_record(n->state));
     return n->kept.first > recorded ? n->kept.first : recorded;
 }
 
 static uint64_t count_from(const struct node *n, uint64_t first)
 {
-    const struct block_id *head = window_head(n->window);
+    const struct block_id *head = state_head(n->state);
     return head != NULL && first <= head->number ? head->number - first + 1 : 0;
 }
 
@@ -100,7 +100,7 @@ uint64_t kept_count(const struct node *n)
     const uint64_t first = kept_first(n);
     uint64_t count = count_from(n, first);
     const struct block_range *a;
-    for (size_t i = 0; (a = chain_history_adoption_back(window_record(n->window), i)) != NULL && a->last >= first; i++)
+    for (size_t i = 0; (a = chain_history_adoption_back(state_record(n->state), i)) != NULL && a->last >= first; i++)
         count -= a->last - limit_longer(a->first, first) + 1;
     return count;
 }
@@ -113,7 +113,7 @@ static uint64_t find_replay_first(const struct node *n)
     const struct block_range *a;
     if (next < first)
         return kept_has_number(n, next) ? next : first;
-    for (size_t i = 0; (a = chain_history_adoption_back(window_record(n->window), i)) != NULL; i++)
+    for (size_t i = 0; (a = chain_history_adoption_back(state_record(n->state), i)) != NULL; i++)
         if (a->first <= next)
             return limit_longer(first, a->last + 1);
     return first;
@@ -127,7 +127,7 @@ uint64_t kept_replay_depth(const struct node *n)
 uint64_t kept_report(const struct node *n)
 {
     if (kept_is_on_disk(n) && (n->kept.is_walking || n->kept.disk.is_loading))
-        return chain_history_first(window_record(n->window)) + 1;
+        return chain_history_first(state_record(n->state)) + 1;
     return limit_longer(limit_shorter(kept_first(n), find_replay_first(n)), 1);
 }
 
@@ -135,7 +135,7 @@ uint64_t kept_report(const struct node *n)
 bool kept_wants(const struct node *n, uint64_t number)
 {
     return kept_is_on_disk(n) && number >= n->kept.rule.from && number <= n->kept.top.number &&
-           number > chain_history_first(window_record(n->window));
+           number > chain_history_first(state_record(n->state));
 }
 
 bool kept_has_room(const struct node *n, uint64_t number)
@@ -187,7 +187,7 @@ static void walk_down(struct node *n)
 {
     struct kept_blocks *k = &n->kept;
     for (unsigned step = 0; k->is_walking && step < WALK_STEPS_MAX; step++) {
-        const struct block_range *adopted = chain_history_adoption_of(window_record(n->window), k->first - 1);
+        const struct block_range *adopted = chain_history_adoption_of(state_record(n->state), k->first - 1);
         k->is_walking = k->first > 0 && (adopted != NULL || kept_has_number(n, k->first - 1));
         if (!k->is_walking)
             return;
@@ -201,13 +201,14 @@ static void walk_down(struct node *n)
 
 static void set_rule(struct node *n)
 {
-    uint64_t recorded = chain_history_first(window_record(n->window));
-    struct keep_rule rule = {
-        .head = n->kept.top.number, .floor = window_at(n->window, 0)->block.number, .max_bytes = n->config.keep_bytes};
+    uint64_t recorded = chain_history_first(state_record(n->state));
+    struct keep_rule rule = {.head = n->kept.top.number,
+                             .floor = window_at(&n->state->window, 0)->block.number,
+                             .max_bytes = n->config.keep_bytes};
     rule.from = rule.max_bytes > 0 && n->prune.number < rule.floor ? n->prune.number + 1 : rule.floor;
     if (rule.from < recorded)
         rule.from = recorded;
-    memcpy(rule.quarantines, chain_record_quarantines(window_record(n->window)), sizeof rule.quarantines);
+    memcpy(rule.quarantines, chain_record_quarantines(state_record(n->state)), sizeof rule.quarantines);
     if (memcmp(&rule, &n->kept.rule, sizeof rule) != 0)
         storage_set_keep_rule(n->storage, &rule);
     n->kept.rule = rule;
@@ -234,9 +235,9 @@ static void release_window(struct node *n, uint64_t now_ms)
 {
     struct kept_blocks *k = &n->kept;
     const struct window_item *item;
-    while ((item = window_oldest_held(n->window)) != NULL &&
+    while ((item = window_oldest_held(&n->state->window)) != NULL &&
            (item->record == NULL || storage_has_block(n->storage, &item->block)))
-        if (!window_release_oldest(n->window))
+        if (!state_release_oldest(n->state))
             return;
     if (item == NULL || item->index > node_view(n).durable_index || k->disk.is_loading || k->disk.is_writing ||
         (item->index == k->stored_index && now_ms - k->stored_ms < STORE_AGAIN_MS))
@@ -250,7 +251,7 @@ void kept_tick(struct node *n, uint64_t now_ms)
 {
     if (!kept_is_on_disk(n))
         return;
-    follow_head(&n->kept, window_record(n->window));
+    follow_head(&n->kept, state_record(n->state));
     set_rule(n);
     take_disk_state(n, now_ms);
     release_window(n, now_ms);

@@ -57,7 +57,7 @@ static int find_members(struct force *f)
 
 static void show_head(const struct force *f)
 {
-    const struct block_id *head = window_head(f->log.window);
+    const struct block_id *head = state_head(f->log.state);
     if (head != NULL)
         printf("  unsafe head %" PRIu64 "\n", head->number);
     else
@@ -139,7 +139,7 @@ static int run(struct force *f, enum offline_mode mode)
         "storage.\n%s\n"
         "Then start the other members. Unless they are in --raft.initial-members, add them (conductorctl add-voter).\n",
         f->identity->name,
-        window_orders(f->log.window)->halt.kind != HALT_NONE
+        state_orders(f->log.state)->halt.kind != HALT_NONE
             ? "The halt stays in force. conductorctl resume would end it: run that only when the chain may continue."
             : "When op-node has the newest blocks, run conductorctl resume.");
     return EXIT_DONE;

@@ -1,7 +1,8 @@
 #include "consensus/offline/offline.h"
 
 #include "consensus/disk/identity_file.h"
-#include "consensus/head/discard_cost.h"
+#include "consensus/head/state_snapshot.h"
+#include "consensus/recovery/discard_cost.h"
 #include "shared/base/err.h"
 
 #include <ctype.h>
@@ -33,21 +34,21 @@ int offline_check_directory(const char *dir)
 static int replay(const char *dir, struct offline_storage *s)
 {
     const struct driver_recovered *r = &s->found;
-    s->window = window_new(WINDOW_PAYLOADS_DEFAULT, WINDOW_BYTES_DEFAULT);
-    int rc = s->window == NULL ? -ENOMEM : r->snapshot != NULL ? window_restore(s->window, r->snapshot) : 0;
+    s->state = state_new(WINDOW_PAYLOADS_DEFAULT, WINDOW_BYTES_DEFAULT);
+    int rc = s->state == NULL ? -ENOMEM : r->snapshot != NULL ? state_snapshot_restore(s->state, r->snapshot) : 0;
     if (rc != 0)
         return offline_fail(dir, "cannot load the snapshot", rc);
     for (unsigned i = 0; i < r->entry_count; i++)
         if (entry_type(r->entries[i]) == ENTRY_COMMAND &&
             (r->snapshot == NULL || r->first_index + i > r->snapshot->index))
-            (void)window_apply(s->window, r->first_index + i, r->entries[i]);
+            (void)state_apply(s->state, r->first_index + i, r->entries[i]);
     return EXIT_DONE;
 }
 
 int offline_open(const char *dir, struct offline_storage *ret)
 {
     char text[STORAGE_TEXT_SIZE];
-    const struct storage_options options = {.dir = dir, .is_too_new = window_is_too_new};
+    const struct storage_options options = {.dir = dir, .is_too_new = state_is_too_new};
     const struct driver_recovered *found = &ret->found;
     *ret = (struct offline_storage){0};
     int code = offline_check_directory(dir);
@@ -72,20 +73,20 @@ void offline_close(struct offline_storage *s)
 {
     for (unsigned i = 0; i < s->found.entry_count; i++)
         entry_unref(s->found.entries[i]);
-    window_free(s->window);
+    state_free(s->state);
     snapshot_unref(s->found.snapshot);
     storage_close(s->storage);
 }
 
 void offline_print_cost(const struct offline_storage *s)
 {
-    const struct halt *halt = &window_orders(s->window)->halt;
+    const struct halt *halt = &state_orders(s->state)->halt;
     struct discard_case c = {
-        .operation = DISCARD_LOG_TAIL, .record = window_record(s->window), .lost_entries = UINT64_MAX};
+        .operation = DISCARD_LOG_TAIL, .record = state_record(s->state), .lost_entries = UINT64_MAX};
     const struct safe_marks marks = chain_record_marks(c.record);
     struct discard_cost cost;
-    if (window_head(s->window) != NULL)
-        c.head = *window_head(s->window);
+    if (state_head(s->state) != NULL)
+        c.head = *state_head(s->state);
     discard_cost_find(&c, &cost);
     printf("%s\n", cost.text);
     if (marks.safe != 0)

@@ -3,7 +3,7 @@
 #define OC_CONSENSUS_OFFLINE_OFFLINE_H
 
 #include "consensus/disk/storage.h"
-#include "consensus/head/payload_window.h"
+#include "consensus/head/state_machine.h"
 
 enum { EXIT_DONE = 0, EXIT_NOT_DONE = 1, EXIT_USAGE = 2 };
 
@@ -13,7 +13,7 @@ struct offline_storage {
     struct storage *storage;
     struct driver_recovered found;
     uint64_t last_index, last_term;
-    struct window *window; /* the state at the end of the log, committed or not */
+    struct state_machine *state; /* the state at the end of the log, committed or not */
 };
 
 /* Prints "PATH: WHAT: the text of rc". Returns EXIT_NOT_DONE. */

@@ -2,7 +2,7 @@
 #ifndef OC_CONSENSUS_REQUESTS_ADVISE_H
 #define OC_CONSENSUS_REQUESTS_ADVISE_H
 
-#include "consensus/head/recovery_advice.h"
+#include "consensus/recovery/recovery_advice.h"
 
 struct node;
 

@@ -16,7 +16,7 @@
 static void send_result(struct node *n, const struct commit *p, int rc, const char *text)
 {
     struct msg_commit_result result = {.rc = rc, .index = rc ? 0 : p->wait.index, .stamps = p->stamps};
-    const struct block_id *head = window_head(n->window);
+    const struct block_id *head = state_head(n->state);
     if (head != NULL) {
         result.head_valid = 1;
         result.head = *head;
@@ -38,8 +38,7 @@ static void finish(void *ctx, struct log_wait *w, int rc)
     const char *text = rc == OC_EDEADLINE ? "the payload was not committed before its deadline" : NULL;
     p->stamps.quorum = w->quorum_ns;
     p->stamps.applied = clock_mono_ns();
-    if (rc == 0 &&
-        (p->same ? !chain_record_has(window_record(n->window), &p->block) : w->result != PROPOSAL_ACCEPTED)) {
+    if (rc == 0 && (p->same ? !chain_record_has(state_record(n->state), &p->block) : w->result != PROPOSAL_ACCEPTED)) {
         rc = OC_ECONFLICT;
         text = "the unsafe head moved before the payload was applied";
     }
@@ -112,7 +111,7 @@ static void note_misfit(struct node *n, const struct judge_input *in, const stru
 /* A new cluster may also be led by a member that was paused before it joined. */
 static bool is_held(const struct node *n)
 {
-    return storage_identity(n->storage)->fresh_bootstrap || (n->commits.is_paused && window_head(n->window) == NULL);
+    return storage_identity(n->storage)->fresh_bootstrap || (n->commits.is_paused && state_head(n->state) == NULL);
 }
 
 static void judge(struct node *n, const struct block_id *block, const struct payload_view *payload,

@@ -2,7 +2,7 @@
 #ifndef OC_CONSENSUS_REQUESTS_COST_REQUEST_H
 #define OC_CONSENSUS_REQUESTS_COST_REQUEST_H
 
-#include "consensus/head/discard_cost.h"
+#include "consensus/recovery/discard_cost.h"
 #include "shared/ipc/chan.h"
 
 struct node;

@@ -60,9 +60,9 @@ static int choose(struct node *n, struct payload_export *job, uint64_t now_ns)
         return 0;
     }
     if (job->has_gap) {
-        uint64_t oldest = window_at(n->window, 0)->block.number;
+        uint64_t oldest = window_at(&n->state->window, 0)->block.number;
         number = oldest > kept_first(n) ? oldest : kept_first(n);
-        const struct block_range *adopted = chain_history_adoption_back(window_record(n->window), 0);
+        const struct block_range *adopted = chain_history_adoption_back(state_record(n->state), 0);
         if (adopted != NULL && number <= adopted->last)
             number = adopted->last + 1;
     }
@@ -128,7 +128,7 @@ static int copy(struct node *n, struct payload_export *job, uint64_t now_ns)
 static void take_turn(struct node *n, struct payload_export *job, uint64_t now_ns)
 {
     /* The chain may change between two turns. While it has the last block, those below are the same ones. */
-    int rc = chain_record_has(window_record(n->window), &job->result.head) ? 0 : OC_ESTALE;
+    int rc = chain_record_has(state_record(n->state), &job->result.head) ? 0 : OC_ESTALE;
     job->next_turn_ns = now_ns;
     if (rc == 0 && job->state == EXPORT_CHOOSING)
         rc = choose(n, job, now_ns);
@@ -144,10 +144,10 @@ static void on_barrier(void *ctx, struct log_wait *w, int rc)
 {
     struct node *n = ctx;
     struct payload_export *job = (struct payload_export *)w;
-    const struct block_id *up_to = &job->request.up_to, *head = up_to->number != 0 ? up_to : window_head(n->window);
+    const struct block_id *up_to = &job->request.up_to, *head = up_to->number != 0 ? up_to : state_head(n->state);
     uint64_t now_ns = clock_mono_ns();
     job->result.term = w->term;
-    if (rc == 0 && up_to->number != 0 && !chain_record_has(window_record(n->window), up_to))
+    if (rc == 0 && up_to->number != 0 && !chain_record_has(state_record(n->state), up_to))
         rc = OC_EUNKNOWN;
     if (rc != 0 || head == NULL) {
         answer(n, job, rc);
@@ -228,8 +228,8 @@ static void send_payload(struct node *n, const struct payload_read *read, struct
 
 static bool name_block(const struct node *n, const struct msg_payload_get *req, struct block_id *ret_block)
 {
-    const struct chain_record *record = window_record(n->window);
-    const struct block_id *head = window_head(n->window);
+    const struct chain_record *record = state_record(n->state);
+    const struct block_id *head = state_head(n->state);
     const uint64_t number = req->block.number;
     if (req->is_discarded == 0)
         return head != NULL && kept_name_block(n, number != 0 ? number : head->number, ret_block);
@@ -271,7 +271,7 @@ void export_take_read(struct node *n, const struct block_id *block, struct entry
     for (struct payload_read *read = n->payload_reads; read < n->payload_reads + EXPORTS_IN_FLIGHT_MAX; read++)
         if (read->is_waiting && block_id_equal(&read->block, block)) {
             read->is_waiting = false;
-            const bool is_valid = read->is_discarded || chain_history_has(window_record(n->window), block);
+            const bool is_valid = read->is_discarded || chain_history_has(state_record(n->state), block);
             send_payload(n, read, is_valid ? e : NULL, OC_EUNKNOWN);
         }
     for (struct payload_export *job = n->exports; job < n->exports + EXPORTS_IN_FLIGHT_MAX; job++) {
@@ -282,7 +282,7 @@ void export_take_read(struct node *n, const struct block_id *block, struct entry
             job->entry = entry_ref(e);
             take_turn(n, job, now_ns);
         } else if (miss_block(n, job, now_ns) != 0) {
-            answer(n, job, chain_record_has(window_record(n->window), &job->result.head) ? 0 : OC_ESTALE);
+            answer(n, job, chain_record_has(state_record(n->state), &job->result.head) ? 0 : OC_ESTALE);
         }
     }
 }

@@ -21,7 +21,7 @@ static const struct standing_orders *find_newest(const struct node *n, struct st
         if (e != NULL && proposal_read_orders(e, ret_scratch))
             return ret_scratch;
     }
-    return window_orders(n->window);
+    return state_orders(n->state);
 }
 
 static int propose(struct node *n, const struct standing_orders *orders, uint64_t *ret_index, uint64_t *ret_term)
@@ -161,7 +161,7 @@ void order_drop_callers(struct node *n)
 static void take_reports(const struct node *n, struct pause_case *ret)
 {
     const struct membership *all = node_membership(n);
-    const struct block_id *head = window_head(n->window);
+    const struct block_id *head = state_head(n->state);
     const struct driver_view view = node_view(n);
     *ret = (struct pause_case){.count = all->count,
                                .now_ms = clock_mono_ms(),
@@ -215,7 +215,7 @@ static bool follow_verdict(const struct node *n, const struct pause_case *c, con
 /* A member that is down counts with a low level. So the cluster is raised now, not when an operator needs it. */
 static bool open_level(const struct node *n, struct standing_orders *orders)
 {
-    return chain_record_level(window_record(n->window)) >= LEVEL_KEPT_BLOCKS &&
+    return chain_record_level(state_record(n->state)) >= LEVEL_KEPT_BLOCKS &&
            orders_take(orders, &(struct order){.verb = VERB_OPEN}, 0) == ORDER_CHANGES;
 }
 
@@ -243,7 +243,7 @@ struct halt order_find_shown_halt(const struct node *n)
     struct standing_orders scratch;
     /* After a restart, nothing is applied until a leader says how much is committed. */
     const bool is_behind = node_view(n).applied_index < n->logged_index;
-    const struct standing_orders *known = is_behind ? find_newest(n, &scratch) : window_orders(n->window);
+    const struct standing_orders *known = is_behind ? find_newest(n, &scratch) : state_orders(n->state);
     return known->halt.kind != HALT_PREPARED ? known->halt : (struct halt){0};
 }
 
@@ -256,7 +256,7 @@ void order_report(struct node *n, enum halt_kind before)
         [VERB_DRAIN] = "A member is drained",
         [VERB_UNDRAIN] = "A member is no longer drained",
     };
-    const struct order *order = &window_orders(n->window)->last;
+    const struct order *order = &state_orders(n->state)->last;
     if (texts[order->verb] == NULL || (order->verb == VERB_END_HALT && before == HALT_PREPARED))
         return;
     LOG_WARN(texts[order->verb], LOG_S(order->verb >= VERB_DRAIN ? "member" : "reason", order->text),

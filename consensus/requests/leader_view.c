@@ -25,8 +25,8 @@ void leader_view_take(const struct node *n, struct leader_view *ret)
 {
     struct driver_view view = node_view(n);
     uint64_t now = clock_mono_ms();
-    chain_init(&ret->chain, window_record(n->window));
-    ret->is_halted = window_orders(n->window)->halt.kind == HALT_ORDERED;
+    chain_init(&ret->chain, state_record(n->state));
+    ret->is_halted = state_orders(n->state)->halt.kind == HALT_ORDERED;
     for (uint64_t i = view.applied_index + 1; i <= view.last_index; i++) {
         struct entry *e = driver_entry_at(n->driver, i);
         struct standing_orders orders;

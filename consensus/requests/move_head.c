@@ -168,7 +168,7 @@ static void lead(struct node *n, const struct leader_view *v, bool is_sequencing
 
 void move_head_look(struct node *n, const struct leader_view *v, uint64_t now_ms)
 {
-    struct chain_record *record = window_record(n->window);
+    struct chain_record *record = state_record(n->state);
     if (chain_record_level(record) < LEVEL_SAFE_MARKS)
         chain_record_raise_marks(record, safe_marks_find(record, &v->members));
     move_head_judge(n, v, now_ms);

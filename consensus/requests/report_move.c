@@ -19,7 +19,7 @@ static void name_witnesses(const struct node *n, struct msg_head_event *event)
 
 bool report_move_prepare(const struct node *n, struct entry *e, struct msg_head_event *ret)
 {
-    const struct chain_record *record = window_record(n->window);
+    const struct chain_record *record = state_record(n->state);
     const struct block_id *head = chain_record_head(record);
     struct proposal p;
     if (head == NULL || proposal_accept(e, head, &p) != PROPOSAL_ACCEPTED || p.kind < PROPOSAL_ADOPT ||

@@ -1,6 +1,6 @@
 /* The findings that may lead to discarding blocks. Consensus decides what is advised and what it costs
- * (consensus/head/recovery_advice.h). Where the decision needs a fact that only the operator can get, the command that
- * is named is a dry run. */
+ * (consensus/recovery/recovery_advice.h). Where the decision needs a fact that only the operator can get, the command
+ * that is named is a dry run. */
 #include "rpcd/fields/member.h"
 #include "rpcd/findings/findings.h"
 #include "shared/base/time_limits.h"

@@ -76,7 +76,7 @@ static void check_one_cluster(struct host *h)
 void check_head_moved(struct host *h, uint64_t index, struct entry *e)
 {
     struct world *w = h->world;
-    const struct block_id *id = window_head(h->node->window);
+    const struct block_id *id = state_head(h->node->state);
     struct proposal p;
     if (id == NULL || proposal_decode(entry_payload(e), entry_len(e), &p) != 0)
         return;
@@ -228,7 +228,7 @@ void check_started(struct opnode *o)
     o->is_started_astray = false;
     if (!h->cons.up) /* only a client that asks nobody starts then */
         return;
-    const struct block_id *head = window_head(h->node->window);
+    const struct block_id *head = state_head(h->node->state);
     check_one_cluster(h);
     if (is_deposed(h) || !node_view(h->node).leader_ready || head == NULL ||
         block_id_equal(head, &w->blocks[o->head].id))

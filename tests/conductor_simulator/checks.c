@@ -40,7 +40,7 @@ void check_applied(struct host *h, uint64_t index, uint64_t term, struct entry *
     h->last_applied = index;
     struct cluster *c = world_cluster_of(h);
     bool is_first = index > c->agreement.max_applied;
-    const char *wrong = agreement_note_applied(&c->agreement, index, term, e, h->node->window);
+    const char *wrong = agreement_note_applied(&c->agreement, index, term, e, h->node->state);
     if (wrong != NULL)
         world_fail(w, "%s, entry %" PRIu64 ": %s", h->options.server_id, index, wrong);
     if (is_first && entry_type(e) == ENTRY_COMMAND) {
@@ -67,7 +67,7 @@ void check_restored(struct host *h, const struct snapshot *s)
     if (s->index < h->last_applied)
         world_fail(w, "%s goes back to %" PRIu64 " from %" PRIu64, h->options.server_id, s->index, h->last_applied);
     h->last_applied = s->index;
-    const char *wrong = agreement_check_restored(&world_cluster_of(h)->agreement, s, h->node->window);
+    const char *wrong = agreement_check_restored(&world_cluster_of(h)->agreement, s, h->node->state);
     if (wrong != NULL)
         world_fail(w, "%s, entry %" PRIu64 ": %s", h->options.server_id, s->index, wrong);
 }
@@ -118,7 +118,7 @@ void check_acknowledged(struct host *h, uint32_t block, uint64_t index)
     else if (index > world_cluster_of(h)->committed_index)
         world_fail(w, "%s acknowledges entry %" PRIu64 ", which no leader found on a majority", h->options.server_id,
                    index);
-    if (!chain_record_has(window_record(h->node->window), &b->id))
+    if (!chain_record_has(state_record(h->node->state), &b->id))
         world_fail(w, "%s acknowledges block %" PRIu64 ", which its record does not have", h->options.server_id,
                    b->id.number);
     /* It was committed, and the next leader gave it up before this one answered. That needs the same proof. */

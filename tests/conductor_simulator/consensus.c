@@ -173,14 +173,14 @@ void consensus_start(struct host *h)
     n->worker.page = &h->cons_page;
     n->head_changed_ms = w->now_ms;
     snprintf(n->advertised, sizeof n->advertised, "host:%u", h->index + 1);
-    n->window = window_new((unsigned)h->options.window_payloads, h->options.window_bytes);
+    n->state = state_new((unsigned)h->options.window_payloads, h->options.window_bytes);
     start_driver(h);
     n->is_started = n->is_dirty = true;
     formation_start(n, w->now_ms);
     node_publish_changes(n);
     h->truth.consensus_start_ms = w->now_ms;
     world_log(w, h, "consensus starts");
-    if (chain_id_is_known(chain_record_id(window_record(n->window))) && !chain_id_is_known(&h->cons_page.body.chain))
+    if (chain_id_is_known(chain_record_id(state_record(n->state))) && !chain_id_is_known(&h->cons_page.body.chain))
         world_fail(w, "%s shows the head of its snapshot, but not which chain it is", h->options.server_id);
     connect_all(h);
     supervisor_tell_worker(h, ROLE_CONSENSUS, true);
@@ -209,7 +209,7 @@ void consensus_kill(struct host *h, bool peers_see_it)
     export_close(n);
     survey_close(&n->formation.survey);
     driver_close(n->driver);
-    window_free(n->window);
+    state_free(n->state);
     free(n);
     h->node = NULL;
     h->cons = (struct process){.up_at_ms = w->now_ms + RESTART_MS + dice_below(&w->dice, 60)};
@@ -345,7 +345,7 @@ void consensus_step(struct host *h)
         return;
     }
     node_publish_changes(n);
-    h->storage.has_mark = h->storage.has_mark || window_head(n->window) != NULL;
+    h->storage.has_mark = h->storage.has_mark || state_head(n->state) != NULL;
     check_members(h);
     const struct disk_job *job = h->storage.disk.jobs;
     h->cons_wake_ms = earlier(node_deadline_ms(n), earlier(peer_probe_due_ms(h), job != NULL ? job->done_ms : NEVER));

@@ -81,7 +81,7 @@ static struct stored *find(const struct shelf *s, const struct block_id *block)
 static void store(struct shelf *s, struct entry *e)
 {
     struct block_id block;
-    if (entry_type(e) != ENTRY_COMMAND || !window_peek_block(entry_payload(e), entry_len(e), &block) ||
+    if (entry_type(e) != ENTRY_COMMAND || !state_peek_block(entry_payload(e), entry_len(e), &block) ||
         find(s, &block) != NULL)
         return;
     struct stored *b = malloc(sizeof *b);

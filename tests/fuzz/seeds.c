@@ -4,7 +4,7 @@
 #include "consensus/disk/identity_file.h"
 #include "consensus/disk/segment.h"
 #include "consensus/disk/term_and_vote.h"
-#include "consensus/head/payload_window.h"
+#include "consensus/head/state_snapshot.h"
 #include "shared/proto/proto.h"
 #include "shared/shm/page_contents.h"
 #include "tests/fuzz/conductor_input.h"
@@ -118,7 +118,7 @@ static void make_level_5(struct entry *first, const struct block_id *head, struc
                          .has_marks = true,
                          .marks = {9, 8},
                          .keeps_history = true};
-    struct window *w = window_new(3, SIZE_MAX);
+    struct state_machine *w = state_new(3, SIZE_MAX);
     struct snapshot *s = snapshot_new();
     for (unsigned i = 2; i < 4; i++) {
         p.expected = p.block;
@@ -128,16 +128,16 @@ static void make_level_5(struct entry *first, const struct block_id *head, struc
     add("E", 1);
     for (unsigned i = 0; i < 4; i++) {
         add_part(entry_payload(entries[i]), entry_len(entries[i]));
-        (void)window_apply(w, i + 1, entries[i]);
+        (void)state_apply(w, i + 1, entries[i]);
     }
     write_seed("window", "entries-of-level-5");
-    (void)window_save(w, s);
+    (void)state_snapshot_save(w, s);
     add("H", 1);
     for (unsigned i = 0; i < s->part_count; i++)
         add_part(entry_payload(s->parts[i]), entry_len(s->parts[i]));
     write_seed("window", "snapshot-of-level-5");
     snapshot_unref(s);
-    window_free(w);
+    state_free(w);
     entry_unref(entries[2]);
     entry_unref(entries[3]);
 }

@@ -1,20 +1,20 @@
 /* What a member can bring into the replicated state, and then everybody who reads it. The first byte: 'S' a snapshot
  * with a valid head, 'H' one with any head, 'K' entries whose payloads are released, otherwise entries of the log. Then
  * the parts, each behind its length. */
-#include "consensus/head/payload_window.h"
+#include "consensus/head/state_snapshot.h"
 #include "shared/payload/json.h"
 #include "tests/fuzz/target.h"
 
 enum { PARTS_MAX = 6, PAYLOADS = 3, WINDOW_BYTES = 100000, HEAD_BYTES = 16 };
 
-static void read_all(const struct window *w)
+static void read_all(const struct state_machine *w)
 {
-    for (unsigned i = 0; i < window_count(w); i++) {
-        const struct window_item *item = window_at(w, i);
+    for (unsigned i = 0; i < window_count(&w->window); i++) {
+        const struct window_item *item = window_at(&w->window, i);
         struct payload_view view;
         size_t len;
-        if (i > 0 && item->block.number != window_at(w, i - 1)->block.number + 1)
-            fail("the blocks have a gap", window_at(w, i - 1)->block.number, item->block.number);
+        if (i > 0 && item->block.number != window_at(&w->window, i - 1)->block.number + 1)
+            fail("the blocks have a gap", window_at(&w->window, i - 1)->block.number, item->block.number);
         if (item->record == NULL)
             continue;
         uint8_t *exact = copy_exact(item->record, item->record_len);
@@ -24,15 +24,15 @@ static void read_all(const struct window *w)
     }
 }
 
-static void save_and_restore(struct window *w)
+static void save_and_restore(struct state_machine *w)
 {
     struct snapshot *s = snapshot_new();
-    if (window_save(w, s) == 0 && window_restore(w, s) != 0)
-        fail("a saved window cannot be restored", window_count(w), 0);
+    if (state_snapshot_save(w, s) == 0 && state_snapshot_restore(w, s) != 0)
+        fail("a saved window cannot be restored", window_count(&w->window), 0);
     snapshot_unref(s);
 }
 
-/* The first part of a snapshot, as payload_window.c writes it. */
+/* The first part of a snapshot, as state_snapshot.c writes it. */
 static struct entry *make_head(struct entry **parts, uint32_t count)
 {
     struct {
@@ -43,7 +43,7 @@ static struct entry *make_head(struct entry **parts, uint32_t count)
             uint64_t index;
             uint32_t bytes, crc;
         } items[PARTS_MAX];
-    } head = {.magic = 0x31575756, .version = WINDOW_SNAPSHOT_VERSION_PLAIN, .count = count};
+    } head = {.magic = 0x31575756, .version = STATE_SNAPSHOT_VERSION_PLAIN, .count = count};
     for (uint32_t i = 0; i < count; i++) {
         head.items[i].index = i + 1;
         head.items[i].bytes = (uint32_t)entry_len(parts[i]);
@@ -53,7 +53,7 @@ static struct entry *make_head(struct entry **parts, uint32_t count)
     return e;
 }
 
-static void restore(struct window *w, struct entry **parts, unsigned count, bool with_head)
+static void restore(struct state_machine *w, struct entry **parts, unsigned count, bool with_head)
 {
     struct snapshot *s = snapshot_new();
     s->index = PARTS_MAX;
@@ -64,7 +64,7 @@ static void restore(struct window *w, struct entry **parts, unsigned count, bool
     }
     for (unsigned i = 0; i < count; i++)
         (void)snapshot_add_part(s, parts[i]);
-    if (window_check_snapshot(w, s) == 0 && window_restore(w, s) != 0)
+    if (state_snapshot_check(w, s) == 0 && state_snapshot_restore(w, s) != 0)
         fail("a checked snapshot cannot be restored", count, 0);
     snapshot_unref(s);
 }
@@ -83,20 +83,20 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
             memcpy(entry_payload(parts[count]), part.at, len);
         count++;
     }
-    struct window *w = window_new(PAYLOADS, WINDOW_BYTES);
+    struct state_machine *w = state_new(PAYLOADS, WINDOW_BYTES);
     if (mode == 'S' || mode == 'H')
         restore(w, parts, count, mode == 'S');
     else
         for (unsigned i = 0; i < count; i++)
-            (void)window_apply(w, i + 1, parts[i]);
-    while (mode == 'K' && window_release_oldest(w))
+            (void)state_apply(w, i + 1, parts[i]);
+    while (mode == 'K' && state_release_oldest(w))
         continue;
-    if (!window_is_consistent(w))
-        fail("the window and the block index differ", window_count(w), 0);
+    if (!state_is_consistent(w))
+        fail("the window and the block index differ", window_count(&w->window), 0);
     read_all(w);
     save_and_restore(w);
     for (unsigned i = 0; i < count; i++)
         entry_unref(parts[i]);
-    window_free(w);
+    state_free(w);
     return 0;
 }

@@ -20,14 +20,14 @@ void agreement_free(struct agreement *f)
     free(f->leader_of_term);
 }
 
-static bool has_same_head(const struct agreed_entry *f, const struct window *w)
+static bool has_same_head(const struct agreed_entry *f, const struct state_machine *w)
 {
-    const struct block_id *head = window_head(w);
+    const struct block_id *head = state_head(w);
     return f->has_head == (head != NULL) && (head == NULL || block_id_equal(&f->head, head));
 }
 
 const char *agreement_note_applied(struct agreement *f, uint64_t index, uint64_t term, struct entry *e,
-                                   const struct window *w)
+                                   const struct state_machine *w)
 {
     uint32_t crc = crc32c((uint32_t)entry_type(e), entry_payload(e), entry_len(e));
     if (index >= AGREEMENT_INDEX_MAX)
@@ -38,16 +38,16 @@ const char *agreement_note_applied(struct agreement *f, uint64_t index, uint64_t
     if (agreed->known && !has_same_head(agreed, w))
         return "the head after an entry differs from other nodes";
     if (!agreed->known) {
-        *agreed = (struct agreed_entry){.known = true, .term = term, .crc = crc, .has_head = window_head(w) != NULL};
+        *agreed = (struct agreed_entry){.known = true, .term = term, .crc = crc, .has_head = state_head(w) != NULL};
         if (agreed->has_head)
-            agreed->head = *window_head(w);
+            agreed->head = *state_head(w);
     }
     if (index > f->max_applied)
         f->max_applied = index;
     return NULL;
 }
 
-const char *agreement_check_restored(const struct agreement *f, const struct snapshot *s, const struct window *w)
+const char *agreement_check_restored(const struct agreement *f, const struct snapshot *s, const struct state_machine *w)
 {
     const struct agreed_entry *agreed = &f->by_index[s->index];
     if (!agreed->known || agreed->term != s->term || !has_same_head(agreed, w))

@@ -3,7 +3,7 @@
 #ifndef OC_TESTS_SIMULATION_AGREEMENT_H
 #define OC_TESTS_SIMULATION_AGREEMENT_H
 
-#include "consensus/head/payload_window.h"
+#include "consensus/head/state_machine.h"
 #include "consensus/raft/driver.h"
 
 #include <stdbool.h>
@@ -32,8 +32,9 @@ void agreement_free(struct agreement *f);
 
 /* Each returns NULL, or what is wrong (a static text). */
 const char *agreement_note_applied(struct agreement *f, uint64_t index, uint64_t term, struct entry *e,
-                                   const struct window *w);
-const char *agreement_check_restored(const struct agreement *f, const struct snapshot *s, const struct window *w);
+                                   const struct state_machine *w);
+const char *agreement_check_restored(const struct agreement *f, const struct snapshot *s,
+                                     const struct state_machine *w);
 const char *agreement_note_leader(struct agreement *f, uint64_t term, uint64_t leader_id);
 
 #endif

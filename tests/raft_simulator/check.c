@@ -66,7 +66,7 @@ void sim_check_applied(struct sim *s, struct sim_node *n, uint64_t index, uint64
     if (index != n->last_applied + 1)
         sim_fail(s, "node %" PRIu64 " applied %" PRIu64 " after %" PRIu64, n->id, index, n->last_applied);
     n->last_applied = index;
-    const char *wrong = agreement_note_applied(&s->agreement, index, term, e, n->window);
+    const char *wrong = agreement_note_applied(&s->agreement, index, term, e, n->state);
     if (wrong != NULL)
         sim_fail(s, "node %" PRIu64 ", entry %" PRIu64 " of term %" PRIu64 ": %s", n->id, index, term, wrong);
     struct driver_view v = driver_view(n->driver);
@@ -88,7 +88,7 @@ void sim_check_applied(struct sim *s, struct sim_node *n, uint64_t index, uint64
 
 void sim_check_restored(struct sim *s, struct sim_node *n, const struct snapshot *snapshot)
 {
-    const char *wrong = agreement_check_restored(&s->agreement, snapshot, n->window);
+    const char *wrong = agreement_check_restored(&s->agreement, snapshot, n->state);
     if (wrong != NULL)
         sim_fail(s, "node %" PRIu64 ", entry %" PRIu64 ": %s", n->id, snapshot->index, wrong);
 }

@@ -3,7 +3,7 @@
 #ifndef OC_TESTS_SIM_H
 #define OC_TESTS_SIM_H
 
-#include "consensus/head/payload_window.h"
+#include "consensus/head/state_machine.h"
 #include "consensus/raft/driver.h"
 #include "tests/raft_simulator/agreement.h"
 #include "tests/raft_simulator/dice.h"
@@ -35,7 +35,7 @@ struct sim_node {
     struct sim *sim;
     uint64_t id;
     struct driver *driver; /* NULL: down */
-    struct window *window;
+    struct state_machine *state;
     struct sim_disk disk;
     uint64_t last_applied; /* index, for order */
     uint64_t up_at_ms;     /* when down: when to come back */

@@ -4,6 +4,7 @@
 #include "tests/unit/consensus/head/make_record.h"
 
 #include "consensus/entries/configuration.h"
+#include "consensus/head/state_snapshot.h"
 #include "shared/base/err.h"
 
 #include <inttypes.h>
@@ -69,7 +70,7 @@ static int on_apply(void *ctx, uint64_t index, uint64_t term, struct entry *e)
 {
     struct sim_node *n = ctx;
     if (entry_type(e) == ENTRY_COMMAND)
-        window_apply(n->window, index, e);
+        state_apply(n->state, index, e);
     sim_check_applied(n->sim, n, index, term, e);
     return 0;
 }
@@ -80,7 +81,7 @@ static int on_restore(void *ctx, const struct snapshot *snapshot)
     if (snapshot->index < n->last_applied)
         sim_fail(n->sim, "node %" PRIu64 " goes back to %" PRIu64 " from %" PRIu64, n->id, snapshot->index,
                  n->last_applied);
-    int rc = window_restore(n->window, snapshot);
+    int rc = state_snapshot_restore(n->state, snapshot);
     if (rc != 0)
         return rc;
     n->last_applied = snapshot->index;
@@ -97,13 +98,13 @@ static int on_check(void *ctx, struct entry *command)
 static int on_check_snapshot(void *ctx, const struct snapshot *snapshot)
 {
     struct sim_node *n = ctx;
-    return window_check_snapshot(n->window, snapshot);
+    return state_snapshot_check(n->state, snapshot);
 }
 
 static int on_take(void *ctx, struct snapshot *snapshot)
 {
     struct sim_node *n = ctx;
-    return window_save(n->window, snapshot);
+    return state_snapshot_save(n->state, snapshot);
 }
 
 static void on_changed(void *ctx)
@@ -158,7 +159,7 @@ void sim_node_start(struct sim *s, struct sim_node *n)
         printf("%7" PRIu64 " node %" PRIu64 " starts\n", s->now_ms, n->id);
     n->last_applied = 0;
     n->asked_count = 0;
-    n->window = window_new(4 + (unsigned)sim_random(s, 60), 1 << 20);
+    n->state = state_new(4 + (unsigned)sim_random(s, 60), 1 << 20);
     if (driver_open(&options, &io, &n->driver) != 0)
         sim_fail(s, "open");
     sim_disk_recover(&n->disk, &recovered, &entries);
@@ -179,9 +180,9 @@ void sim_node_crash(struct sim *s, struct sim_node *n)
     if (s->verbose)
         printf("%7" PRIu64 " node %" PRIu64 " crashes\n", s->now_ms, n->id);
     driver_close(n->driver);
-    window_free(n->window);
+    state_free(n->state);
     n->driver = NULL;
-    n->window = NULL;
+    n->state = NULL;
     n->crash_at_ms = n->frozen_until_ms = n->writes_until_ms = 0;
     sim_disk_crash(&n->disk, s->now_ms);
     for (unsigned i = 0; i < s->node_count; i++)
@@ -192,7 +193,7 @@ void sim_node_crash(struct sim *s, struct sim_node *n)
 void sim_node_free(struct sim_node *n)
 {
     driver_close(n->driver);
-    window_free(n->window);
+    state_free(n->state);
     sim_disk_free(&n->disk);
 }
 
@@ -284,7 +285,7 @@ uint64_t sim_propose(struct sim *s, struct sim_node *n)
     struct driver_view v = driver_view(n->driver);
     if (n->asked_count == sizeof n->asked / sizeof n->asked[0])
         n->asked_count = 0; /* lost with an earlier leadership, most of them */
-    chain_init(&chain, window_record(n->window));
+    chain_init(&chain, state_record(n->state));
     for (uint64_t i = v.applied_index + 1; i <= v.last_index; i++) {
         struct entry *e = driver_entry_at(n->driver, i);
         if (e != NULL && entry_type(e) == ENTRY_COMMAND)

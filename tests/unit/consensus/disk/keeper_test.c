@@ -2,7 +2,7 @@
 #include "consensus/disk/identity_file.h"
 #include "consensus/disk/kept_index.h"
 #include "consensus/disk/kept_records.h"
-#include "consensus/head/payload_window.h"
+#include "consensus/head/state_machine.h"
 #include "shared/base/err.h"
 #include "storage_support.h"
 #include "tests/unit/consensus/head/make_record.h"
@@ -37,7 +37,7 @@ int posix_fallocate(int fd, off_t offset, off_t len)
 static int open_with(struct fixture *f, uint64_t segment_bytes)
 {
     const struct storage_options options = {
-        .dir = f->dir, .name = "a", .segment_bytes = segment_bytes, .peek = window_peek_block};
+        .dir = f->dir, .name = "a", .segment_bytes = segment_bytes, .peek = state_peek_block};
     fixture_close(f);
     assert_int_equal(storage_open(&options, &f->storage, f->text), 0);
     if (storage_is_pristine(f->storage))

@@ -1,6 +1,6 @@
 /* The cost of each destructive operation. Block 110 is safe, block 105 finalized, and payloads are retained from 108.
  */
-#include "consensus/head/discard_cost.h"
+#include "consensus/recovery/discard_cost.h"
 #include "make_members.h"
 
 static struct discard_cost cost;

@@ -3,7 +3,7 @@
 #define OC_TESTS_MAKE_RECORD_H
 
 #include "consensus/head/chain.h"
-#include "consensus/head/payload_window.h"
+#include "consensus/head/state_machine.h"
 
 #include <stddef.h>
 #include <stdint.h>

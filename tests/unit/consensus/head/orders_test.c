@@ -1,5 +1,6 @@
 /* Halts and drains: their rules, their entries, and their way through snapshots. */
 #include "consensus/entries/level.h"
+#include "consensus/head/state_snapshot.h"
 #include "make_record.h"
 #include "shared/base/err.h"
 
@@ -84,31 +85,31 @@ static void faulty_entries_change_nothing(void **state)
         {sizeof(struct standing_orders) - 1, 'x'},
     };
     struct standing_orders o = {0};
-    struct window *w = window_new(4, 1 << 20);
+    struct state_machine *w = state_new(4, 1 << 20);
     (void)state;
     (void)give(&o, VERB_HALT, "why");
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct entry *e = seal(&o);
         proposal_entry_record(e)[rows[i].at] = rows[i].value;
         assert_int_equal(proposal_check(entry_payload(e), entry_len(e)), OC_ECORRUPT);
-        assert_int_equal(window_apply(w, 1, e), PROPOSAL_INVALID);
+        assert_int_equal(state_apply(w, 1, e), PROPOSAL_INVALID);
         entry_unref(e);
     }
-    assert_int_equal(window_orders(w)->serial, 0);
-    window_free(w);
+    assert_int_equal(state_orders(w)->serial, 0);
+    state_free(w);
 }
 
-static void apply(struct window *w, uint64_t index, struct entry *e, enum proposal_result result)
+static void apply(struct state_machine *w, uint64_t index, struct entry *e, enum proposal_result result)
 {
-    assert_int_equal(window_apply(w, index, e), result);
+    assert_int_equal(state_apply(w, index, e), result);
     entry_unref(e);
 }
 
-static struct snapshot *save(const struct window *w)
+static struct snapshot *save(const struct state_machine *w)
 {
     struct snapshot *s = snapshot_new();
     s->index = 100;
-    assert_int_equal(window_save(w, s), 0);
+    assert_int_equal(state_snapshot_save(w, s), 0);
     return s;
 }
 
@@ -116,10 +117,10 @@ static void snapshots_have_them(void **state)
 {
     (void)state;
     for (unsigned blocks = 0; blocks < 3; blocks++) {
-        struct window *w = window_new(4, 1 << 20), *other = window_new(4, 1 << 20);
+        struct state_machine *w = state_new(4, 1 << 20), *other = state_new(4, 1 << 20);
         struct standing_orders o = {0};
         for (unsigned i = 1; i <= blocks; i++)
-            apply(w, i, make_proposal(PROPOSAL_EXTEND, window_head(w), make_block(i, 1), make_block(i - 1, 1).hash, 8),
+            apply(w, i, make_proposal(PROPOSAL_EXTEND, state_head(w), make_block(i, 1), make_block(i - 1, 1).hash, 8),
                   PROPOSAL_ACCEPTED);
         struct snapshot *before = save(w);
         (void)give(&o, VERB_HALT, "why");
@@ -127,22 +128,22 @@ static void snapshots_have_them(void **state)
         assert_true(proposal_entry_level(e) == LEVEL_ORDERS && !proposal_entry_is_of_chain(e));
         apply(w, 10, e, PROPOSAL_BESIDE);
         struct snapshot *s = save(w);
-        assert_int_equal(window_snapshot_level(s), LEVEL_ORDERS);
-        assert_int_equal(window_check_snapshot(other, s), 0);
-        assert_int_equal(window_restore(other, s), 0);
-        assert_memory_equal(window_orders(other), &o, sizeof o);
-        assert_int_equal(window_count(other), blocks);
-        assert_int_equal(chain_record_level(window_record(other)), LEVEL_ORDERS);
+        assert_int_equal(state_snapshot_level(s), LEVEL_ORDERS);
+        assert_int_equal(state_snapshot_check(other, s), 0);
+        assert_int_equal(state_snapshot_restore(other, s), 0);
+        assert_memory_equal(state_orders(other), &o, sizeof o);
+        assert_int_equal(window_count(&other->window), blocks);
+        assert_int_equal(chain_record_level(state_record(other)), LEVEL_ORDERS);
         /* A faulty member must not end a halt with a snapshot that lacks it. */
-        assert_int_equal(window_check_snapshot(other, before), OC_ECORRUPT);
+        assert_int_equal(state_snapshot_check(other, before), OC_ECORRUPT);
         struct entry *orders = s->parts[2];
         s->parts[2] = s->parts[1];
-        assert_int_equal(window_restore(other, s), OC_ECORRUPT);
+        assert_int_equal(state_snapshot_restore(other, s), OC_ECORRUPT);
         s->parts[2] = orders;
         snapshot_unref(s);
         snapshot_unref(before);
-        window_free(w);
-        window_free(other);
+        state_free(w);
+        state_free(other);
     }
 }
 

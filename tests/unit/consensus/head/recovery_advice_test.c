@@ -1,5 +1,5 @@
 /* When an operator is told to wait, and when to rewind. */
-#include "consensus/head/recovery_advice.h"
+#include "consensus/recovery/recovery_advice.h"
 #include "make_members.h"
 
 static struct stall_watch watch;

@@ -1,5 +1,6 @@
 /* What a member keeps, asks for, takes and gives, with a made-up disk and made-up peers. The chain has the blocks 1 to
  * 30, and the window four of them. */
+#include "consensus/head/state_snapshot.h"
 #include "consensus/node.h"
 #include "shared/base/err.h"
 #include "tests/unit/consensus/head/make_record.h"
@@ -73,7 +74,7 @@ int storage_keep_block(struct storage *s, struct entry *e)
 {
     struct block_id block;
     (void)s;
-    assert_true(window_peek_block(entry_payload(e), entry_len(e), &block));
+    assert_true(state_peek_block(entry_payload(e), entry_len(e), &block));
     disk.has[block.number] = true;
     disk.stored++;
     disk.state.changes++;
@@ -117,7 +118,7 @@ static struct entry *make_entry(uint64_t number, uint64_t fork, uint64_t parent_
 
 static void apply(struct entry *e)
 {
-    assert_int_equal(window_apply(node.window, ++next_index, e), PROPOSAL_ACCEPTED);
+    assert_int_equal(state_apply(node.state, ++next_index, e), PROPOSAL_ACCEPTED);
     entry_unref(e);
 }
 
@@ -158,7 +159,7 @@ static void enter_level_3(void)
 static int setup(void **state)
 {
     (void)state;
-    node = (struct node){.raft_id = SELF, .window = window_new(4, 1 << 20), .config.keep_bytes = LIMIT};
+    node = (struct node){.raft_id = SELF, .state = state_new(4, 1 << 20), .config.keep_bytes = LIMIT};
     memset(&disk, 0, sizeof disk);
     memset(&sent, 0, sizeof sent);
     disk.state = (struct kept_state){.limit_bytes = LIMIT, .step_bytes = STEP};
@@ -172,7 +173,7 @@ static int setup(void **state)
 static int teardown(void **state)
 {
     (void)state;
-    window_free(node.window);
+    state_free(node.state);
     return 0;
 }
 
@@ -182,7 +183,7 @@ static void below_level_3_there_is_only_the_window(void **state)
     lose(1, 20);
     assert_int_equal(kept_count(&node), 4);
     assert_int_equal(sent.wanted + disk.rule.head, 0);
-    assert_non_null(window_at(node.window, 0)->record);
+    assert_non_null(window_at(&node.state->window, 0)->record);
 }
 
 static void the_rule_follows_the_safe_block_and_the_window(void **state)
@@ -210,10 +211,10 @@ static void the_window_holds_what_the_disk_lacks_until_it_is_stored(void **state
     (void)state;
     disk.has[28] = false;
     enter_level_3();
-    assert_int_equal(window_oldest_held(node.window)->block.number, 28);
+    assert_int_equal(window_oldest_held(&node.state->window)->block.number, 28);
     assert_int_equal(disk.stored, 1);
     tick(1);
-    assert_int_equal(window_oldest_held(node.window)->block.number, HEAD);
+    assert_int_equal(window_oldest_held(&node.state->window)->block.number, HEAD);
     assert_int_equal(kept_count(&node), HEAD);
 }
 
@@ -224,10 +225,10 @@ static void the_count_follows_the_head(void **state)
     apply(make_entry(HEAD + 1, 1, 1));
     tick(1);
     assert_int_equal(kept_count(&node), HEAD + 1);
-    apply(make_rewind(window_head(node.window), make_block(12, 1), REWIND_L1_REORG));
+    apply(make_rewind(state_head(node.state), make_block(12, 1), REWIND_L1_REORG));
     tick(1);
     assert_int_equal(kept_count(&node), 12);
-    apply(make_adopt(window_head(node.window), make_block(20, 2)));
+    apply(make_adopt(state_head(node.state), make_block(20, 2)));
     tick(1);
     assert_int_equal(kept_count(&node), 0);
     assert_int_equal(sent.wanted, 0);
@@ -336,31 +337,31 @@ static void it_gives_only_blocks_of_the_chain_and_few_at_a_time(void **state)
 static struct snapshot *save(void)
 {
     struct snapshot *s = snapshot_new();
-    assert_int_equal(window_save(node.window, s), 0);
+    assert_int_equal(state_snapshot_save(node.state, s), 0);
     s->index = next_index;
     return s;
 }
 
 static void from_level_3_on_a_snapshot_has_the_record_and_the_head(void **state)
 {
-    struct window *other = window_new(4, 1 << 20);
+    struct state_machine *other = state_new(4, 1 << 20);
     struct snapshot *s = save();
     (void)state;
-    assert_true(window_snapshot_level(s) == 2 && s->part_count == 5);
+    assert_true(state_snapshot_level(s) == 2 && s->part_count == 5);
     assert_int_equal(entry_payload(s->parts[0])[4], 2);
     snapshot_unref(s);
     enter_level_3();
     s = save();
-    assert_true(window_snapshot_level(s) == 3 && s->part_count == 3);
-    assert_int_equal(window_check_snapshot(other, s), 0);
-    assert_int_equal(window_restore(other, s), 0);
-    assert_true(chain_record_has(window_record(other), &(struct block_id[]){make_block(1, 1)}[0]));
-    assert_int_equal(chain_record_level(window_record(other)), 3);
-    assert_int_equal(window_count(other), 4);
-    assert_int_equal(window_bytes(other), window_bytes(node.window));
-    assert_int_equal(window_oldest_held(other)->block.number, HEAD);
+    assert_true(state_snapshot_level(s) == 3 && s->part_count == 3);
+    assert_int_equal(state_snapshot_check(other, s), 0);
+    assert_int_equal(state_snapshot_restore(other, s), 0);
+    assert_true(chain_record_has(state_record(other), &(struct block_id[]){make_block(1, 1)}[0]));
+    assert_int_equal(chain_record_level(state_record(other)), 3);
+    assert_int_equal(window_count(&other->window), 4);
+    assert_int_equal(window_bytes(&other->window), window_bytes(&node.state->window));
+    assert_int_equal(window_oldest_held(&other->window)->block.number, HEAD);
     snapshot_unref(s);
-    window_free(other);
+    state_free(other);
 }
 
 static void its_parts_must_fit_each_other(void **state)
@@ -375,11 +376,11 @@ static void its_parts_must_fit_each_other(void **state)
     for (unsigned i = 0; i < 3; i++) {
         struct entry *own = s->parts[i];
         s->parts[i] = later->parts[i];
-        assert_int_equal(window_check_snapshot(node.window, s), OC_ECORRUPT);
+        assert_int_equal(state_snapshot_check(node.state, s), OC_ECORRUPT);
         s->parts[i] = own;
     }
     s->part_count = 1;
-    assert_int_equal(window_check_snapshot(node.window, s), OC_ECORRUPT);
+    assert_int_equal(state_snapshot_check(node.state, s), OC_ECORRUPT);
     s->part_count = 3;
     snapshot_unref(s);
     snapshot_unref(later);
@@ -393,7 +394,7 @@ static void an_adoption_leaves_the_payloads_below_it(void **state)
     struct entry *e = proposal_entry_new_bare(PROPOSAL_MOVE);
     (void)state;
     enter_level_3();
-    chain_record_apply(window_record(node.window), 1, &(struct proposal){.kind = PROPOSAL_ORDERS});
+    chain_record_apply(state_record(node.state), 1, &(struct proposal){.kind = PROPOSAL_ORDERS});
     proposal_entry_seal(e, &(struct proposal){.kind = PROPOSAL_MOVE,
                                               .expected_valid = true,
                                               .expected = make_block(HEAD, 1),

@@ -101,13 +101,13 @@ void channels_send_rpcd(struct channels *l, enum msg_type type, uint64_t request
 /* ---- the tests ---- */
 
 static struct node node;
-static struct window *the_window;
+static struct state_machine *the_window;
 static uint64_t deadline_ns;
 
 static int setup(void **state)
 {
     memset(&played, 0, sizeof played);
-    node = (struct node){.window = the_window};
+    node = (struct node){.state = the_window};
     played.view = (struct driver_view){.state = RAFT_ROLE_LEADER, .term = TERM, .leader_ready = true};
     deadline_ns = clock_mono_ns() + MINUTE_NS;
     (void)state;
@@ -243,10 +243,10 @@ int main(void)
         T(the_relay_closes_before_the_last_block_is_answered),
         T(a_refused_block_is_not_the_last),
     };
-    the_window = window_new(1, 1);
+    the_window = state_new(1, 1);
     history = make_history(HEAD, 1);
     int failed = cmocka_run_group_tests(tests, NULL, NULL);
     chain_record_free(history);
-    window_free(the_window);
+    state_free(the_window);
     return failed;
 }

@@ -48,8 +48,8 @@ void channels_send_supervisor(struct channels *l, enum msg_type type, uint64_t r
 static void apply(enum proposal_kind kind, uint64_t number, uint64_t fork)
 {
     const struct block_id parent = make_block(number - 1, 1);
-    struct entry *e = make_proposal(kind, window_head(node.window), make_block(number, fork), parent.hash, TX_BYTES);
-    assert_int_equal(window_apply(node.window, number + fork, e), PROPOSAL_ACCEPTED);
+    struct entry *e = make_proposal(kind, state_head(node.state), make_block(number, fork), parent.hash, TX_BYTES);
+    assert_int_equal(state_apply(node.state, number + fork, e), PROPOSAL_ACCEPTED);
     entry_unref(e);
 }
 
@@ -64,7 +64,7 @@ static void request(uint64_t above, uint64_t up_to)
 static int setup(void **state)
 {
     (void)state;
-    node.window = window_new(4, WINDOW_BYTES_DEFAULT);
+    node.state = state_new(4, WINDOW_BYTES_DEFAULT);
     for (uint64_t number = 1; number <= 4; number++)
         apply(PROPOSAL_EXTEND, number, 1);
     return 0;
@@ -73,7 +73,7 @@ static int setup(void **state)
 static int teardown(void **state)
 {
     (void)state;
-    window_free(node.window);
+    state_free(node.state);
     return 0;
 }
 
@@ -95,7 +95,8 @@ static void assert_exported(uint64_t first, uint64_t last, bool is_partial)
     assert_int_equal(result.record_count, last - first + 1);
     for (size_t i = 0; i < result.record_count; i++) {
         assert_int_equal(pread(result_fd, record, len, (off_t)(8 + i * (8 + len))), len);
-        assert_memory_equal(record, window_find_number(node.window, first + i)->record, len);
+        const struct payload_window *w = &node.state->window;
+        assert_memory_equal(record, window_at(w, (unsigned)(first + i - window_at(w, 0)->block.number))->record, len);
     }
     free(record);
     close(result_fd);

@@ -80,7 +80,7 @@ void channels_send_supervisor(struct channels *l, enum msg_type type, uint64_t r
 static int teardown(void **state)
 {
     entry_unref(played.pending);
-    window_free(node.window);
+    state_free(node.state);
     memset(&played, 0, sizeof played);
     memset(&node, 0, sizeof node);
     return members_teardown(state);
@@ -93,7 +93,7 @@ static int setup(void **state)
     played.raft = (struct driver_view){.state = RAFT_ROLE_LEADER, .leader_ready = true};
     played.level = 3;
     played.start_ms = node.head_changed_ms = node.self_moved_ms = clock_mono_ms();
-    node.window = window_new(1, 1);
+    node.state = state_new(1, 1);
     return members_setup(state);
 }
 

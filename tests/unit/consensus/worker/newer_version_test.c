@@ -5,7 +5,7 @@
 
 #include "consensus/disk/storage.h"
 #include "consensus/entries/identity.h"
-#include "consensus/head/payload_window.h"
+#include "consensus/head/state_snapshot.h"
 #include "shared/base/err.h"
 #include "shared/worker/worker.h"
 #include "tests/unit/consensus/peers/frame_seal.h"
@@ -193,7 +193,7 @@ static void run_in(const struct cnode *n, const char *command)
 
 static void expect_too_new(struct cnode *n, const char *version)
 {
-    const struct storage_options options = {.dir = n->dir, .name = n->name, .is_too_new = window_is_too_new};
+    const struct storage_options options = {.dir = n->dir, .name = n->name, .is_too_new = state_is_too_new};
     struct driver_recovered recovered;
     char text[STORAGE_TEXT_SIZE];
     struct storage *s;
@@ -227,10 +227,10 @@ static void a_later_entry_leaves_the_storage_untouched(void **state)
 static void a_later_snapshot_leaves_the_storage_untouched(void **state)
 {
     struct driver_recovered recovered;
-    struct window *w = window_new(1, 1);
+    struct state_machine *w = state_new(1, 1);
     struct snapshot *snapshot = snapshot_new();
     (void)state;
-    assert_int_equal(window_save(w, snapshot), 0);
+    assert_int_equal(state_snapshot_save(w, snapshot), 0);
     entry_payload(snapshot->parts[0])[VERSION_AT] = 73;
     snapshot->index = snapshot->term = 1;
     snapshot->membership = (struct membership){.index = 1, .count = 1, .members = {{1, MEMBER_VOTER, "a@host:1"}}};
@@ -242,7 +242,7 @@ static void a_later_snapshot_leaves_the_storage_untouched(void **state)
     storage_close(s);
     expect_too_new(&cluster.nodes[0], "part 0 has version 73");
     snapshot_unref(snapshot);
-    window_free(w);
+    state_free(w);
 }
 
 int main(void)

@@ -1,7 +1,7 @@
 /* Finds the op-node that may have followed an L1 reorg which no quorum can confirm. This is a suspicion that an
  * operator has to check against L1, and never moves the head. Pure. */
-#ifndef OC_CONSENSUS_HEAD_UNPROVEN_REORG_H
-#define OC_CONSENSUS_HEAD_UNPROVEN_REORG_H
+#ifndef OC_CONSENSUS_RECOVERY_UNPROVEN_REORG_H
+#define OC_CONSENSUS_RECOVERY_UNPROVEN_REORG_H
 
 #include "consensus/head/judge_head.h"
 

@@ -1,7 +1,7 @@
 /* Prices a destructive operation: which blocks it discards, how many of them are safe or finalized, and whether they
  * could return without it. Prompts, --dry-run, doctor and the log all show this one answer. Pure. */
-#ifndef OC_CONSENSUS_HEAD_DISCARD_COST_H
-#define OC_CONSENSUS_HEAD_DISCARD_COST_H
+#ifndef OC_CONSENSUS_RECOVERY_DISCARD_COST_H
+#define OC_CONSENSUS_RECOVERY_DISCARD_COST_H
 
 #include "consensus/head/member_heads.h"
 #include "shared/proto/recovery.h"

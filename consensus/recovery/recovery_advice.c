@@ -1,6 +1,6 @@
-#include "consensus/head/recovery_advice.h"
+#include "consensus/recovery/recovery_advice.h"
 
-#include "consensus/head/unproven_reorg.h"
+#include "consensus/recovery/unproven_reorg.h"
 
 static struct block_id find_highest(const struct head_case *c)
 {

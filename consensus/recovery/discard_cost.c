@@ -1,4 +1,4 @@
-#include "consensus/head/discard_cost.h"
+#include "consensus/recovery/discard_cost.h"
 
 #include "consensus/head/safe_mark.h"
 

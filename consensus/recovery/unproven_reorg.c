@@ -1,4 +1,4 @@
-#include "consensus/head/unproven_reorg.h"
+#include "consensus/recovery/unproven_reorg.h"
 
 #include "consensus/head/l1_evidence.h"
 #include "consensus/head/placement.h"

@@ -1,6 +1,6 @@
 /* The window and the proposals that move it. */
 #include "consensus/head/chain.h"
-#include "consensus/head/payload_window.h"
+#include "consensus/head/state_snapshot.h"
 #include "make_record.h"
 #include "shared/base/err.h"
 
@@ -15,17 +15,17 @@
 
 static const uint8_t no_parent[HASH_SIZE];
 
-static enum proposal_result apply(struct window *w, uint64_t index, struct entry *e)
+static enum proposal_result apply(struct state_machine *w, uint64_t index, struct entry *e)
 {
-    enum proposal_result r = window_apply(w, index, e);
+    enum proposal_result r = state_apply(w, index, e);
     entry_unref(e);
     return r;
 }
 
 /* Extends by one block of the given fork. */
-static struct block_id extend(struct window *w, uint64_t index, uint64_t fork, size_t bytes)
+static struct block_id extend(struct state_machine *w, uint64_t index, uint64_t fork, size_t bytes)
 {
-    const struct block_id *head = window_head(w);
+    const struct block_id *head = state_head(w);
     struct block_id next = make_block(head != NULL ? head->number + 1 : 100, fork);
     assert_int_equal(
         apply(w, index, make_proposal(PROPOSAL_EXTEND, head, next, head != NULL ? head->hash : no_parent, bytes)),
@@ -36,39 +36,37 @@ static struct block_id extend(struct window *w, uint64_t index, uint64_t fork, s
 static void starts_empty_and_grows(void **state)
 {
     (void)state;
-    struct window *w = window_new(3, 1 << 20);
-    assert_null(window_head(w));
-    assert_int_equal(window_count(w), 0);
+    struct state_machine *w = state_new(3, 1 << 20);
+    assert_null(state_head(w));
+    assert_int_equal(window_count(&w->window), 0);
     struct block_id blocks[5];
     for (unsigned i = 0; i < 5; i++)
         blocks[i] = extend(w, i + 1, 1, 10);
-    assert_memory_equal(window_head(w), &blocks[4], sizeof blocks[4]);
-    assert_int_equal(window_count(w), 3);
-    assert_int_equal(window_bytes(w), 3 * make_record_len(10));
-    assert_null(window_find_number(w, 101));
-    assert_int_equal(window_find_number(w, 102)->index, 3);
-    assert_memory_equal(&window_find_hash(w, blocks[3].hash)->block, &blocks[3], sizeof blocks[3]);
-    assert_null(window_find_hash(w, blocks[0].hash));
-    assert_int_equal(window_at(w, 0)->block.number, 102);
-    assert_null(window_at(w, 3));
-    window_free(w);
+    assert_memory_equal(state_head(w), &blocks[4], sizeof blocks[4]);
+    assert_int_equal(window_count(&w->window), 3);
+    assert_int_equal(window_bytes(&w->window), 3 * make_record_len(10));
+    assert_int_equal(window_at(&w->window, 0)->index, 3);
+    assert_memory_equal(&window_at(&w->window, 1)->block, &blocks[3], sizeof blocks[3]);
+    assert_int_equal(window_at(&w->window, 0)->block.number, 102);
+    assert_null(window_at(&w->window, 3));
+    state_free(w);
 }
 
 static void keeps_one_however_large(void **state)
 {
     (void)state;
-    struct window *w = window_new(10, 1000);
+    struct state_machine *w = state_new(10, 1000);
     extend(w, 1, 1, 5000);
     extend(w, 2, 1, 6000);
-    assert_int_equal(window_count(w), 1);
-    assert_int_equal(window_bytes(w), make_record_len(6000));
-    window_free(w);
+    assert_int_equal(window_count(&w->window), 1);
+    assert_int_equal(window_bytes(&w->window), make_record_len(6000));
+    state_free(w);
 }
 
 static void refuses_what_does_not_fit(void **state)
 {
     (void)state;
-    struct window *w = window_new(8, 1 << 20);
+    struct state_machine *w = state_new(8, 1 << 20);
     struct block_id first = extend(w, 1, 1, 10), head = extend(w, 2, 1, 10);
     struct block_id other = make_block(101, 9), next = make_block(102, 1);
     /* another head expected; none expected; an extension that does not link */
@@ -82,39 +80,39 @@ static void refuses_what_does_not_fit(void **state)
     struct entry *garbage = entry_new(ENTRY_COMMAND, 1, 300);
     memset(entry_payload(garbage), 0x5a, 300);
     assert_int_equal(apply(w, 3, garbage), PROPOSAL_INVALID);
-    assert_int_equal(window_count(w), 2);
-    assert_memory_equal(window_head(w), &head, sizeof head);
-    window_free(w);
+    assert_int_equal(window_count(&w->window), 2);
+    assert_memory_equal(state_head(w), &head, sizeof head);
+    state_free(w);
     /* a head expected where there is none */
-    w = window_new(8, 1 << 20);
+    w = state_new(8, 1 << 20);
     assert_int_equal(apply(w, 1, make_proposal(PROPOSAL_EXTEND, &head, next, head.hash, 1)), PROPOSAL_REFUSED);
-    window_free(w);
+    state_free(w);
 }
 
 static void replaces_and_adopts(void **state)
 {
     (void)state;
-    struct window *w = window_new(8, 1 << 20);
+    struct state_machine *w = state_new(8, 1 << 20);
     struct block_id a = extend(w, 1, 1, 10), b = extend(w, 2, 1, 10), c = extend(w, 3, 1, 10);
     struct block_id rival = make_block(101, 2), far = make_block(500, 3);
     (void)b;
     assert_int_equal(apply(w, 4, make_proposal(PROPOSAL_REPLACE, &c, rival, a.hash, 10)), PROPOSAL_ACCEPTED);
-    assert_int_equal(window_count(w), 2);
-    assert_memory_equal(window_head(w), &rival, sizeof rival);
+    assert_int_equal(window_count(&w->window), 2);
+    assert_memory_equal(state_head(w), &rival, sizeof rival);
     assert_int_equal(apply(w, 5, make_adopt(&rival, far)), PROPOSAL_ACCEPTED);
-    assert_int_equal(window_count(w), 1);
-    assert_null(window_at(w, 0)->record);
+    assert_int_equal(window_count(&w->window), 1);
+    assert_null(window_at(&w->window, 0)->record);
     struct block_id next = extend(w, 6, 3, 10);
     assert_int_equal(next.number, 501);
-    assert_int_equal(window_count(w), 2);
-    window_free(w);
+    assert_int_equal(window_count(&w->window), 2);
+    state_free(w);
 }
 
 /* Some expect another head or none, some do not link, some are nonsense. */
-static struct entry *make_random(const struct window *w, uint64_t random, uint64_t fork)
+static struct entry *make_random(const struct state_machine *w, uint64_t random, uint64_t fork)
 {
-    const struct block_id *head = window_head(w);
-    const struct window_item *item = window_at(w, (unsigned)(random >> 8 & 31));
+    const struct block_id *head = state_head(w);
+    const struct window_item *item = window_at(&w->window, (unsigned)(random >> 8 & 31));
     const struct block_id *ancestor = item != NULL ? &item->block : NULL;
     struct block_id other = make_block(7, fork);
     const struct block_id *expected = random % 7 == 0 ? &other : random % 11 == 0 ? NULL : head;
@@ -139,7 +137,7 @@ static void windows_and_tail_accept_the_same(void **state)
 {
     (void)state;
     static struct chain chain;
-    struct window *small = window_new(1, 1), *large = window_new(64, 1 << 20);
+    struct state_machine *small = state_new(1, 1), *large = state_new(64, 1 << 20);
     unsigned results[PROPOSAL_LATER + 1] = {0};
     uint64_t random = 5;
     struct chain_record *empty = chain_record_new();
@@ -147,45 +145,45 @@ static void windows_and_tail_accept_the_same(void **state)
     for (uint64_t i = 1; i < 10000; i++) {
         random = random * 6364136223846793005u + 1442695040888963407u;
         struct entry *e = make_random(large, random >> 24, i);
-        enum proposal_result result = window_apply(large, i, e);
-        assert_int_equal(window_apply(small, i, e), result);
+        enum proposal_result result = state_apply(large, i, e);
+        assert_int_equal(state_apply(small, i, e), result);
         assert_int_equal(chain_apply(&chain, e), result);
         entry_unref(e);
         results[result]++;
-        if (window_head(large) == NULL)
+        if (state_head(large) == NULL)
             continue;
-        assert_memory_equal(window_head(small), window_head(large), sizeof(struct block_id));
-        assert_memory_equal(chain_head(&chain), window_head(large), sizeof(struct block_id));
+        assert_memory_equal(state_head(small), state_head(large), sizeof(struct block_id));
+        assert_memory_equal(chain_head(&chain), state_head(large), sizeof(struct block_id));
         for (unsigned k = 0; k < chain.count; k++) {
             uint64_t number = chain.head.number - k;
-            assert_memory_equal(chain_hash(&chain, number), chain_record_hash(window_record(large), number), HASH_SIZE);
+            assert_memory_equal(chain_hash(&chain, number), chain_record_hash(state_record(large), number), HASH_SIZE);
         }
     }
     assert_true(results[PROPOSAL_ACCEPTED] > 1000 && results[PROPOSAL_REFUSED] > 500 && results[PROPOSAL_LATER] > 50);
     chain_record_free(empty);
-    window_free(small);
-    window_free(large);
+    state_free(small);
+    state_free(large);
 }
 
 static void a_rewind_keeps_the_older_payloads(void **state)
 {
     (void)state;
-    struct window *w = window_new(8, 1 << 20);
+    struct state_machine *w = state_new(8, 1 << 20);
     struct block_id blocks[5];
     for (unsigned i = 0; i < 5; i++)
         blocks[i] = extend(w, i + 1, 1, 10);
     assert_int_equal(apply(w, 6, make_rewind(&blocks[3], blocks[2], REWIND_L1_REORG)), PROPOSAL_REFUSED);
     assert_int_equal(apply(w, 6, make_rewind(&blocks[4], blocks[2], REWIND_L1_REORG)), PROPOSAL_ACCEPTED);
-    assert_int_equal(window_count(w), 3);
+    assert_int_equal(window_count(&w->window), 3);
     for (unsigned i = 0; i < 3; i++) {
-        assert_memory_equal(&window_at(w, i)->block, &blocks[i], sizeof blocks[i]);
-        assert_int_equal(window_at(w, i)->index, i + 1);
-        assert_int_equal(window_at(w, i)->record_len, make_record_len(10));
+        assert_memory_equal(&window_at(&w->window, i)->block, &blocks[i], sizeof blocks[i]);
+        assert_int_equal(window_at(&w->window, i)->index, i + 1);
+        assert_int_equal(window_at(&w->window, i)->record_len, make_record_len(10));
     }
-    assert_int_equal(window_bytes(w), 3 * make_record_len(10));
+    assert_int_equal(window_bytes(&w->window), 3 * make_record_len(10));
     extend(w, 7, 2, 10);
-    assert_int_equal(window_count(w), 4);
-    window_free(w);
+    assert_int_equal(window_count(&w->window), 4);
+    state_free(w);
 }
 
 /* Not the block, or another block of that height: then it is known by its name alone. */
@@ -194,24 +192,24 @@ static void a_rewind_out_of_the_window_leaves_only_the_head(void **state)
     const struct block_id rows[] = {make_block(99, 1), make_block(102, 9)};
     (void)state;
     for (unsigned i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        struct window *w = window_new(8, 1 << 20);
+        struct state_machine *w = state_new(8, 1 << 20);
         struct block_id head = {0};
         for (uint64_t index = 1; index <= 5; index++)
             head = extend(w, index, 1, 10);
         assert_int_equal(apply(w, 6, make_rewind(&head, rows[i], REWIND_L1_REORG)), PROPOSAL_ACCEPTED);
-        assert_int_equal(window_count(w), 1);
-        assert_memory_equal(window_head(w), &rows[i], sizeof rows[i]);
-        assert_null(window_at(w, 0)->record);
-        assert_int_equal(window_bytes(w), 0);
+        assert_int_equal(window_count(&w->window), 1);
+        assert_memory_equal(state_head(w), &rows[i], sizeof rows[i]);
+        assert_null(window_at(&w->window, 0)->record);
+        assert_int_equal(window_bytes(&w->window), 0);
         assert_int_equal(extend(w, 7, 2, 10).number, rows[i].number + 1);
-        window_free(w);
+        state_free(w);
     }
 }
 
-static struct snapshot *save(const struct window *w)
+static struct snapshot *save(const struct state_machine *w)
 {
     struct snapshot *s = snapshot_new();
-    assert_int_equal(window_save(w, s), 0);
+    assert_int_equal(state_snapshot_save(w, s), 0);
     return s;
 }
 
@@ -237,52 +235,52 @@ static struct snapshot *damage(const struct snapshot *from, unsigned part, size_
 static void snapshots_round_trip_and_are_checked(void **state)
 {
     (void)state;
-    struct window *w = window_new(8, 1 << 20), *other = window_new(8, 1 << 20), *tiny = window_new(2, 1 << 20);
+    struct state_machine *w = state_new(8, 1 << 20), *other = state_new(8, 1 << 20), *tiny = state_new(2, 1 << 20);
     struct block_id head;
     struct snapshot *s = save(w);
-    assert_int_equal(window_restore(other, s), 0);
-    assert_int_equal(window_count(other), 0);
+    assert_int_equal(state_snapshot_restore(other, s), 0);
+    assert_int_equal(window_count(&other->window), 0);
     snapshot_unref(s);
     for (uint64_t i = 1; i <= 5; i++)
         head = extend(w, i, 1, 20);
     s = save(w);
     assert_int_equal(s->part_count, 6);
-    assert_int_equal(window_restore(other, s), 0);
-    assert_int_equal(window_count(other), 5);
-    assert_memory_equal(window_head(other), &head, sizeof head);
-    assert_int_equal(window_at(other, 4)->index, 5);
+    assert_int_equal(state_snapshot_restore(other, s), 0);
+    assert_int_equal(window_count(&other->window), 5);
+    assert_memory_equal(state_head(other), &head, sizeof head);
+    assert_int_equal(window_at(&other->window, 4)->index, 5);
     /* No copies: it is the very same memory. */
-    assert_ptr_equal(window_at(other, 2)->record, window_at(w, 2)->record);
-    assert_int_equal(window_restore(tiny, s), 0);
-    assert_int_equal(window_count(tiny), 2);
-    assert_memory_equal(window_head(tiny), &head, sizeof head);
+    assert_ptr_equal(window_at(&other->window, 2)->record, window_at(&w->window, 2)->record);
+    assert_int_equal(state_snapshot_restore(tiny, s), 0);
+    assert_int_equal(window_count(&tiny->window), 2);
+    assert_memory_equal(state_head(tiny), &head, sizeof head);
     /* Any flipped bit, any cut, any missing part is noticed, and changes nothing. */
     for (unsigned part = 0; part < s->part_count; part++) {
         size_t len = entry_len(s->parts[part]);
         for (size_t at = 0; at < len; at++) {
             struct snapshot *bad = damage(s, part, at, len);
-            assert_int_not_equal(window_restore(other, bad), 0);
+            assert_int_not_equal(state_snapshot_restore(other, bad), 0);
             snapshot_unref(bad);
         }
         for (size_t cut = 1; cut < len; cut++) {
             struct snapshot *bad = damage(s, part, cut, cut);
-            assert_int_not_equal(window_restore(other, bad), 0);
+            assert_int_not_equal(state_snapshot_restore(other, bad), 0);
             snapshot_unref(bad);
         }
         struct snapshot *less = snapshot_new();
         for (unsigned i = 0; i < s->part_count; i++)
             if (i != part)
                 assert_int_equal(snapshot_add_part(less, s->parts[i]), 0);
-        assert_int_not_equal(window_restore(other, less), 0);
+        assert_int_not_equal(state_snapshot_restore(other, less), 0);
         snapshot_unref(less);
     }
-    assert_int_equal(window_count(other), 5);
+    assert_int_equal(window_count(&other->window), 5);
     /* It outlives what it was taken of. */
-    window_free(w);
-    window_free(other);
-    assert_int_equal(window_restore(tiny, s), 0);
+    state_free(w);
+    state_free(other);
+    assert_int_equal(state_snapshot_restore(tiny, s), 0);
     snapshot_unref(s);
-    window_free(tiny);
+    state_free(tiny);
 }
 
 /* One member still has the block that the head went back to, the other one only its name. */
@@ -290,7 +288,7 @@ static void snapshots_after_a_rewind_are_restored(void **state)
 {
     (void)state;
     for (unsigned payloads = 2; payloads <= 8; payloads += 6) {
-        struct window *w = window_new(payloads, 1 << 20), *other = window_new(8, 1 << 20);
+        struct state_machine *w = state_new(payloads, 1 << 20), *other = state_new(8, 1 << 20);
         struct block_id blocks[5];
         for (unsigned i = 0; i < 5; i++)
             blocks[i] = extend(w, i + 1, 1, 10);
@@ -298,15 +296,15 @@ static void snapshots_after_a_rewind_are_restored(void **state)
         for (uint64_t index = 7; index <= 8; index++) {
             struct snapshot *s = save(w);
             s->index = index;
-            assert_int_equal(window_check_snapshot(other, s), 0);
-            assert_int_equal(window_restore(other, s), 0);
-            assert_int_equal(window_count(other), window_count(w));
-            assert_memory_equal(window_head(other), window_head(w), sizeof(struct block_id));
+            assert_int_equal(state_snapshot_check(other, s), 0);
+            assert_int_equal(state_snapshot_restore(other, s), 0);
+            assert_int_equal(window_count(&other->window), window_count(&w->window));
+            assert_memory_equal(state_head(other), state_head(w), sizeof(struct block_id));
             snapshot_unref(s);
             extend(w, index, 2, 10);
         }
-        window_free(w);
-        window_free(other);
+        state_free(w);
+        state_free(other);
     }
 }
 
@@ -314,31 +312,31 @@ static void snapshots_after_a_rewind_are_restored(void **state)
 static void snapshots_from_outside_are_checked(void **state)
 {
     (void)state;
-    struct window *none = window_new(8, 1 << 20), *w = window_new(8, 1 << 20);
+    struct state_machine *none = state_new(8, 1 << 20), *w = state_new(8, 1 << 20);
     struct snapshot *empty = save(none);
     empty->index = 1000;
     for (uint64_t i = 1; i <= 5; i++)
         extend(w, 2 * i, 1, 20);
     struct snapshot *full = save(w);
     full->index = 10;
-    assert_int_equal(window_check_snapshot(none, empty), 0);
-    assert_int_equal(window_check_snapshot(none, full), 0);
-    assert_int_equal(window_check_snapshot(w, full), 0);
-    assert_int_equal(window_check_snapshot(w, empty), OC_ECORRUPT); /* there was a head already */
-    full->index = 9;                                                /* its newest payload came after it */
-    assert_int_equal(window_check_snapshot(none, full), OC_ECORRUPT);
-    assert_int_equal(window_count(none), 0);
-    assert_int_equal(window_count(w), 5);
+    assert_int_equal(state_snapshot_check(none, empty), 0);
+    assert_int_equal(state_snapshot_check(none, full), 0);
+    assert_int_equal(state_snapshot_check(w, full), 0);
+    assert_int_equal(state_snapshot_check(w, empty), OC_ECORRUPT); /* there was a head already */
+    full->index = 9;                                               /* its newest payload came after it */
+    assert_int_equal(state_snapshot_check(none, full), OC_ECORRUPT);
+    assert_int_equal(window_count(&none->window), 0);
+    assert_int_equal(window_count(&w->window), 5);
     snapshot_unref(empty);
     snapshot_unref(full);
-    window_free(none);
-    window_free(w);
+    state_free(none);
+    state_free(w);
 }
 
 static void what_a_later_version_may_know_is_no_nonsense(void **state)
 {
     (void)state;
-    struct window *w = window_new(8, 1 << 20);
+    struct state_machine *w = state_new(8, 1 << 20);
     static struct chain t;
     static const struct {
         size_t at;
@@ -359,7 +357,7 @@ static void what_a_later_version_may_know_is_no_nonsense(void **state)
         struct entry *e = make_proposal(PROPOSAL_EXTEND, NULL, make_block(10, 1), no_parent, 30);
         entry_payload(e)[rows[i].at] = rows[i].value;
         assert_int_equal(proposal_check(entry_payload(e), entry_len(e)), rows[i].rc);
-        chain_init(&t, window_record(w));
+        chain_init(&t, state_record(w));
         assert_int_equal(chain_apply(&t, e), rows[i].result);
         assert_int_equal(apply(w, i + 1, e), rows[i].result);
     }
@@ -371,16 +369,16 @@ static void what_a_later_version_may_know_is_no_nonsense(void **state)
     assert_int_equal(proposal_decode(entry_payload(e), entry_len(e), &p), 0);
     assert_int_equal(proposal_check(entry_payload(e), entry_len(e)), OC_ECORRUPT);
     entry_unref(e);
-    window_free(w);
+    state_free(w);
 }
 
 static void tail_sees_what_is_not_applied(void **state)
 {
     (void)state;
     static struct chain t;
-    struct window *w = window_new(8, 1 << 20);
+    struct state_machine *w = state_new(8, 1 << 20);
     struct block_id a = extend(w, 1, 1, 10), b = extend(w, 2, 1, 10), c = make_block(102, 1), d = make_block(101, 7);
-    chain_init(&t, window_record(w));
+    chain_init(&t, state_record(w));
     struct entry *e1 = make_proposal(PROPOSAL_EXTEND, &b, c, b.hash, 10);
     struct entry *e2 = make_proposal(PROPOSAL_REPLACE, &c, d, a.hash, 10);
     assert_int_equal(chain_apply(&t, e1), PROPOSAL_ACCEPTED);
@@ -390,10 +388,10 @@ static void tail_sees_what_is_not_applied(void **state)
     assert_memory_equal(chain_head(&t), &d, sizeof d);
     assert_null(chain_hash(&t, 102));
     assert_true(chain_has(&t, a.number, a.hash));
-    assert_memory_equal(window_head(w), &b, sizeof b);
+    assert_memory_equal(state_head(w), &b, sizeof b);
     entry_unref(e1);
     entry_unref(e2);
-    window_free(w);
+    state_free(w);
 }
 
 static void proposals_are_checked(void **state)

@@ -1,11 +1,11 @@
 /* Decides what to tell an operator when the op-nodes cannot follow consensus: wait, or rewind. A rewind is advised only
  * when every source of the next block has been ruled out, or when a quorum rejects that block, and never below the
  * safe mark. A stall alone proves nothing: op-node's head stands still while it reads L1 between two batches. Pure. */
-#ifndef OC_CONSENSUS_HEAD_RECOVERY_ADVICE_H
-#define OC_CONSENSUS_HEAD_RECOVERY_ADVICE_H
+#ifndef OC_CONSENSUS_RECOVERY_RECOVERY_ADVICE_H
+#define OC_CONSENSUS_RECOVERY_RECOVERY_ADVICE_H
 
-#include "consensus/head/discard_cost.h"
 #include "consensus/head/judge_head.h"
+#include "consensus/recovery/discard_cost.h"
 
 /* A counter's value at some time, from which its speed follows. */
 struct progress_sample {
