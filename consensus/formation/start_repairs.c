@@ -24,7 +24,8 @@ static bool find_server(const struct node *n, unsigned position, uint64_t now_ms
     return *ret_may_answer;
 }
 
-/* Returns whether a repair has begun. */
+/* Returns whether a repair has begun. Servers are probed during another repair, too. Otherwise one that can never
+ * catch up would be retried at once, every time before the others have answered. */
 static bool repair_server(struct node *n, const struct listed_member *who, bool may_answer, uint64_t now_ms)
 {
     static const char *const texts[] = {
@@ -48,7 +49,7 @@ static bool repair_server(struct node *n, const struct listed_member *who, bool 
     if (may_answer && !in.is_connected)
         in.seen = survey_look(&n->formation.survey, n->peers, who, now_ms);
     const enum repair repair = repair_choose(&in, now_ms);
-    if (repair == REPAIR_NONE)
+    if (repair == REPAIR_NONE || n->members.count > 0)
         return false;
     struct msg_member_op op = {.verb = repair == REPAIR_LEAVE                   ? MEMBER_REMOVE
                                        : m != NULL && m->role == MEMBER_STANDBY ? MEMBER_ADD_NONVOTER
@@ -74,7 +75,7 @@ void formation_start_repair(struct node *n, uint64_t now_ms)
     const bool has_just_failed = version == f->repaired_version && now_ms < f->repaired_ms + RETRY_MS;
     /* A forced cluster, or one beside another sequencer, is paused. It must not take the servers of the real one. */
     const bool is_held = storage_identity(n->storage)->fresh_bootstrap || (n->commits.is_paused && node_has_blocks(n));
-    if (n->members.count > 0 || n->is_stopped || is_held || node_check_leader(n) != 0 || has_just_failed)
+    if (n->is_stopped || is_held || node_check_leader(n) != 0 || has_just_failed)
         return;
     for (unsigned i = 0; i < count; i++) {
         struct listed_member who = {"", ""};
