@@ -2,6 +2,7 @@
 
 #include "consensus/disk/disk_file.h"
 #include "consensus/disk/identity_file.h"
+#include "consensus/disk/kept_records.h"
 #include "consensus/offline/offline.h"
 #include "shared/base/err.h"
 #include "shared/base/fd.h"
@@ -27,6 +28,7 @@ struct copy {
     char partial[PATH_MAX]; /* its name until it is complete and checked */
     int from_fd, lock_fd, partial_fd, parent_fd;
     bool is_restore, is_dry_run;
+    int (*inspect)(const char *copy); /* in place of the check */
     struct identity_file identity;
 };
 
@@ -70,6 +72,8 @@ static int copy_bytes(int in, int out)
 static int copy_file(const struct copy *c, const char *name)
 {
     if (strcmp(name, STORAGE_LOCK_FILE) == 0 || strcmp(name, "lost+found") == 0 || disk_file_is_temporary(name))
+        return 0;
+    if (c->is_dry_run && strstr(name, KEPT_SUFFIX) != NULL) /* gigabytes that recovery does not need */
         return 0;
     int in = openat(c->from_fd, name, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK); /* it may be a pipe */
     int out = in < 0 ? -1 : openat(c->partial_fd, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
@@ -193,7 +197,7 @@ static int make_copy(struct copy *c)
     if (code == EXIT_DONE && c->is_restore)
         code = renew_identity(c);
     if (code == EXIT_DONE)
-        code = check_copy(c);
+        code = c->inspect != NULL ? c->inspect(c->partial) : check_copy(c);
     if (code == EXIT_DONE && !c->is_dry_run)
         code = finish_copy(c);
     if (code == EXIT_DONE && !c->is_dry_run)
@@ -234,6 +238,15 @@ int backup_make(const char *dir, const char *to)
     if (code == EXIT_DONE)
         printf("%s is a backup of %s\n", to, dir);
     return code;
+}
+
+int backup_inspect(const char *dir, int (*inspect)(const char *copy))
+{
+    char to[PATH_MAX];
+    struct copy c = {.from = dir, .is_dry_run = true, .inspect = inspect};
+    /* Inside the directory, because its parent may be read-only. Copies skip names that begin with a dot. */
+    snprintf(to, sizeof to, "%s/.dry-run", dir);
+    return run(&c, to);
 }
 
 int backup_restore(const char *from, const char *dir, bool is_dry_run)

@@ -17,5 +17,7 @@ int backup_make(const char *dir, const char *to);
  * have the server's name. If root runs this, the files get the owner of the directory above. A dry run
  * checks and prices a temporary copy, and leaves `dir` alone. */
 int backup_restore(const char *from, const char *dir, bool is_dry_run);
+/* Opening a storage directory repairs it, so a dry run inspects a temporary copy. Returns an exit code. */
+int backup_inspect(const char *dir, int (*inspect)(const char *copy));
 
 #endif

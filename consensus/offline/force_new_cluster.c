@@ -3,6 +3,7 @@
 #include "consensus/disk/event_file.h"
 #include "consensus/entries/configuration.h"
 #include "consensus/entries/identity.h"
+#include "consensus/offline/backup.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -22,11 +23,11 @@ struct force {
 };
 
 /* An operator runs this as root, but the service runs as another user, who must be able to read the files. */
-static int become_owner(const struct force *f)
+static int become_owner(const char *dir)
 {
     struct stat owner;
-    if (geteuid() == 0 && stat(f->dir, &owner) == 0 && (setgid(owner.st_gid) != 0 || setuid(owner.st_uid) != 0))
-        return offline_fail(f->dir, "cannot switch to the owner of the directory", -errno);
+    if (geteuid() == 0 && stat(dir, &owner) == 0 && (setgid(owner.st_gid) != 0 || setuid(owner.st_uid) != 0))
+        return offline_fail(dir, "cannot switch to the owner of the directory", -errno);
     return EXIT_DONE;
 }
 
@@ -145,14 +146,25 @@ static int run(struct force *f, enum offline_mode mode)
     return EXIT_DONE;
 }
 
-int force_new_cluster(const char *dir, enum offline_mode mode)
+static int open_and_run(const char *dir, enum offline_mode mode)
 {
     struct force f = {.dir = dir};
-    int code = become_owner(&f);
-    if (code == EXIT_DONE)
-        code = offline_open(dir, &f.log);
+    int code = offline_open(dir, &f.log);
     if (code == EXIT_DONE)
         code = run(&f, mode);
     offline_close(&f.log);
     return code;
+}
+
+static int dry_run(const char *copy)
+{
+    return open_and_run(copy, OFFLINE_DRY_RUN);
+}
+
+int force_new_cluster(const char *dir, enum offline_mode mode)
+{
+    const int code = become_owner(dir);
+    if (code != EXIT_DONE)
+        return code;
+    return mode == OFFLINE_DRY_RUN ? backup_inspect(dir, dry_run) : open_and_run(dir, mode);
 }
