@@ -143,12 +143,20 @@ static void note_peer_disks(struct node *n, uint64_t now_ms)
     }
 }
 
+static struct block_id find_unacknowledged(const struct node *n)
+{
+    const struct acknowledgements *a = &n->commits.acknowledgements;
+    const struct block_id *head = state_head(n->state);
+    return head != NULL && acknowledgements_get(a, a->term, head->hash) == ACK_NEVER ? *head : (struct block_id){0};
+}
+
 void node_take_self_record(struct node *n, const struct msg_self_record *record)
 {
     struct leader_view view;
     struct msg_self_record told = *record;
     told.acknowledged = leader_view_find_acknowledged(n);
     told.disk_ms = driver_disk_ms(n->driver, clock_mono_ms());
+    told.unacknowledged = find_unacknowledged(n);
     told.retained_from = kept_report(n);
     told.applied_index = node_view(n).applied_index;
     peers_set_record(n->peers, &told);

@@ -36,7 +36,7 @@ void acknowledgements_add_caller(struct acknowledgements *a, uint64_t term, cons
 
 void acknowledgements_answer(struct acknowledgements *a, uint64_t term, const uint8_t hash[HASH_SIZE], bool success)
 {
-    unsigned i = find(a, term, hash);
+    unsigned i = find(a, success ? a->term : term, hash); /* op-node may retry the block in a later term */
     if (i == ACKNOWLEDGEMENTS_MAX)
         return;
     if (a->blocks[i].waiting > 0)

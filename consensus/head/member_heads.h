@@ -16,8 +16,8 @@ struct member_head {
     bool is_witness;     /* it has no op-node */
     bool refuses;        /* its op-node does not take the next block */
     struct block_id head, safe_head;
-    struct block_id origin;                    /* of its head */
-    struct block_id went_back, went_back_from; /* see msg_self_record */
+    struct block_id origin;                                    /* of its head */
+    struct block_id went_back, went_back_from, unacknowledged; /* see msg_self_record */
     struct chain_facts facts;
     struct derivation_report derivation;
     uint64_t retained_from; /* the oldest payload that it may retain; 0: its release reports neither of these two */

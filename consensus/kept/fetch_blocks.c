@@ -5,6 +5,7 @@
 
 #define ROUND_BYTES ((size_t)1 << 20)
 #define ROUND_MAX_MS 5000
+#define LOOK_AHEAD_BLOCKS 256
 /* When no member has the block. One may be starting, or may get it from another. */
 #define BACKOFF_MIN_MS 250
 #define BACKOFF_MAX_MS 30000
@@ -14,9 +15,21 @@ static bool is_worth_asking(const struct node *n, uint64_t number)
     return kept_wants(n, number) && kept_has_room(n, number);
 }
 
+/* Fetching newest first stops at a payload that every member has lost. If the op-nodes are stuck below that one, the
+ * payloads just above their head can still reduce the loss. */
+static uint64_t find_missing(const struct node *n)
+{
+    const uint64_t newest = kept_first(n) - 1, next = n->recovery.watch.highest.number + 1;
+    const bool is_stuck = n->recovery.watch.is_l1_exhausted;
+    for (uint64_t number = next; is_stuck && number < newest && number - next < LOOK_AHEAD_BLOCKS; number++)
+        if (!kept_has_number(n, number))
+            return is_worth_asking(n, number) ? number : newest;
+    return newest;
+}
+
 static bool is_due(const struct node *n)
 {
-    return !n->kept.is_walking && !n->kept.disk.is_loading && is_worth_asking(n, kept_first(n) - 1);
+    return !n->kept.is_walking && !n->kept.disk.is_loading && is_worth_asking(n, find_missing(n));
 }
 
 static bool can_answer(const struct node *n, uint64_t id)
@@ -51,7 +64,7 @@ static void begin_round(struct node *n, uint64_t now_ms)
 {
     struct block_fetch *f = &n->fetch;
     size_t most = f->block_bytes > 0 ? ROUND_BYTES / f->block_bytes : 0;
-    f->number = kept_first(n) - 1;
+    f->number = find_missing(n);
     f->member_id = choose_member(n, f->turn);
     if (f->member_id == 0) {
         back_off(f, now_ms);
@@ -73,7 +86,7 @@ static void begin_round(struct node *n, uint64_t now_ms)
 static void end_round(struct node *n, uint64_t now_ms)
 {
     struct block_fetch *f = &n->fetch;
-    bool has_come = kept_first(n) <= f->number;
+    bool has_come = kept_first(n) <= f->number || kept_has_number(n, f->number);
     f->state = FETCH_RESTING;
     f->until_ms = now_ms + 1 + (has_come ? now_ms - f->began_ms : 0);
     if (has_come)
@@ -94,7 +107,7 @@ void fetch_tick(struct node *n, uint64_t now_ms)
         end_round(n, now_ms);
     if (f->state != FETCH_RESTING || !is_due(n))
         return;
-    if (f->backoff_ms != 0 && f->number != kept_first(n) - 1) /* another block is missing now */
+    if (f->backoff_ms != 0 && f->number != find_missing(n)) /* another block is missing now */
         f->backoff_ms = f->until_ms = f->turn = 0;
     if (now_ms >= f->until_ms)
         begin_round(n, now_ms);
@@ -139,6 +152,6 @@ bool fetch_may_bring(const struct node *n, uint64_t number)
 {
     if (!kept_is_on_disk(n) || number < chain_history_first(state_record(n->state)))
         return false;
-    bool is_stuck = n->fetch.backoff_ms != 0 && n->fetch.number == kept_first(n) - 1;
+    bool is_stuck = n->fetch.backoff_ms != 0 && n->fetch.number == find_missing(n);
     return n->kept.is_walking || n->kept.disk.is_loading || (is_worth_asking(n, number) && !is_stuck);
 }

@@ -128,7 +128,10 @@ uint64_t kept_report(const struct node *n)
 {
     if (kept_is_on_disk(n) && (n->kept.is_walking || n->kept.disk.is_loading))
         return chain_history_first(state_record(n->state)) + 1;
-    return limit_longer(limit_shorter(kept_first(n), find_replay_first(n)), 1);
+    const uint64_t needed = n->recovery.watch.highest.number + 1; /* it may lie below a damaged file */
+    if (hash_is_known(n->recovery.watch.highest.hash) && needed < kept_first(n) && kept_has_number(n, needed))
+        return needed;
+    return limit_longer(kept_first(n), 1);
 }
 
 /* Of the record's first block, mostly only the hash was ever known. */

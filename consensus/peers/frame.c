@@ -199,6 +199,7 @@ static void recovery_fields(struct layout *l, struct msg_self_record *r)
     u64(l, &r->derivation.current_l1);
     u64(l, &r->retained_from);
     u64(l, &r->applied_index);
+    block_fields(l, &r->unacknowledged);
 }
 
 static void member_fields(struct layout *l, struct member *m)
@@ -476,7 +477,8 @@ int frame_get_record(const uint8_t *data, size_t len, struct frame_record *ret)
     end += sizeof ret->record.pause_word + sizeof ret->record.lifts_halt;
     if (len >= end)
         pause_fields(&l, &ret->record);
-    end += sizeof ret->record.derivation + sizeof ret->record.retained_from + sizeof ret->record.applied_index;
+    end += sizeof ret->record.derivation + sizeof ret->record.retained_from + sizeof ret->record.applied_index +
+           sizeof ret->record.unacknowledged;
     if (len >= end)
         recovery_fields(&l, &ret->record);
     if (ret->record.pause_word >= WORD_COUNT)

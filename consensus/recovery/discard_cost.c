@@ -15,6 +15,7 @@ struct sources {
     struct safe_marks marks;
     const struct member_head *holder;  /* the op-node with the highest head on this chain; NULL: none */
     const struct member_head *unknown; /* a member that may have more; NULL: all have reported */
+    const struct member_head *deriver; /* the one with the highest safe head on this chain; NULL: none */
     uint64_t retained_from;
     bool has_sequencer; /* some voter is no witness */
 };
@@ -27,18 +28,21 @@ static bool has_reported(const struct member_head *m)
            (member_head_is_live(m) && derives);
 }
 
-static struct sources find_sources(const struct discard_case *c)
+static struct sources find_sources(const struct discard_case *c, uint64_t without_id)
 {
     struct sources s = {.marks = chain_record_marks(c->record), .retained_from = UINT64_MAX};
     if (c->members == NULL)
         return s;
     s.marks = safe_marks_find(c->record, c->members);
     for (const struct member_head *m = c->members->of; m < c->members->of + c->members->count; m++) {
-        if (c->operation == DISCARD_MEMBER && m->id == c->member_id)
+        if (without_id != 0 && m->id == without_id)
             continue;
         s.has_sequencer |= m->voter && !m->is_witness;
         if (member_head_is_on_chain(m, c->record) && (s.holder == NULL || m->head.number > s.holder->head.number))
             s.holder = m;
+        if (member_head_is_on_chain(m, c->record) &&
+            (s.deriver == NULL || m->derived.number > s.deriver->derived.number))
+            s.deriver = m;
         if (!has_reported(m))
             s.unknown = m;
         if (m->is_heard && m->retained_from != 0)
@@ -97,14 +101,30 @@ static void find_adoption(const struct discard_case *c, struct discard_cost *cos
         set_above(cost, COST_EXACT, shared->number, head_number(c));
 }
 
+static uint64_t find_reach(const struct discard_case *c, const struct sources *s)
+{
+    return limit_shorter(replay_from(c, s, limit_longer(s->marks.safe, held_number(s))), head_number(c));
+}
+
+/* The blocks that the cluster can recover with that member, but not without it. */
+static void find_removal(const struct discard_case *c, const struct sources *others, struct discard_cost *cost)
+{
+    const struct sources all = find_sources(c, 0);
+    const uint64_t kept = find_reach(c, others);
+    set_above(cost, COST_EXACT, kept, find_reach(c, &all));
+    for (const struct member_head *m = c->members->of; m < c->members->of + c->members->count; m++)
+        if (m->id == c->member_id && !has_reported(m) && kept < head_number(c))
+            set_above(cost, COST_AT_MOST, kept, head_number(c));
+}
+
 static void find_blocks(const struct discard_case *c, const struct sources *s, struct discard_cost *cost)
 {
     if (c->operation == DISCARD_ADOPT_HEAD)
         find_adoption(c, cost);
-    else if (c->operation == DISCARD_MEMBER) /* those that the others could not get without it */
-        set_above(cost, COST_EXACT, replay_from(c, s, limit_longer(s->marks.safe, held_number(s))), head_number(c));
+    else if (c->operation == DISCARD_MEMBER)
+        find_removal(c, s, cost);
     else if (c->lost_entries < UINT64_MAX - c->head.number)
-        set_above(cost, COST_AT_MOST, c->head.number, c->head.number + c->lost_entries);
+        set_above(cost, COST_AT_MOST, c->head.number, limit_longer(c->head.number + c->lost_entries, held_number(s)));
     else
         set_above(cost, COST_UNKNOWN, c->head.number, held_number(s));
 }
@@ -150,8 +170,10 @@ static void say_blocks(const struct discard_case *c, struct discard_cost *cost)
 
 static void say_sources(const struct discard_case *c, const struct sources *s, struct discard_cost *cost)
 {
-    if (cost->from_l1 == NODE_YES)
+    if (cost->safe_count > 0)
         say(cost, " L1 has batches up to block %" PRIu64 ".", s->marks.safe);
+    else if (s->deriver != NULL && cost->from_l1 == NODE_YES)
+        say(cost, " %.*s reports block %" PRIu64 " as safe.", NAME_OF(s->deriver), s->deriver->derived.number);
     else
         say(cost, cost->from_l1 == NODE_NO ? " L1 has no further batch." : " L1 may have batches for them.");
     if (s->holder != NULL && cost->from_member == NODE_YES)
@@ -170,7 +192,7 @@ static void say_sources(const struct discard_case *c, const struct sources *s, s
 
 void discard_cost_find(const struct discard_case *c, struct discard_cost *cost)
 {
-    const struct sources s = find_sources(c);
+    const struct sources s = find_sources(c, c->operation == DISCARD_MEMBER ? c->member_id : 0);
     memset(cost, 0, sizeof *cost);
     find_blocks(c, &s, cost);
     const enum node_tristate otherwise = c->members == NULL || s.unknown != NULL ? NODE_DONT_KNOW : NODE_NO;
@@ -181,7 +203,10 @@ void discard_cost_find(const struct discard_case *c, struct discard_cost *cost)
     cost->safe_count = count_up_to(cost, s.marks.safe);
     cost->finalized_count = count_up_to(cost, s.marks.finalized);
     cost->recoverable_count = count_up_to(cost, replayed);
-    cost->from_l1 = cost->safe_count > 0 ? NODE_YES : c->is_l1_exhausted ? NODE_NO : NODE_DONT_KNOW;
+    /* A quorum that is stuck also freezes the safe mark. One report cannot raise the mark, but it forbids a rewind. */
+    const bool is_on_l1 =
+        cost->safe_count > 0 || (s.deriver != NULL && count_up_to(cost, s.deriver->derived.number) > 0);
+    cost->from_l1 = is_on_l1 ? NODE_YES : c->is_l1_exhausted ? NODE_NO : NODE_DONT_KNOW;
     cost->from_member = count_up_to(cost, held_number(&s)) > 0 ? NODE_YES : otherwise;
     cost->from_retention = c->operation == DISCARD_LOG_TAIL ? NODE_DONT_KNOW
                            : cost->count > 0 && is_retained ? NODE_YES

@@ -2,11 +2,12 @@
 
 #include "consensus/recovery/unproven_reorg.h"
 
+/* Only a voter can sequence, so the blocks of a non-voter do not end a stall. */
 static struct block_id find_highest(const struct head_case *c)
 {
     struct block_id highest = {0};
     for (const struct member_head *m = c->members->of; m < c->members->of + c->members->count; m++)
-        if (member_head_is_on_chain(m, c->record) && m->head.number >= highest.number)
+        if (m->voter && member_head_is_on_chain(m, c->record) && m->head.number >= highest.number)
             highest = m->head;
     return highest;
 }
@@ -41,6 +42,8 @@ static void watch_derivation(const struct recovery_case *c, struct stall_watch *
     if (w->stall_l1 == 0)
         w->stall_l1 = find_l1_head(c->heads->members);
     a->head = find_highest(c->heads);
+    if (a->head.number > w->peak.number)
+        w->peak = (struct progress_sample){.number = a->head.number, .at_ms = c->now_ms};
     a->current_l1 = find_current_l1(c->heads->members, &a->head);
     if (!block_id_equal(&a->head, &w->highest) || a->current_l1 == 0 || w->target_l1 == 0) {
         w->highest = a->head;
@@ -113,7 +116,9 @@ static void advise_in_stall(const struct recovery_case *c, struct stall_watch *w
     if (a->is_advised) {
         a->state = RECOVERY_LOST;
     } else if (c->now_ms >= c->head_changed_ms + LIMIT_NO_BLOCK_MS && is_up_to_date(c)) {
-        const struct block_id suspect = unproven_reorg_find(c->heads, c->verdict, w->stall_l1);
+        /* A replay passes the end of every epoch, where an op-node would also stand after a reorg. */
+        const bool is_advancing = c->now_ms < w->peak.at_ms + LIMIT_EVIDENCE_MS;
+        const struct block_id suspect = unproven_reorg_find(c->heads, c->verdict, is_advancing ? 0 : w->stall_l1);
         if (hash_is_known(suspect.hash))
             propose(c, w, RECOVERY_UNPROVEN, suspect, a);
     }
@@ -130,7 +135,7 @@ void recovery_advise(const struct recovery_case *c, struct stall_watch *w, struc
         *w = (struct stall_watch){0};
     if (c->verdict->evidence.kind == EVIDENCE_REFUSED) {
         propose(c, w, RECOVERY_REFUSED, c->verdict->head, a);
-        a->is_advised = a->cost.safe_count == 0;
+        a->is_advised = a->cost.from_l1 != NODE_YES;
     } else if (is_stalled && !head_verdict_is_by_l1(c->verdict)) {
         advise_in_stall(c, w, a);
     }

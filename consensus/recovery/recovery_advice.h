@@ -14,11 +14,11 @@ struct progress_sample {
 
 /* What is remembered of one stall. All zero: blocks are being committed. */
 struct stall_watch {
-    struct block_id highest;        /* the best head of any op-node on the chain … */
-    uint64_t highest_ms, target_l1; /* … when it was reached, and L1's height at that time */
-    uint64_t stall_l1;              /* the highest L1 head of an op-node when the stall began */
-    struct progress_sample first_block, first_l1;
-    bool is_l1_exhausted; /* see struct discard_case */
+    struct block_id highest;                            /* the best head of any op-node on the chain … */
+    uint64_t highest_ms, target_l1;                     /* … when it was reached, and L1's height at that time */
+    uint64_t stall_l1;                                  /* the highest L1 head of an op-node when the stall began */
+    struct progress_sample first_block, first_l1, peak; /* peak: the greatest value of `highest` */
+    bool is_l1_exhausted;                               /* see struct discard_case */
 };
 
 struct recovery_case {

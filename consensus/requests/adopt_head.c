@@ -70,9 +70,10 @@ static void judge(struct node *n, const struct leader_view *leader, struct msg_c
     if (verdict->rc == OC_ECONFLICT && req->head.number <= chain_record_head(leader->chain.record)->number)
         snprintf(verdict->text + len, sizeof verdict->text - len,
                  ": %s%" PRIu64 " acknowledged blocks would be given up (safe: %" PRIu64 ", finalized: %" PRIu64
-                 ", recoverable: %" PRIu64 "). To give them up, use --force",
+                 ", recoverable: %" PRIu64 "). %sTo give them up, use --force",
                  cost->bound == COST_AT_LEAST ? "at least " : "", cost->count, cost->safe_count, cost->finalized_count,
-                 cost->recoverable_count);
+                 cost->recoverable_count,
+                 state == RECOVERY_CATCHING_UP || state == RECOVERY_STUCK ? "Waiting may recover them. " : "");
 }
 
 static void try_order(struct node *n, uint64_t request_id)

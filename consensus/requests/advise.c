@@ -20,9 +20,11 @@ static void log_refused(const struct node *n, const struct head_case *c)
         node_server_name(n, m->id, name);
         len += (size_t)snprintf(names + len, sizeof names - len, "%s%s", len > 0 ? ", " : "", name);
     }
-    LOG_ERROR(a->is_advised ? "Most op-nodes refuse a block, so no other node can take over. If the block is invalid, "
-                              "rewind with conductorctl adopt-head majority"
-                            : "Most op-nodes refuse a block that is already safe: repair their execution clients",
+    LOG_ERROR(a->is_advised
+                  ? "Most op-nodes refuse a block, so no other node can take over. If their logs call it invalid, "
+                    "see conductorctl adopt-head majority --dry-run"
+                  : "Most op-nodes refuse a block that is already on L1: wait until they derive it, or repair their "
+                    "execution clients",
               LOG_U("number", refused->number), LOG_HASH("hash", refused->hash), LOG_S("refused_by", names),
               LOG_U("head", chain_record_head(c->record)->number), LOG_S("cost", a->cost.text));
 }

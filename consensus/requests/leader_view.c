@@ -19,6 +19,7 @@ static void take_report(struct member_head *head, const struct msg_self_record *
     head->derivation = record->derivation;
     head->retained_from = record->retained_from;
     head->applied_index = record->applied_index;
+    head->unacknowledged = record->unacknowledged;
 }
 
 void leader_view_take(const struct node *n, struct leader_view *ret)

@@ -26,10 +26,23 @@ static int propose(struct node *n, const struct leader_view *v, struct proposal 
     return rc;
 }
 
-/* A commit can time out for op-node and still reach a quorum. op-node has not published such a block. */
-static uint8_t count_unacknowledged(const struct node *n, const struct chain *chain)
+/* The leader of an earlier term knows this of the head. A successor may have given it to an op-node since. */
+static bool is_head_unpublished(const struct leader_view *v)
 {
-    uint8_t count = 0;
+    bool is_reported = false;
+    for (const struct member_head *m = v->members.of; m < v->members.of + v->members.count; m++) {
+        if (block_id_equal(&m->head, &v->chain.head))
+            return false;
+        is_reported |= m->is_heard && block_id_equal(&m->unacknowledged, &v->chain.head);
+    }
+    return is_reported && v->chain.has_head;
+}
+
+/* A commit can time out for op-node and still reach a quorum. op-node has not published such a block. */
+static uint8_t count_unacknowledged(const struct node *n, const struct leader_view *v)
+{
+    const struct chain *chain = &v->chain;
+    uint8_t count = is_head_unpublished(v);
     for (const uint8_t *hash;
          count < ACKNOWLEDGEMENTS_MAX && (hash = chain_hash(chain, chain->head.number - count)) != NULL; count++)
         if (acknowledgements_get(&n->commits.acknowledgements, node_view(n).term, hash) != ACK_NEVER)
@@ -45,7 +58,7 @@ int move_head_propose(struct node *n, const struct leader_view *v, const struct 
                          .reason = verdict->reason,
                          .evidence = verdict->evidence,
                          .keeps_history = verdict->keeps_history,
-                         .unacknowledged = count_unacknowledged(n, &v->chain)};
+                         .unacknowledged = count_unacknowledged(n, v)};
     bool is_back = v->chain.has_head && verdict->head.number <= v->chain.head.number;
     if (node_level(n) < proposal_kind_level(p.kind))
         p.kind = PROPOSAL_REWIND;

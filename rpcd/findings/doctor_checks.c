@@ -184,11 +184,11 @@ void doctor_judge_kept_blocks(struct doctor_report *r, const cJSON *status)
                    "are not safe yet are lost if all execution clients lose them",
                    field_number(kept, "blocks"), (double)field_number(kept, "limit_bytes") / 1e6);
     if (field_number(kept, "damaged") > 0)
-        doctor_add(
-            r, DOCTOR_WARNING, "kept-damage",
-            "check the disk of --raft.storage.dir. Payloads that are still needed are fetched from other members. "
-            "A restart of this conductor clears the count",
-            "retained payloads or files that were damaged or missing: %" PRIu64, field_number(kept, "damaged"));
+        doctor_add(r, DOCTOR_WARNING, "kept-damage",
+                   "check the disk of --raft.storage.dir. Payloads that are still needed are fetched from any member "
+                   "that has them. "
+                   "A restart of this conductor clears the count",
+                   "retained payloads or files that were damaged or missing: %" PRIu64, field_number(kept, "damaged"));
 }
 
 void doctor_judge_node(struct doctor_report *r, const cJSON *status)

@@ -44,13 +44,14 @@ static const char *explain_stuck(const cJSON *cost)
 {
     if (field_is(cost, "from_l1"))
         return "wait, and do not rewind: these blocks were safe. If the head does not move, check that op-node's L1 "
-               "and "
-               "beacon endpoints serve old blocks and blobs, or restore a newer execution client snapshot. "
+               "and beacon endpoints serve old blocks and blobs, or restore a newer execution client snapshot. "
                "See " RUNBOOK;
     if (field_is(cost, "from_retention"))
         return "wait, and do not rewind: the payloads are retained. If the head does not move, check that the "
-               "conductors "
-               "are not paused and have the same --raft.keep-bytes, and read op-node's log. See " RUNBOOK;
+               "conductors are not paused and have the same --raft.keep-bytes, and read op-node's log. See " RUNBOOK;
+    if (field_is(cost, "from_member"))
+        return "do not rewind: a non-voter has the blocks. Promote it with conductorctl add-voter NAME, or sync a "
+               "voter's execution client from it";
     if (cJSON_IsFalse(field_get(cost, "from_member")))
         return "check on a replica whether these blocks were safe: below feature level 5, a restart forgets that. "
                "See " RUNBOOK;
@@ -69,12 +70,12 @@ static void judge_missing_blocks(struct doctor_report *r, const cJSON *status)
             r, DOCTOR_ERROR, "catching-up",
             "wait: op-node derives the safe blocks from L1, and its conductor replays the newer ones unless it is "
             "paused. A restart of op-node repeats work. If neither number moves, check its L1 endpoint",
-            "the chain is stalled while the op-nodes catch up. The best one is at block %" PRIu64 " of %" PRIu64
+            "the chain is stalled while the op-nodes catch up. The highest has reached block %" PRIu64 " of %" PRIu64
             ". %s. If you rewind instead: %s",
             highest, head, progress, cost_of(status));
     else if (strcmp(state, "stuck") == 0)
         doctor_add(r, DOCTOR_ERROR, "catching-up", explain_stuck(field_get(recovery, "cost")),
-                   "the chain is stalled. The best op-node stays at block %" PRIu64 " of %" PRIu64
+                   "the chain is stalled. The highest voter's op-node stays at block %" PRIu64 " of %" PRIu64
                    ", although it has read all of L1, so there is no estimate. If you rewind: %s",
                    highest, head, cost_of(status));
     else if (strcmp(state, "lost") == 0)
@@ -105,9 +106,10 @@ static void judge_refused_block(struct doctor_report *r, const cJSON *status)
     }
     doctor_add(r, DOCTOR_ERROR, "refused-block",
                cJSON_IsObject(field_get(status, "majority_head"))
-                   ? "compare the versions of op-node and of the execution clients. If the leader's are wrong, run "
-                     "conductorctl adopt-head majority: it goes back to the newest block that a majority has"
-                   : "repair or downgrade the execution clients that refuse it: the block is already safe",
+                   ? "read their logs. If they are only slow, wait. If they call the block invalid, compare the "
+                     "clients' versions. Only if the leader's are wrong, look at "
+                     "conductorctl adopt-head majority --dry-run, and repeat it without the last option"
+                   : "wait until they derive the block, or repair their execution clients: its batch is already on L1",
                "most op-nodes refuse block %" PRIu64 " (%s), and nobody can take over: %s. If you rewind: %s",
                field_number(refused, "number"), field_text(refused, "hash"), names, cost_of(status));
 }

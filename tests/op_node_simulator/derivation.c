@@ -80,8 +80,11 @@ const struct l1 *derivation_l1(const struct derivation *d, uint64_t *ret_number)
     return &d->l1;
 }
 
+/* With a batch for an invalid block, real nodes would derive their own version of it. That is what l1_replace plays. */
 static bool has_batch(const struct sim *s, const struct block_ref *b, uint64_t now)
 {
+    if (b->is_invalid && s->mis.value[SW_refuse_invalid])
+        return false;
     return b->slot_ms + (uint64_t)s->mis.value[SW_safe_after_blocks] * s->cfg.block_time_ms <= now;
 }
 

@@ -6,17 +6,17 @@ import time
 import advice
 import faults
 from failures import CATCH_UP_S
-from network import SEQUENCERS, hash_at, head, need, sync_status
+from network import SEQUENCERS, call, hash_at, head, need, sync_status
 from outcome import heights
 from procedure import execute
 from recovery import wait_safe
+from runbook_quorum import wait_blocks
 
 # The block index always covers the newest 1,024 blocks, so nothing is pruned on a shorter chain. An old genesis also
 # puts many L1 blocks before the first batch, and the L2 heads do not move while op-node scans those.
 # Pruning survives a restart only once it is in a Raft snapshot, so snapshots must be frequent.
 SETTINGS = {"genesis_age": 1050, "l1_finality": 4,
             "con_flags": "--raft.snapshot-threshold=8 --raft.snapshot-interval=1s"}
-NO_RETENTION = {"con_flags": SETTINGS["con_flags"] + " --raft.keep-bytes=0 --raft.window-payloads=4"}
 OLD_HEIGHT = 10
 UNBATCHED_BLOCKS = 20  # This is more than two snapshot thresholds.
 STANDSTILL_S = 20
@@ -124,18 +124,24 @@ def deep_loss_obeyed(stack, outcome, procedure):
 
 
 def permanent_loss(stack, outcome, procedure):
-    """the newest blocks are neither on L1 nor retained; doctor recommends a rewind only after all batches are derived"""
+    """all clients lose the blocks of an override; doctor recommends a rewind only after the older ones are back"""
     copy_state(stack)
     wait_safe(stack, outcome, SEQUENCERS, "before")
     stack.processes.kill("batcher")
-    batched = max(map(head, SEQUENCERS))
-    need("blocks that are not on L1", lambda: min(map(head, SEQUENCERS)) > batched + UNBATCHED_BLOCKS)
-    safe = height(0, "safe_l2")
+    wait_blocks(SEQUENCERS, 10)
+    leader = stack.leader()
+    stack.conductorctl(leader, "pause", "--all")
+    call("node", leader, "admin_overrideLeader")
+    wait_blocks(SEQUENCERS, 5)
+    retained = stack.committed(leader)["number"]
+    for words in ["node", "restart"], ["resume", "--all"]:
+        execute(stack, leader, ["conductorctl", *words])
+    need("the adoption", lambda: stack.committed(leader)["number"] > retained + 10, outcome.patience_s)
     outcome.restart()
     restore_state(stack)
     stack.start_machines(SEQUENCERS)
-    need("doctor to recommend a rewind", lambda: ["adopt-head", "majority"] in advice.given(stack, 0), CATCH_UP_S, 1)
+    need("doctor to recommend a rewind", lambda: ["adopt-head", "majority"] in advice.given(stack, 0), 120, 1)
     cost = procedure.step("--dry-run", [0])[0]
-    outcome.require(f"({safe + 1} to " in cost, f"the rewind does not begin above the safe block {safe}: {cost}")
+    outcome.require(f"({retained + 1} to " in cost, f"the rewind does not begin above block {retained}: {cost}")
     procedure.step("adopt-head", [0])
-    return safe
+    return retained

@@ -94,7 +94,8 @@ def read_discarded(stack, outcome, procedure):
     """after that rewind and a restart, every node still has the discarded payloads"""
     last_valid = refused_block(stack, outcome, Procedure(stack, REFUSED_BLOCK))
     need("the nodes to be in step", stack.in_step, outcome.patience_s)
-    lost = {b.hash for b in outcome.replaced()}
+    # The faulty client later derives its own block at one of those heights. That block was never committed.
+    lost = set({b.number: b.hash for b in sorted(outcome.replaced(), reverse=True)}.values())
     for n, text in procedure.step("discarded", SEQUENCERS).items():
         printed = {json.loads(line)["executionPayload"]["blockHash"] for line in text.splitlines()}
         outcome.require(lost and lost <= printed, f"seq-{n} prints {len(lost & printed)} of {len(lost)} payloads")

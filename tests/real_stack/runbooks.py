@@ -20,6 +20,6 @@ RUNBOOKS = {
     "runbook_unproven_reorg": Runbook(reorgs.unproven_reorg, "a-reorg-that-nobody-can-prove", {"l1_rpc": "none"}),
     "runbook_refused_block": Runbook(reorgs.refused_block, reorgs.REFUSED_BLOCK, reorgs.LATE_FORK),
     "runbook_discarded": Runbook(reorgs.read_discarded, "read-discarded-blocks", reorgs.LATE_FORK),
-    "runbook_permanent_loss": Runbook(deep_loss.permanent_loss, "blocks-that-cannot-return", deep_loss.NO_RETENTION),
+    "runbook_permanent_loss": Runbook(deep_loss.permanent_loss, "blocks-that-cannot-return"),
     "deep_loss": Runbook(deep_loss.deep_loss, "all-execution-clients-lost-blocks", deep_loss.SETTINGS),
     "deep_loss_obeyed": Runbook(deep_loss.deep_loss_obeyed, "all-execution-clients-lost-blocks", deep_loss.SETTINGS)}

@@ -41,6 +41,7 @@ oc_add_scenarios(advice clients_restart_below_the_finalized_block_level_5 a_repl
                  a_new_cluster_takes_its_level_from_the_founders an_upgraded_cluster_waits_for_its_absent_member)
 oc_add_scenarios(retention history_outlasts_an_adoption_and_a_rewind damaged_payloads_are_fetched_again
                  one_sequencer_beside_a_witness)
+oc_add_scenarios(discards payloads_below_a_lost_file_are_recovered discarding_an_unacknowledged_block_is_no_reorg)
 oc_add_scenarios(tls plain_to_tls wrong_certificates)
 oc_add_scenarios(cut_over cut_over_from_the_go_op_conductor)
 oc_add_scenarios(runbooks majority_lost_for_good)

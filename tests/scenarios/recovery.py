@@ -1,5 +1,6 @@
 """No recovery procedure may destroy what waiting would have saved."""
 import json
+import signal
 import time
 
 from blocks import journal, replaced, wait_acknowledged
@@ -143,11 +144,15 @@ def a_new_cluster_takes_its_level_from_the_founders(s):
     head, storage, backup = s.c.head(), str(first.raft_dir / first.name), str(s.c.dir / "backup")
     s.c.stop()
     first.ctl("backup", storage, backup)
-    identity = open(storage + "/identity", "rb").read()
+
+    def files():
+        return {path: path.stat().st_mtime_ns for path in first.raft_dir.rglob("*") if path.is_file()}
+
+    before = files()
     for words in (("force-new-cluster", storage), ("restore", backup, storage)):
         said = first.ctl(*words, "--dry-run", "--yes")
         assert f"ends at block {head}" in said and "an exploit" in said, said
-        assert open(storage + "/identity", "rb").read() == identity
+        assert files() == before
     assert "resume would end it" in first.ctl("force-new-cluster", storage, "--yes")
 
 
@@ -174,3 +179,57 @@ def a_replaced_block_is_only_locally_safe(s):
     s.switch_all(l1_replace=number)
     cl.wait_for(lambda: number + 1 in replaced(s), 30, "the chain to continue from the derived block")
     wait_acknowledged(s)
+
+
+@scenario(form=False, sim=UNBATCHED, flags=SHORT_LOG, block_time_ms=100,
+          kinds={0: OutsideNode, 1: OutsideNode, 2: WitnessNode})
+def payloads_below_a_lost_file_are_recovered(s):
+    """Every member has lost the second retained file, and only the witness has the first. Its blocks return before
+    doctor advises a rewind."""
+    *sequencers, witness = s.c.nodes
+    for n in sequencers:
+        n.start_op_node("--sequencer.stopped")
+    s.begin()
+    old_state.fill_a_file(s.c)
+    old_state.fill_a_file(s.c)
+    s.wait_moving(30)
+    cl.wait_for(lambda: all(len(retained_files(n)) >= 2 for n in s.c.nodes), 30, "retained files")
+    heads = [s.el_head(n) for n in sequencers]
+    s.c.stop()
+    for n in s.c.nodes:
+        for file in retained_files(n)[n is witness:2]:
+            file.unlink()
+    for n in sequencers:
+        n.stop_op_node()
+    for n, head in zip(sequencers, heads):
+        n.start_op_node("--sequencer.stopped", f"--lose-blocks={head - 5}")
+    for n in s.c.nodes:
+        s.start(n)
+    wait_state(s, "lost")
+    assert s.chain_head() >= 40, s.chain_head()
+    steady_leader(s).ctl("adopt-head", "majority", "--yes")
+    witness.ctl("resume")
+    wait_acknowledged(s, timeout=60)
+
+
+@scenario(sim=UNBATCHED, block_time_ms=1000)
+def discarding_an_unacknowledged_block_is_no_reorg(s):
+    """A commit fails, and its block reaches a quorum only after an election. No op-node ever gets it."""
+    s.switch_all(refuse_posted=1, rebuild=1)
+    for _ in range(5):  # the next leader may lack the entry
+        lead = s.c.wait_sequencer()
+        pids = [n.child_pid("consensus") for n in s.others(lead)]
+        s.c.wait_blocks(1, 10)
+        time.sleep(0.8)
+        for number, seconds in ((signal.SIGSTOP, 2), (signal.SIGCONT, 4)):
+            for pid in pids:
+                cl.send_signal(pid, number)
+            time.sleep(seconds)
+        if s.c.head() > s.chain_head():
+            break
+    head = lead.status()["node_head"]
+    steady_leader(s).ctl("adopt-head", str(head["number"]), head["hash"], "--force", "--yes")
+    cl.wait_for(lambda: "had never acknowledged" in lead.ctl("events"), 5, "the event")
+    assert "UNSAFE REORG" not in lead.ctl("timeline")
+    s.switch_all(refuse_posted=0)
+    lead.ctl("resume")

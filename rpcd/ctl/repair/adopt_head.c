@@ -40,19 +40,31 @@ static void ask_hash(const struct ctl_request *req, uint64_t number, char *ret, 
     cJSON_Delete(block);
 }
 
+/* Up to dec5e6c, a leader takes a stall of 5 s as proof of loss, and then rewinds even below the finalized block. */
+static bool is_unchecked_rewind(const struct ctl_request *req, const cJSON *status)
+{
+    return field_get(status, "recovery") == NULL && !cJSON_IsObject(field_get(status, "refused_block")) &&
+           strcasecmp(field_text(field_get(status, "majority_head"), "hash"), req->words[1]) == 0;
+}
+
 int ctl_check_head(const struct ctl_request *req)
 {
     char at_wanted[80], at_head[80];
     cJSON *status = NULL;
-    if (strcmp(req->command, "adopt-head") != 0 || req->is_forced)
+    if (strncmp(req->command, "adopt-head", strlen("adopt-head")) != 0 || req->is_forced)
         return CTL_OK;
     int code = ctl_ask(stderr, req, "conductor_status", "[]", &status);
     if (code != CTL_OK)
         return code;
     uint64_t head = field_number(field_get(status, "unsafe_head"), "number");
-    ask_hash(req, strtoull(req->words[0], NULL, 10), at_wanted, sizeof at_wanted);
-    ask_hash(req, head, at_head, sizeof at_head);
-    const char *why = ctl_judge_head(req, status, at_wanted, at_head);
+    const char *why = NULL;
+    if (is_unchecked_rewind(req, status)) {
+        why = "the leader's release cannot tell whether the blocks are safe or will return. Wait, or upgrade it";
+    } else if (strcmp(req->command, "adopt-head") == 0) {
+        ask_hash(req, strtoull(req->words[0], NULL, 10), at_wanted, sizeof at_wanted);
+        ask_hash(req, head, at_head, sizeof at_head);
+        why = ctl_judge_head(req, status, at_wanted, at_head);
+    }
     if (why != NULL) {
         fprintf(stderr,
                 "conductorctl: refused: this may discard acknowledged blocks. The unsafe head is %" PRIu64

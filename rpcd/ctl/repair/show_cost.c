@@ -50,6 +50,9 @@ int ctl_confirm_request(const struct ctl_request *req)
     if (code != CTL_OK)
         return code;
     ask_cost(req, &cost);
+    if (!req->is_yes && impact[0] == '\0' && field_number(cost.result, "blocks") > 0 &&
+        !field_is(cost.result, "needs_force"))
+        snprintf(impact, sizeof impact, "The cluster may then be unable to recover these blocks.");
     /* With --yes, a command that costs nothing stays as quiet as scripts know it. */
     if (cost.result != NULL && (impact[0] != '\0' || field_number(cost.result, "blocks") > 0))
         fprintf(stderr, "%s\n", field_text(cost.result, "text"));
@@ -68,7 +71,7 @@ int ctl_dry_run(const struct ctl_request *req)
         return code;
     ask_cost(req, &cost);
     if (cost.failure != CALL_FINE)
-        fprintf(stderr, "conductorctl: cannot tell the cost: %s\n", cost.problem);
+        fprintf(stderr, "conductorctl: nothing was changed, and the cost is unknown: %s\n", cost.problem);
     else if (req->is_json)
         ctl_print(req, cost.result);
     else

@@ -85,6 +85,9 @@ static void the_last_sequencer_takes_along_what_only_it_has(void **state)
         members.of[i] = (struct member_head){
             .id = 1 + i, .voter = true, .is_heard = true, .is_witness = true, .retained_from = 115};
     expect(c, COST_EXACT, 9, "last sequencer");
+    members.of[0].is_heard = false;
+    expect(c, COST_AT_MOST, 9, "At most");
+    expect((struct discard_case){.operation = DISCARD_MEMBER, .member_id = 2}, COST_EXACT, 0, "No block");
 }
 
 #define T(f) cmocka_unit_test_setup_teardown(f, setup, members_teardown)

@@ -91,7 +91,7 @@ static void an_l1_node_that_catches_up_itself_proves_nothing(void **state)
 
 static void any_possible_source_forbids_the_advice(void **state)
 {
-    enum { SAFE, RETAINED, SILENT, NODE_DOWN, RESETTING, SILENT_STANDBY, MARKS_FORGOTTEN, COUNT };
+    enum { SAFE, RETAINED, SILENT, NODE_DOWN, RESETTING, SILENT_STANDBY, STANDBY, MARKS_FORGOTTEN, COUNT };
     for (unsigned source = 0; source < COUNT; source++) {
         struct member_head *m = &members.of[2];
         (void)setup(state);
@@ -99,7 +99,8 @@ static void any_possible_source_forbids_the_advice(void **state)
         chain_record_raise_marks(record, (struct safe_marks){.safe = source == SAFE ? 106 : 105});
         m->retained_from = source == RETAINED ? 106 : 107;
         m->is_heard = source != SILENT && source != SILENT_STANDBY;
-        m->voter = source != SILENT_STANDBY;
+        m->voter = source != SILENT_STANDBY && source != STANDBY;
+        m->head = make_block(source == STANDBY ? HEAD_BLOCK : 105, 1);
         m->answers = source != NODE_DOWN;
         m->derivation.current_l1 *= source != RESETTING;
         knows_marks = source != MARKS_FORGOTTEN;
@@ -113,6 +114,9 @@ static void a_refused_block_is_discarded_only_above_the_safe_mark(void **state)
     (void)state;
     members.of[1].refuses = members.of[2].refuses = true;
     assert_true(after(0) == RECOVERY_REFUSED && advice.is_advised);
+    members.of[0].head = members.of[0].safe_head = make_block(110, 1); /* the stuck quorum cannot raise the mark */
+    assert_true(after(0) == RECOVERY_REFUSED && !advice.is_advised);
+    members.of[0].safe_head = make_block(100, 1);
     chain_record_raise_marks(record, (struct safe_marks){.safe = 106});
     assert_true(after(0) == RECOVERY_REFUSED && !advice.is_advised);
 }
