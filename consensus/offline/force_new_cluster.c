@@ -136,8 +136,8 @@ static int run(struct force *f, enum offline_mode mode)
         return offline_fail(f->dir, "cannot write the new configuration", rc);
     record_event(f);
     printf(
-        "%s is the only member of a new, paused cluster. Start it, then stop the other members and empty their "
-        "storage.\n%s\n"
+        "%s is the only member of a new cluster, which is paused. Start it, then stop the other members and empty "
+        "their storage.\n%s\n"
         "Then start the other members. Unless they are in --raft.initial-members, add them (conductorctl add-voter).\n",
         f->identity->name,
         state_orders(f->log.state)->halt.kind != HALT_NONE

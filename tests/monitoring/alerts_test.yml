@@ -289,7 +289,7 @@ tests:
   - name: the replicated state fails a check
     interval: 5s
     input_series:
-      - {series: 'op_conductor_state_mismatches_total{job="conductors",instance="a"}', values: '0x10 1x50'}
+      - {series: 'op_conductor_state_mismatches_total{job="conductors",instance="a"}', values: '0x10 1x10 0x10'}
     alert_rule_test:
       - {eval_time: 50s, alertname: OpConductorStateMismatch}
       - eval_time: 55s
@@ -299,6 +299,7 @@ tests:
             exp_annotations:
               summary: "The replicated state of a failed a consistency check"
               description: "A log entry was invalid, or left the state machine inconsistent. The node keeps running. Save the output of `conductorctl report`, and report the defect."
+      - {eval_time: 2m, alertname: OpConductorStateMismatch}
   - name: an L1 endpoint is silent, or of another chain
     interval: 5s
     input_series:

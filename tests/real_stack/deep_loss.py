@@ -102,7 +102,7 @@ def deep_loss(stack, outcome, procedure, obey=False):
         need(what, lambda: attend() or look(), seconds, 1)
 
     wait("derivation to begin", lambda: all(height(n, "current_l1") for n in SEQUENCERS), outcome.patience_s)
-    wait("doctor to show the progress", lambda: any("derives from L1 block" in f["text"] for f in stack.problems(0)), 30)
+    wait("doctor to show progress", lambda: any("derives from L1 block" in f["text"] for f in stack.problems(0)), 30)
     procedure.step("doctor", SEQUENCERS)
     refusal = execute(stack, 0, ["conductorctl", "adopt-head", "majority"])
     outcome.require(refusal.returncode == 1, "adopt-head rewound without --force")

@@ -37,11 +37,19 @@ oc_add_scenarios(elections election_on_slow_disks transfer_on_slow_disks leader_
                  reset_connections_on_a_long_link)
 oc_add_scenarios(lease delayed_replies_do_not_extend_the_lease lease_holds_on_a_long_link)
 oc_add_scenarios(slow_and_lossy blocks_keep_up_on_slow_disks leader_loses_large_packets)
-oc_add_scenarios(advice clients_restart_below_the_finalized_block_level_5 a_replaced_block_is_only_locally_safe
+oc_add_scenarios(recovery a_replaced_block_is_only_locally_safe discarding_an_unacknowledged_block_is_no_reorg
                  a_new_cluster_takes_its_level_from_the_founders an_upgraded_cluster_waits_for_its_absent_member)
-oc_add_scenarios(retention history_outlasts_an_adoption_and_a_rewind damaged_payloads_are_fetched_again
-                 one_sequencer_beside_a_witness)
-oc_add_scenarios(discards payloads_below_a_lost_file_are_recovered discarding_an_unacknowledged_block_is_no_reorg)
+oc_add_scenarios(deep_loss clients_restart_below_the_finalized_block_level_5)
+oc_add_scenarios(history history_outlasts_an_adoption_and_a_rewind)
+oc_add_scenarios(retention damaged_payloads_are_fetched_again one_sequencer_beside_a_witness)
+oc_add_scenarios(lost_file payloads_below_a_lost_file_are_recovered)
+# These four write gigabytes, which can delay another cluster's fsync by a whole slot. In a full run they follow
+# integration.fast_blocks, and together take the same job slots.
+if(OC_TEST_JOBS)
+  math(EXPR places "(${OC_TEST_JOBS} - 1) / 4")
+  set_tests_properties(scenarios.deep_loss scenarios.history scenarios.retention scenarios.lost_file
+                       PROPERTIES PROCESSORS ${places} COST 998)
+endif()
 oc_add_scenarios(tls plain_to_tls wrong_certificates)
 oc_add_scenarios(cut_over cut_over_from_the_go_op_conductor)
 oc_add_scenarios(runbooks majority_lost_for_good)

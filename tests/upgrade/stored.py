@@ -219,7 +219,7 @@ def format_4_comes_with_level_4(bin_dir):
 
 
 def format_5_comes_with_level_5(bin_dir):
-    """From format 4 as dec5e6c stored it. The blocks and the halt stay, also in the first snapshot of the new format."""
+    """From format 4 as dec5e6c stored it. Blocks and halt stay, also in the first snapshot of the new format."""
     with cluster(bin_dir, RELEASES[2], flags=SNAPSHOTS) as c:
         voters, first = c.nodes[:3], c.nodes[0]
         start(*voters)

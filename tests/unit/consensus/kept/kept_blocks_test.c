@@ -416,6 +416,9 @@ static void an_adoption_leaves_the_payloads_below_it(void **state)
     assert_int_equal(sent.wanted, 1);
     node.self_head = make_block(5, 1); /* it can still get the blocks up to the damaged one */
     assert_int_equal(kept_replay_depth(&node), 31);
+    node.recovery.watch.highest = make_block(19, 1); /* the report is about the cluster's highest op-node */
+    assert_int_equal(kept_report(&node), 21);
+    node.recovery.watch.highest = node.self_head;
     assert_int_equal(kept_report(&node), 6);
 }
 

@@ -196,7 +196,7 @@ static void every_member_judges_but_only_a_ready_leader_proposes(void **state)
 static void time_proves_nothing_and_an_operator_is_told(void **state)
 {
     (void)state;
-    members.of[1].is_heard = members.of[2].is_heard = false;
+    members.of[1].answers = members.of[2].is_heard = false;
     member_asks_l1(SELF, make_view(L1_HEAD, 28, 2));
     member_goes_back(SELF, 111);
     assert_int_equal(look(1000), 0);

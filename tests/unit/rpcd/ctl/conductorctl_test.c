@@ -199,7 +199,7 @@ static void doctor_finds(void **state)
         {"{" WELL ",\"recovery\":{\"state\":\"catching_up\",\"head\":{\"number\":7},\"current_l1\":20,\"target_l1\":90,"
          "\"eta_s\":600},\"unsafe_head\":{\"number\":99}" THREE "}",
          "catching-up", DOCTOR_ERROR,
-         "at block 7 of 99. It derives from L1 block 20 of 90. Estimated time left: 10 minutes"},
+         "reached block 7 of 99. It derives from L1 block 20 of 90. Estimated time left: 10 minutes"},
         {"{" WELL ",\"state_mismatches\":2" THREE "}", "state-mismatch", DOCTOR_WARNING, "inconsistent: 2"},
         {"{" WELL ",\"servers\":[{\"id\":\"b\",\"suffrage\":0,\"contact_age_ms\":1,\"version\":\"v2\","
          "\"record\":{\"age_ms\":1,\"ready_reason\":\"ready\"}}]}",
