@@ -192,6 +192,19 @@ def restart_with(node, flags):
     node.ctl("wait-ready")
 
 
+def rewind(d, c):
+    """All clients lose two blocks and reject them. The chain is halted, so that nothing replaces those blocks."""
+    c.wait_sequencer().ctl("halt", "--yes")
+    for switches in {"refuse_posted": 1, "no_sync": 1}, {"rewind": 2}:
+        for n in c.nodes:
+            n.node_call("sim_set", switches)
+    head = cl.wait_for(lambda: d.call(c.wait_leader(), "conductor_status")["recovery"], 20, "the advice")["head"]
+    lead = c.wait_leader()
+    d.call(lead, "conductor_adoptHead", head["number"], head["hash"], True)
+    cl.wait_for(lambda: d.call(lead, "conductor_status")["discarded"], 5, "the quarantine")
+    assert d.call(lead, "conductor_discardedPayload", head["number"] + 1)
+
+
 def described(bin_dir):
     with running_cluster(bin_dir, block_time_ms=500, payload_bytes=1000, flashblocks=True) as c:
         lead = c.wait_sequencer()
@@ -209,14 +222,16 @@ def described(bin_dir):
         check_routes(lead, follower)
         provoke_errors(d, lead, follower)
         operate(d, c, lead, follower)
-        # These need a damaged cluster: ctl_repair.py and lost_end.py call them, and the scenarios make evidence.
-        assert set(d.methods) - d.called == {"conductor_adoptHead", "conductor_acceptLoss"}, set(d.methods) - d.called
-        assert set(d.types) - d.seen_types == {"Evidence"}, set(d.types) - d.seen_types
 
         node = next(n for n in c.nodes if n.call("conductor_stopped"))
         restart_with(node, ["--rpc.enable-proxy=false"])
         proxied = {name for name, about in SOURCE["methods"].items() if about["group"] == "proxy"}
         assert set(Described(node).methods) == set(d.methods) - proxied
+
+        rewind(d, c)
+        # These need a damaged cluster: lost_end.py calls the method, and the scenarios make evidence.
+        assert set(d.methods) - d.called == {"conductor_acceptLoss"}, set(d.methods) - d.called
+        assert set(d.types) - d.seen_types == {"Evidence"}, set(d.types) - d.seen_types
 
 
 if __name__ == "__main__":
