@@ -98,8 +98,9 @@ struct block_id unproven_reorg_find(const struct head_case *c, const struct head
         const enum suspicion suspicion = suspect(c, &s, m, placement_find(c, verdict, m));
         if (suspicion == SUSPICION_STRONG)
             return m->head;
+        /* Below the safe mark, lost data is far more likely. But that stalls the chain only if it hit every op-node. */
         if (suspicion == SUSPICION_WEAK && m->head.number >= weak.number &&
-            (m->head.number >= marks.safe || s.is_origin_lost))
+            (m->head.number >= marks.safe || s.is_origin_lost || s.on_head != 0))
             weak = m->head;
     }
     return weak;
