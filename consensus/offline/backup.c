@@ -145,11 +145,13 @@ static int begin_copy(struct copy *c)
     char parent[sizeof c->to];
     memcpy(parent, c->to, sizeof parent);
     c->parent_fd = open(dirname(parent), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (c->parent_fd < 0 || mkdir(c->partial, 0700) != 0)
+    /* An inspection's copy lies in the directory that we have locked, so one that exists is from an interrupted run. */
+    if (c->parent_fd < 0 || (mkdir(c->partial, 0700) != 0 && (errno != EEXIST || c->inspect == NULL)))
         return offline_fail(
             c->partial, errno == EEXIST ? "an interrupted copy has left it, so remove it" : "cannot create it", -errno);
     c->partial_fd = open(c->partial, O_RDONLY | O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW);
-    return c->partial_fd < 0 ? offline_fail(c->partial, "cannot open it", -errno) : EXIT_DONE;
+    return c->partial_fd < 0 ? offline_fail(c->partial, "cannot open it", -errno)
+                             : for_each_file(c, c->partial_fd, remove_file, "cannot remove it");
 }
 
 static int renew_identity(struct copy *c)

@@ -148,11 +148,18 @@ def a_new_cluster_takes_its_level_from_the_founders(s):
     def files():
         return {path: path.stat().st_mtime_ns for path in first.raft_dir.rglob("*") if path.is_file()}
 
+    def leave_interrupted_dry_run():
+        leftover = first.raft_dir / first.name / ".dry-run.partial"
+        leftover.mkdir()
+        (leftover / "identity").write_bytes(b"torn")
+
     before = files()
+    leave_interrupted_dry_run()
     for words in (("force-new-cluster", storage), ("restore", backup, storage)):
         said = first.ctl(*words, "--dry-run", "--yes")
         assert f"ends at block {head}" in said and "an exploit" in said, said
         assert files() == before
+    leave_interrupted_dry_run()
     assert "resume would end it" in first.ctl("force-new-cluster", storage, "--yes")
 
 
