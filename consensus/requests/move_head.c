@@ -26,7 +26,8 @@ static int propose(struct node *n, const struct leader_view *v, struct proposal 
     return rc;
 }
 
-/* The leader of an earlier term knows this of the head. A successor may have given it to an op-node since. */
+/* Only the member that proposed the head knows that its commit failed. A later leader may have posted the block to an
+ * op-node, so it counts as published if any op-node reports it. */
 static bool is_head_unpublished(const struct leader_view *v)
 {
     bool is_reported = false;

@@ -75,7 +75,7 @@ static void judge_missing_blocks(struct doctor_report *r, const cJSON *status)
             highest, head, progress, cost_of(status));
     else if (strcmp(state, "stuck") == 0)
         doctor_add(r, DOCTOR_ERROR, "catching-up", explain_stuck(field_get(recovery, "cost")),
-                   "the chain is stalled. The highest voter's op-node stays at block %" PRIu64 " of %" PRIu64
+                   "the chain is stalled. The most advanced op-node of a voter stays at block %" PRIu64 " of %" PRIu64
                    ", although it has read all of L1, so there is no estimate. If you rewind: %s",
                    highest, head, cost_of(status));
     else if (strcmp(state, "lost") == 0)

@@ -272,7 +272,7 @@ struct msg_self_record {
     uint64_t lifts_halt; /* the serial of a halt by pauses that a resume of this node has ended; 0: none */
     struct derivation_report derivation;
     uint64_t retained_from, applied_index; /* consensus fills them in: see kept_report() */
-    struct block_id unacknowledged; /* and this: the head, if this member proposed it and never acknowledged it */
+    struct block_id unacknowledged; /* from consensus: the head, if this member proposed but never acknowledged it */
     /* Not for peers: */
     uint64_t asks_for_halt;   /* see pause_watch.h */
     uint64_t is_building;     /* see facts_is_building() */
