@@ -144,9 +144,9 @@ def reset_connections_on_a_long_link(s):
         s.c.stop()
 
 
-def ramp_up(set_delay, delay_ms):
+def ramp_up(set_delay, delay_ms, step_ms=50):
     """A sudden delay would look like silence and cause an election."""
-    for ms in range(0, delay_ms + 1, 50):
+    for ms in range(0, delay_ms + 1, step_ms):
         set_delay(ms)
         time.sleep(0.1)
 
@@ -178,7 +178,8 @@ def lease_holds_on_a_long_link(s):
     with contextlib.closing(links.ProxyLinks(s.c, cl.free_ports(3))) as net:
         s.begin()
         with s.no_handover() as lead:
-            ramp_up(lambda ms: net.set_around(lead.name, delay_ms=ms), 250)
+            # Each step delays both directions. Larger ones can stretch the gap between replies to an election timeout.
+            ramp_up(lambda ms: net.set_around(lead.name, delay_ms=ms), 250, step_ms=10)
             s.wait_moving(2)
             s.leads_for(lead, 4)
         net.heal()
