@@ -2,6 +2,7 @@
 #include "testing.h"
 
 #include "shared/base/clock.h"
+#include "shared/base/control_char.h"
 #include "shared/base/err.h"
 #include "shared/base/fd.h"
 #include "shared/proto/proto.h"
@@ -166,6 +167,49 @@ static void roles_have_names(void **state)
     assert_string_equal(proc_role_name((enum proc_role)3), "unknown");
 }
 
+static void control_characters_are_recognized(void **state)
+{
+    static const struct {
+        unsigned char bytes[4];
+        size_t length;
+    } cases[] = {
+        {{0x00}, 1},             /* U+0000 */
+        {{0x0a}, 1},             /* U+000A */
+        {{0x1f}, 1},             /* U+001F */
+        {{0x20}, 0},             /* U+0020 */
+        {{0x7e}, 0},             /* U+007E */
+        {{0x7f}, 1},             /* U+007F */
+        {{0xc2, 0x80}, 2},       /* U+0080 */
+        {{0xc2, 0x9f}, 2},       /* U+009F */
+        {{0xc2, 0xa0}, 0},       /* U+00A0 */
+        {{0xd8, 0x9b}, 0},       /* U+061B */
+        {{0xd8, 0x9c}, 2},       /* U+061C */
+        {{0xd8, 0x9d}, 0},       /* U+061D */
+        {{0xe2, 0x80, 0x8d}, 0}, /* U+200D */
+        {{0xe2, 0x80, 0x8e}, 3}, /* U+200E */
+        {{0xe2, 0x80, 0x8f}, 3}, /* U+200F */
+        {{0xe2, 0x80, 0x90}, 0}, /* U+2010 */
+        {{0xe2, 0x80, 0xa7}, 0}, /* U+2027 */
+        {{0xe2, 0x80, 0xa8}, 3}, /* U+2028 */
+        {{0xe2, 0x80, 0xa9}, 3}, /* U+2029 */
+        {{0xe2, 0x80, 0xaa}, 3}, /* U+202A */
+        {{0xe2, 0x80, 0xae}, 3}, /* U+202E */
+        {{0xe2, 0x80, 0xaf}, 0}, /* U+202F */
+        {{0xe2, 0x81, 0xa5}, 0}, /* U+2065 */
+        {{0xe2, 0x81, 0xa6}, 3}, /* U+2066 */
+        {{0xe2, 0x81, 0xa9}, 3}, /* U+2069 */
+        {{0xe2, 0x81, 0xaa}, 0}, /* U+206A */
+        {{0x80}, 0},             /* the middle of a character */
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        const char *text = (const char *)cases[i].bytes;
+        assert_int_equal(control_char_length(text, sizeof cases[i].bytes), cases[i].length);
+        for (size_t len = 0; len < cases[i].length; len++)
+            assert_int_equal(control_char_length(text, len), 0);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -177,6 +221,7 @@ int main(void)
         cmocka_unit_test(clocks_agree_on_units),
         cmocka_unit_test(catalogue_rows_are_complete),
         cmocka_unit_test(roles_have_names),
+        cmocka_unit_test(control_characters_are_recognized),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,19 @@
+#include "shared/base/control_char.h"
+
+#include "shared/base/utf8.h"
+
+static bool is_bidi_control(int32_t code)
+{
+    return code == 0x061c || code == 0x200e || code == 0x200f || (code >= 0x202a && code <= 0x202e) ||
+           (code >= 0x2066 && code <= 0x2069);
+}
+
+size_t control_char_length(const char *text, size_t len)
+{
+    int32_t code;
+    if (len == 0)
+        return 0;
+    const size_t n = utf8_decode(text, len, &code);
+    const bool is_control = (code >= 0 && code < 0x20) || (code >= 0x7f && code <= 0x9f);
+    return is_control || is_bidi_control(code) || code == 0x2028 || code == 0x2029 ? n : 0;
+}
