@@ -19,10 +19,10 @@ CPUS = sorted(os.sched_getaffinity(0))
 BUDGETS = [
     ("memory of a node, 2 MB every 200 ms, peak", "kept: PSS of a node, 2 MB every 200 ms", 80),
     ("memory of a node, 1 MB back to back, peak", "kept: PSS of a node, 1 MB back to back", 120),
-    *((f"{what}, 10,000 / 1,000 kept blocks", (f"kept: {what}, 10,000 blocks", f"kept: {what}, 1,000 blocks"), 1.2)
+    *((f"{what}, 10,000 / 1,000 payloads", (f"kept: {what}, 10,000 blocks", f"kept: {what}, 1,000 blocks"), 1.2)
       for what in ("PSS of a node", "restart of consensus")),
-    *((f"commit p50 while {what} / otherwise", (f"kept: commit while {what} p50", "kept: commit otherwise p50"), 1.2)
-      for what in ("a follower is fed", "a member fetches")),
+    *((f"commit p50 during {label} / otherwise", (f"kept: commit while {what} p50", "kept: commit otherwise p50"), 1.2)
+      for label, what in (("replay", "a follower is fed"), ("payload fetch", "a member fetches"))),
 ]
 
 
