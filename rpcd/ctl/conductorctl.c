@@ -1,5 +1,6 @@
 /* conductorctl: the operator's command line. */
 #include "rpcd/ctl/conductorctl.h"
+#include "rpcd/ctl/command_help.h"
 #include "rpcd/fields/member.h"
 
 #include <curl/curl.h>
@@ -56,7 +57,7 @@ int main(int argc, char **argv)
     if (code != CTL_OK) {
         fprintf(stderr, "conductorctl: %s\n", req.error);
     } else if (req.is_help) {
-        ctl_print_help();
+        command_print_help(stdout, req.command);
     } else if (req.is_version) {
         printf("conductorctl version %s\n", OC_VERSION);
     } else {

@@ -22,6 +22,7 @@ oc_add_unit_test(ctl_doctor_disk SOURCES ctl/doctor_disk_test.c LIBS oc_ctl oc_r
 oc_add_unit_test(ctl_doctor_findings SOURCES ctl/doctor_findings_test.c LIBS oc_ctl)
 oc_add_unit_test(ctl_doctor_waits SOURCES ctl/doctor_waits_test.c LIBS oc_ctl oc_rpcd)
 oc_add_unit_test(ctl_command_line SOURCES ctl/command_line_test.c LIBS oc_ctl)
+oc_add_unit_test(ctl_command_help SOURCES ctl/command_help_test.c LIBS oc_ctl)
 oc_add_unit_test(ctl_cluster SOURCES ctl/cluster_test.c LIBS oc_ctl)
 oc_add_unit_test(ctl_secret SOURCES ctl/secret_test.c LIBS oc_ctl)
 oc_add_unit_test(ctl_pki SOURCES ctl/pki_test.c LIBS oc_ctl)

@@ -1,0 +1,24 @@
+#include "shared/base/wrap.h"
+
+#include <string.h>
+
+static size_t measure_line(const char *text, size_t width)
+{
+    size_t len = strcspn(text, " \n");
+    while (text[len] == ' ') {
+        const size_t longer = len + 1 + strcspn(text + len + 1, " \n");
+        if (longer > width)
+            break;
+        len = longer;
+    }
+    return len;
+}
+
+void wrap_print(FILE *out, const char *text, unsigned indent, unsigned columns)
+{
+    while (*text != '\0') {
+        const size_t len = measure_line(text, columns > indent ? columns - indent : 0);
+        fprintf(out, "%*s%.*s\n", len > 0 ? (int)indent : 0, "", (int)len, text);
+        text += len + (text[len] != '\0');
+    }
+}
