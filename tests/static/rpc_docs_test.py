@@ -19,8 +19,8 @@ CHANGES = [
     ("rpcd/routes.c", '"/ready"', '"/steady"', "the route /ready is described, but not served"),
     ("rpcd/rpc/calls.c", '"batch too large"', '"too much"', "no source has the error 'batch too large'"),
     (DESCRIPTIONS, '["Status", ""]', '["State", ""]', "there is no type State"),
-    (DESCRIPTIONS, '"Names the leader."', '""', "conductor_leaderWithID lacks about"),
-    (DESCRIPTIONS, '"Names the leader."', '"Names it."', "openrpc.json is out of date"),
+    (DESCRIPTIONS, '"Returns the current leader."', '""', "conductor_leaderWithID lacks about"),
+    (DESCRIPTIONS, '"Returns the current leader."', '"Names it."', "openrpc.json is out of date"),
     ("docs/rpc.md", "## Routes", "## Paths", "docs/rpc.md is out of date"),
 ]
 
