@@ -12,8 +12,8 @@ from network import SEQUENCERS, call, head, need, sync_status, until
 from procedure import Procedure
 from recovery import wait_safe
 
-NO_QUORUM = "a-majority-is-down-and-the-chain-cannot-wait"
-QUORUM_LOST = "a-majority-is-lost-for-good"
+NO_QUORUM = "temporary-quorum-loss"
+QUORUM_LOST = "permanent-quorum-loss"
 WITNESSES = (3, 4)
 REACTION_S = 25  # A real operator first waits for the automatic adoption, so the play must not outrun it.
 RECORD_BYTES = 4096  # Records of the Raft log are padded to a multiple of this.

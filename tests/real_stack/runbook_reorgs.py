@@ -10,7 +10,7 @@ from network import SEQUENCERS, block, hash_at, need, sync_status, until, url
 from procedure import Procedure
 from recovery import wait_safe
 
-REFUSED_BLOCK = "most-op-nodes-refuse-a-block"
+REFUSED_BLOCK = "invalid-block"
 LATE_FORK = {"forks": "jovian=999999"}
 REORG_DEPTH = 6
 FORK_IN_S = 60  # Two machines must restart before the fork.

@@ -10,16 +10,16 @@ import runbook_reorgs as reorgs
 Runbook = collections.namedtuple("Runbook", "function anchor settings page", defaults=({}, manual.EMERGENCIES))
 RUNBOOKS = {
     "runbook_halt": Runbook(halts.halt, "halt-the-chain"),
-    "runbook_halt_no_quorum": Runbook(halts.halt_no_quorum, "a-halt-without-a-quorum"),
-    "runbook_halt_by_pause": Runbook(halts.halt_by_pausing, "a-halt-by-pausing"),
+    "runbook_halt_no_quorum": Runbook(halts.halt_no_quorum, "halt-without-a-quorum"),
+    "runbook_halt_by_pause": Runbook(halts.halt_by_pausing, "halt-by-pausing"),
     "runbook_no_quorum": Runbook(quorum.no_quorum, quorum.NO_QUORUM),
-    "runbook_heads_differ": Runbook(quorum.different_heads, "the-op-nodes-report-different-heads"),
+    "runbook_heads_differ": Runbook(quorum.different_heads, "heads-differ-after-an-override"),
     "runbook_quorum_lost": Runbook(quorum.quorum_lost, quorum.QUORUM_LOST),
     "runbook_restore": Runbook(quorum.restore, "backups", page="everyday.md"),
-    "runbook_lost_log_tail": Runbook(quorum.lost_log_tail, "a-node-has-lost-the-end-of-its-log"),
-    "runbook_unproven_reorg": Runbook(reorgs.unproven_reorg, "a-reorg-that-nobody-can-prove", {"l1_rpc": "none"}),
+    "runbook_lost_log_tail": Runbook(quorum.lost_log_tail, "lost-log-tail"),
+    "runbook_unproven_reorg": Runbook(reorgs.unproven_reorg, "unconfirmed-l1-reorg", {"l1_rpc": "none"}),
     "runbook_refused_block": Runbook(reorgs.refused_block, reorgs.REFUSED_BLOCK, reorgs.LATE_FORK),
     "runbook_discarded": Runbook(reorgs.read_discarded, "read-discarded-blocks", reorgs.LATE_FORK),
-    "runbook_permanent_loss": Runbook(deep_loss.permanent_loss, "blocks-that-cannot-return"),
+    "runbook_permanent_loss": Runbook(deep_loss.permanent_loss, "unrecoverable-blocks"),
     "deep_loss": Runbook(deep_loss.deep_loss, "all-execution-clients-lost-blocks", deep_loss.SETTINGS),
     "deep_loss_obeyed": Runbook(deep_loss.deep_loss_obeyed, "all-execution-clients-lost-blocks", deep_loss.SETTINGS)}
