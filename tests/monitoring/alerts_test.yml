@@ -141,7 +141,8 @@ tests:
           - exp_labels: {severity: warning, job: conductors, instance: a}
             exp_annotations:
               summary: "a cannot be scraped"
-              description: "The conductor, its machine or the network to it is down. A cluster of three voters survives the loss of one."
+              description: "The conductor or its host is down, or unreachable from Prometheus. A cluster of three voters tolerates one failure."
+              runbook: docs/runbooks.md#opconductorgone
   - name: an election is no alarm; a lost majority is
     interval: 5s
     input_series:
@@ -154,8 +155,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: conductors}
             exp_annotations:
-              summary: "No conductor of conductors leads"
-              description: "No block can be committed. An election takes about a second, so a majority of the voters is probably down."
+              summary: "Cluster conductors has no leader"
+              description: "No block can be committed. An election takes about a second, so quorum is probably lost."
+              runbook: docs/runbooks.md#opconductornoleader
   - name: two clusters under one job
     interval: 5s
     input_series:
@@ -168,8 +170,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: conductors}
             exp_annotations:
-              summary: "2 conductors of conductors say that they lead"
-              description: "The job scrapes two clusters, or several scrapes in a row fell into a handover."
+              summary: "Cluster conductors reports 2 leaders"
+              description: "The job scrapes two clusters, which may be a split brain, or several consecutive scrapes coincided with leadership transfers."
+              runbook: docs/runbooks.md#opconductortwoleaders
   - name: nobody sequences
     interval: 5s
     input_series:
@@ -182,8 +185,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: conductors}
             exp_annotations:
-              summary: "No op-node of conductors sequences"
-              description: "No blocks are built, even if a node leads."
+              summary: "Cluster conductors has no active sequencer"
+              description: "The chain is stalled, even if a leader is elected. Run `conductorctl doctor`."
+              runbook: docs/runbooks.md#opconductornobodysequences
   - name: two sequence
     interval: 5s
     input_series:
@@ -196,8 +200,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: conductors}
             exp_annotations:
-              summary: "2 op-nodes of conductors sequence"
-              description: "One of them does not lead and did not stop when told to. The cluster refuses its blocks."
+              summary: "Cluster conductors has 2 active sequencers"
+              description: "A follower's op-node has not stopped sequencing. The cluster rejects its blocks."
+              runbook: docs/runbooks.md#opconductortwosequence
   - name: the head stands still, on all nodes or on one
     interval: 5s
     input_series:
@@ -210,8 +215,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: conductors}
             exp_annotations:
-              summary: "The unsafe head of conductors has not moved for a minute"
-              description: "No block was committed in this time."
+              summary: "The chain of conductors is stalled"
+              description: "The consensus head has not advanced for a minute. Run `conductorctl doctor` on the leader."
+              runbook: docs/runbooks.md#opconductorheadstandsstill
   - name: batches stop, an L1 endpoint stands still, and one node is on another branch
     interval: 5s
     input_series:
@@ -228,23 +234,26 @@ tests:
           - exp_labels: {severity: warning, job: conductors, instance: a}
             exp_annotations:
               summary: "The safe head of a is 21m 40s behind its unsafe head"
-              description: "op-batcher has stopped, op-node does not see L1, or the chain builds on L1 blocks that a reorg removed. The limit is --healthcheck.safe-interval."
+              description: "op-batcher is down, op-node cannot reach L1, or an L1 reorg orphaned the unsafe blocks. The threshold is --healthcheck.safe-interval."
+              runbook: docs/runbooks.md#opconductorsafeheadstandsstill
       - {eval_time: 3m, alertname: OpConductorL1StandsStill}
       - eval_time: 4m10s
         alertname: OpConductorL1StandsStill
         exp_alerts:
           - exp_labels: {severity: warning, job: conductors, instance: a}
             exp_annotations:
-              summary: "op-node of a has seen no L1 block for 4m 10s"
-              description: "Its L1 endpoint is down or behind. Without new L1 blocks, the node cannot sequence for long."
+              summary: "The L1 head of op-node on a is 4m 10s old"
+              description: "op-node's L1 endpoint is down or out of sync. Without new L1 blocks, the node cannot sequence for long."
+              runbook: docs/runbooks.md#opconductorl1standsstill
       - {eval_time: 1m30s, alertname: OpConductorForked}
       - eval_time: 2m
         alertname: OpConductorForked
         exp_alerts:
           - exp_labels: {severity: warning, job: conductors}
             exp_annotations:
-              summary: "The op-nodes of conductors are on different branches of the chain"
-              description: "Perhaps one of their L1 endpoints shows blocks that a reorg removed. `conductorctl doctor` names the nodes."
+              summary: "The op-nodes of conductors are on different forks"
+              description: "The cause can be an invalid block, or an L1 reorg that some op-nodes have not seen. `conductorctl doctor` names the nodes."
+              runbook: docs/runbooks.md#opconductorforked
   - name: acknowledged blocks were given up
     interval: 5s
     input_series:
@@ -256,8 +265,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: conductors}
             exp_annotations:
-              summary: "The conductors of conductors gave up acknowledged blocks"
-              description: "The chain continues from an older block. The log line \"Gave up blocks of the unsafe chain\" names the blocks, the L1 block and the reason."
+              summary: "Unsafe reorg: cluster conductors discarded committed blocks"
+              description: "The chain continues from an older block. The log line `Gave up blocks of the unsafe chain` and `conductorctl events` show the blocks and the reason."
+              runbook: docs/runbooks.md#opconductorunsafereorg
       - {eval_time: 13m, alertname: OpConductorUnsafeReorg}
   - name: most op-nodes refuse a block
     interval: 5s
@@ -271,8 +281,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: conductors}
             exp_annotations:
-              summary: "Most op-nodes of conductors refuse block 77"
-              description: "Only the leader's op-node builds on it, and nobody can take over. `conductorctl doctor` names the nodes, and the command that goes back to the block before."
+              summary: "Most op-nodes of conductors reject block 77"
+              description: "The leader keeps building on a possibly invalid block, and failover is impossible. `conductorctl doctor` names the nodes that reject it."
+              runbook: docs/runbooks.md#opconductorblockrefused
   - name: nobody can prove a reorg
     interval: 5s
     input_series:
@@ -284,8 +295,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: conductors}
             exp_annotations:
-              summary: "The chain of conductors waits for proof of a reorg of L1"
-              description: "An op-node went back, and no majority can tell whether L1 has reorganised. `conductorctl doctor` on the leader says how to check L1, and how to go on."
+              summary: "The chain of conductors is stalled by an unconfirmed L1 reorg"
+              description: "An op-node rewound its unsafe head, but no quorum can confirm an L1 reorg. `conductorctl doctor` on the leader shows how to check L1 and recover."
+              runbook: docs/runbooks.md#opconductorreorgunproven
   - name: the replicated state fails a check
     interval: 5s
     input_series:
@@ -298,7 +310,8 @@ tests:
           - exp_labels: {severity: warning, job: conductors, instance: a}
             exp_annotations:
               summary: "The replicated state of a failed a consistency check"
-              description: "A log entry was invalid, or left the state machine inconsistent. The node keeps running. Save the output of `conductorctl report`, and report the defect."
+              description: "A Raft entry was invalid, or left the state machine inconsistent. The node keeps running. File a bug report with the output of `conductorctl report`."
+              runbook: docs/runbooks.md#opconductorstatemismatch
       - {eval_time: 2m, alertname: OpConductorStateMismatch}
   - name: an L1 endpoint is silent, or of another chain
     interval: 5s
@@ -312,12 +325,14 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: conductors, instance: a, state: silent}
             exp_annotations:
-              summary: "The L1 endpoint of a is in the state silent"
-              description: "It does not answer, or serves another network. Without it, a reorg of L1 is harder to prove. Check --l1.rpc."
+              summary: "The L1 endpoint of a is unusable (state: silent)"
+              description: "The endpoint is unreachable or serves the wrong network, so it cannot confirm an L1 reorg. Check --l1.rpc."
+              runbook: docs/runbooks.md#opconductorl1endpointuseless
           - exp_labels: {severity: warning, job: conductors, instance: b, state: other_chain}
             exp_annotations:
-              summary: "The L1 endpoint of b is in the state other_chain"
-              description: "It does not answer, or serves another network. Without it, a reorg of L1 is harder to prove. Check --l1.rpc."
+              summary: "The L1 endpoint of b is unusable (state: other_chain)"
+              description: "The endpoint is unreachable or serves the wrong network, so it cannot confirm an L1 reorg. Check --l1.rpc."
+              runbook: docs/runbooks.md#opconductorl1endpointuseless
   - name: an L1 endpoint is stuck
     interval: 5s
     input_series:
@@ -330,7 +345,8 @@ tests:
           - exp_labels: {severity: warning, job: conductors, instance: a}
             exp_annotations:
               summary: "The L1 endpoint of a is 6 blocks behind"
-              description: "While it is behind, it proves no reorg of L1. Repair that L1 node, or set --l1.rpc to another one."
+              description: "A lagging endpoint cannot confirm an L1 reorg. Repair the L1 node, or point --l1.rpc at a different one."
+              runbook: docs/runbooks.md#opconductorl1endpointbehind
   - name: the kept blocks reach their cap
     interval: 5s
     input_series:
@@ -342,8 +358,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: conductors, instance: a}
             exp_annotations:
-              summary: "a no longer keeps all blocks that are not safe"
-              description: "The chain goes on, but the oldest of them are lost if all execution clients lose them. Check op-batcher, then --raft.keep-bytes and the free space."
+              summary: "a has reached its payload retention cap"
+              description: "The chain continues, but the oldest unsafe blocks cannot be replayed if all execution clients lose them. Check op-batcher, then --raft.keep-bytes and the free disk space."
+              runbook: docs/runbooks.md#opconductorkeptblockscapped
   - name: nobody could take over
     interval: 5s
     input_series:
@@ -357,8 +374,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: conductors}
             exp_annotations:
-              summary: "Fewer than two nodes of conductors can sequence"
-              description: "If the leader fails, no other node can take over."
+              summary: "Cluster conductors has no ready failover target"
+              description: "Fewer than two nodes are ready to sequence, so the chain may stall if the leader fails."
+              runbook: docs/runbooks.md#opconductornospare
   - name: one node is unhealthy
     interval: 5s
     input_series:
@@ -370,8 +388,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: conductors, instance: b}
             exp_annotations:
-              summary: "op-node of b is unhealthy"
-              description: "The log and the label `error` of op_conductor_healthchecks_count give the reason."
+              summary: "op-node on b is unhealthy"
+              description: "`conductorctl doctor` and the `error` label of op_conductor_healthchecks_count name the failing health check."
+              runbook: docs/runbooks.md#opconductorunhealthy
   - name: a peer is not heard
     interval: 5s
     input_series:
@@ -383,8 +402,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: conductors, instance: a, server: c}
             exp_annotations:
-              summary: "a has not heard c for 20s"
-              description: "That conductor or the network between the two is down."
+              summary: "Member c has been unreachable from a for 20s"
+              description: "The member is down, or there is a network partition. Another failure may lose quorum."
+              runbook: docs/runbooks.md#opconductorpeerlost
   - name: a worker is restarted, another stays down
     interval: 5s
     input_series:
@@ -398,15 +418,17 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: conductors, instance: a, worker: rpcd}
             exp_annotations:
-              summary: "rpcd of a died and was restarted"
-              description: "`conductorctl events` shows its last output."
+              summary: "Process rpcd on a exited and was restarted"
+              description: "`conductorctl events` shows the exit reason and the last output."
+              runbook: docs/runbooks.md#opconductorworkerrestarted
       - eval_time: 3m
         alertname: OpConductorWorkerDown
         exp_alerts:
           - exp_labels: {severity: critical, job: conductors, instance: a, worker: healthd}
             exp_annotations:
-              summary: "healthd of a does not come up"
-              description: "It dies again after each restart. `conductorctl events` shows its last output."
+              summary: "Process healthd on a is down"
+              description: "The process is stopped or crash looping. `conductorctl events` shows its last output."
+              runbook: docs/runbooks.md#opconductorworkerdown
   - name: elections follow each other
     interval: 5s
     input_series:
@@ -418,8 +440,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: conductors, instance: a}
             exp_annotations:
-              summary: "a saw 4 changes of the Raft term in ten minutes"
-              description: "Leadership keeps changing. Likely causes are packet loss, a slow disk, a busy processor, or timeouts that are too short for the distance."
+              summary: "a saw 4 Raft term changes in ten minutes"
+              description: "Leadership is flapping. Likely causes are packet loss, a slow disk, CPU saturation, or an election timeout that is too short for the network."
+              runbook: docs/runbooks.md#opconductorleadershipunsettled
   - name: commits fail
     interval: 5s
     input_series:
@@ -431,8 +454,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: conductors, instance: a}
             exp_annotations:
-              summary: "a failed to commit 29 blocks in five minutes"
+              summary: "29 commits failed on a in five minutes"
               description: "The log line `Commit failed` names each block and the reason."
+              runbook: docs/runbooks.md#opconductorcommitsfail
   - name: commits are slow
     interval: 5s
     input_series:
@@ -447,8 +471,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: conductors}
             exp_annotations:
-              summary: "One in a hundred commits of conductors takes 450ms or more"
-              description: "op-node gives up after a second. op_conductor_commit_stage_duration_seconds shows where the time goes."
+              summary: "The p99 commit latency of conductors is 450ms"
+              description: "op-node times out after one second. op_conductor_commit_stage_duration_seconds shows the latency of each stage."
+              runbook: docs/runbooks.md#opconductorcommitsslow
   - name: the disk does not keep up
     interval: 5s
     input_series:
@@ -461,8 +486,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: conductors, instance: a}
             exp_annotations:
-              summary: "The disk of a is 24 log entries behind"
-              description: "The disk writes the Raft log more slowly than blocks arrive."
+              summary: "The disk of a is 24 Raft entries behind"
+              description: "The disk writes the Raft log more slowly than blocks arrive. Check its fsync latency with `conductorctl bench-disk`."
+              runbook: docs/runbooks.md#opconductordiskbehind
   - name: a disk without room for snapshots; and one whose newest has all that there is
     interval: 5s
     input_series:
@@ -477,8 +503,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: conductors, instance: a}
             exp_annotations:
-              summary: "a has written no snapshot for ten minutes"
-              description: "Without snapshots the Raft log grows. When the disk is full, the chain stops as soon as the log's last allocated file is full. The log line `Cannot write a snapshot now` names the reason."
+              summary: "a has written no Raft snapshot for ten minutes"
+              description: "The Raft log grows without snapshots. On a full disk, the node stops storing blocks once its preallocated log files fill up, which can stall the chain. The log line `Cannot write a snapshot now` gives the reason."
+              runbook: docs/runbooks.md#opconductornosnapshot
   - name: a certificate that expires within days, one that has time, and a node without TLS
     interval: 1m
     input_series:
@@ -492,8 +519,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: conductors, instance: a}
             exp_annotations:
-              summary: "The certificate of a expires on 1970-01-12 13:46:40 +0000 UTC"
-              description: "After that, other conductors refuse its new connections. Replace the files of --consensus.tls.cert and --consensus.tls.key. It needs no restart."
+              summary: "The mTLS certificate of a expires on 1970-01-12 13:46:40 +0000 UTC"
+              description: "After expiry, the other conductors reject new connections from this node. Replace the --consensus.tls.cert and --consensus.tls.key files. No restart is needed."
+              runbook: docs/runbooks.md#opconductorcertificateexpires
   - name: switches that an operator forgot
     interval: 5s
     input_series:
@@ -507,8 +535,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: conductors, instance: a}
             exp_annotations:
-              summary: "a has been paused for half an hour"
-              description: "It leaves its op-node alone and will not take over. Perhaps somebody forgot `conductorctl resume`."
+              summary: "a has been paused for 30 minutes"
+              description: "The conductor neither starts nor stops its sequencer, so it is not a failover target. Run `conductorctl resume` there when maintenance is finished."
+              runbook: docs/runbooks.md#opconductorpaused
       - {eval_time: 4m, alertname: OpConductorStopped}
       - eval_time: 6m
         alertname: OpConductorStopped
@@ -516,15 +545,17 @@ tests:
           - exp_labels: {severity: warning, job: conductors, instance: b}
             exp_annotations:
               summary: "b was stopped by conductor_stop"
-              description: "It still votes, but will not sequence until its service is restarted."
+              description: "The node still votes, but will not sequence until its service is restarted."
+              runbook: docs/runbooks.md#opconductorstopped
       - {eval_time: 4m, alertname: OpConductorOverridden}
       - eval_time: 6m
         alertname: OpConductorOverridden
         exp_alerts:
           - exp_labels: {severity: warning, job: conductors, instance: c}
             exp_annotations:
-              summary: "Leadership is overridden on c"
-              description: "It claims to lead, whatever the cluster says. `conductorctl override false` ends this."
+              summary: "A leader override is active on c"
+              description: "The conductor reports itself as leader regardless of Raft. Run `conductorctl override false` when disaster recovery is finished."
+              runbook: docs/runbooks.md#opconductoroverridden
   - name: a halt is no fault, but what stays after it is
     interval: 5s
     input_series:
@@ -549,7 +580,8 @@ tests:
           - exp_labels: {severity: critical, job: conductors}
             exp_annotations:
               summary: "The chain of conductors is halted"
-              description: "An operator has halted it, or has paused all conductors. `conductorctl doctor` says who and why, and how to go on. Silence this only for as long as the halt is planned."
+              description: "An operator halted the chain or paused all conductors. `conductorctl doctor` shows who, why, and how to resume. Silence this alert only for the planned duration of the halt."
+              runbook: docs/runbooks.md#opconductorhalted
       - {eval_time: 9m, alertname: OpConductorNobodySequences}
       - {eval_time: 9m, alertname: OpConductorHeadStandsStill}
       - {eval_time: 9m, alertname: OpConductorUnhealthy}
@@ -563,15 +595,17 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: conductors}
             exp_annotations:
-              summary: "No op-node of conductors sequences"
-              description: "No blocks are built, even if a node leads."
+              summary: "Cluster conductors has no active sequencer"
+              description: "The chain is stalled, even if a leader is elected. Run `conductorctl doctor`."
+              runbook: docs/runbooks.md#opconductornobodysequences
       - eval_time: 11m
         alertname: OpConductorHeadStandsStill
         exp_alerts:
           - exp_labels: {severity: critical, job: conductors}
             exp_annotations:
-              summary: "The unsafe head of conductors has not moved for a minute"
-              description: "No block was committed in this time."
+              summary: "The chain of conductors is stalled"
+              description: "The consensus head has not advanced for a minute. Run `conductorctl doctor` on the leader."
+              runbook: docs/runbooks.md#opconductorheadstandsstill
   - name: a halt of a release without the metric
     interval: 5s
     input_series:
@@ -592,7 +626,8 @@ tests:
           - exp_labels: {severity: critical, job: conductors}
             exp_annotations:
               summary: "The chain of conductors is halted"
-              description: "An operator has halted it, or has paused all conductors. `conductorctl doctor` says who and why, and how to go on. Silence this only for as long as the halt is planned."
+              description: "An operator halted the chain or paused all conductors. `conductorctl doctor` shows who, why, and how to resume. Silence this alert only for the planned duration of the halt."
+              runbook: docs/runbooks.md#opconductorhalted
       - {eval_time: 35m, alertname: OpConductorNobodySequences}
       - {eval_time: 35m, alertname: OpConductorHeadStandsStill}
       - {eval_time: 35m, alertname: OpConductorUnhealthy}
@@ -618,8 +653,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: conductors}
             exp_annotations:
-              summary: "No op-node of conductors sequences"
-              description: "No blocks are built, even if a node leads."
+              summary: "Cluster conductors has no active sequencer"
+              description: "The chain is stalled, even if a leader is elected. Run `conductorctl doctor`."
+              runbook: docs/runbooks.md#opconductornobodysequences
   - name: the halt of another cluster hides nothing
     interval: 5s
     input_series:
@@ -631,8 +667,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: conductors}
             exp_annotations:
-              summary: "No op-node of conductors sequences"
-              description: "No blocks are built, even if a node leads."
+              summary: "Cluster conductors has no active sequencer"
+              description: "The chain is stalled, even if a leader is elected. Run `conductorctl doctor`."
+              runbook: docs/runbooks.md#opconductornobodysequences
   - name: a drain that was forgotten
     interval: 5s
     input_series:
@@ -646,7 +683,8 @@ tests:
           - exp_labels: {severity: warning, job: conductors, instance: a}
             exp_annotations:
               summary: "a has been drained for two hours"
-              description: "It votes, but will not take over, even after a restart. Perhaps somebody forgot `conductorctl undrain`."
+              description: "The node votes, but is not a failover target, even after a restart. Run `conductorctl undrain NAME` when maintenance is finished."
+              runbook: docs/runbooks.md#opconductordrained
   - name: an upgrade that was not finished
     interval: 5s
     input_series:
@@ -659,8 +697,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: conductors}
             exp_annotations:
-              summary: "2 versions of op-conductor run in conductors"
-              description: "Perhaps an upgrade was not finished."
+              summary: "Cluster conductors runs 2 versions of op-conductor"
+              description: "A rolling upgrade or rollback may be unfinished."
+              runbook: docs/runbooks.md#opconductorversionsdiffer
   - name: log lines are lost
     interval: 5s
     input_series:
@@ -672,8 +711,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: conductors, instance: a}
             exp_annotations:
-              summary: "a lost log lines"
-              description: "The reader of its standard output is too slow, and the conductor does not wait for it."
+              summary: "a dropped log lines"
+              description: "The log collector reads too slowly, and the conductor drops lines instead of blocking."
+              runbook: docs/runbooks.md#opconductorloglost
   - name: the leader's builder falls silent, and a follower's relay is down
     interval: 5s
     input_series:
@@ -689,8 +729,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: conductors, instance: a}
             exp_annotations:
-              summary: "a leads, but relays no flashblocks"
-              description: "Blocks go on, but users get no preconfirmations. `conductorctl doctor` on that node says why."
+              summary: "Leader a is not relaying flashblocks"
+              description: "Block production continues, but users get no preconfirmations. Run `conductorctl doctor` on that node."
+              runbook: docs/runbooks.md#opconductornoflashblocks
       - {eval_time: 4m, alertname: OpConductorWorkerDown}
       - {eval_time: 4m, alertname: OpConductorFlashblocksSourceDown}
       - eval_time: 6m
@@ -698,5 +739,6 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: conductors, instance: b}
             exp_annotations:
-              summary: "b is not connected to its source of flashblocks"
-              description: "It could not relay any as leader. `conductorctl flashblocks` on that node says why."
+              summary: "b is disconnected from its flashblocks source"
+              description: "The node cannot relay flashblocks as leader. Run `conductorctl flashblocks` on that node."
+              runbook: docs/runbooks.md#opconductorflashblockssourcedown
