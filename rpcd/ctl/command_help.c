@@ -59,10 +59,11 @@ static void print_general_help(FILE *out)
         "`) if you have access to it, and otherwise `127.0.0.1` with the port `$OP_CONDUCTOR_RPC_PORT` or 8545.\n\n"
         "You can connect to any member. It forwards commands to the leader, or to the members that `--node` or `--all` "
         "selects.");
-    print_section(out, "Input and output",
-                  "Commands that can interrupt sequencing describe their impact and ask for confirmation, twice if "
-                  "they can discard committed blocks. Arguments after `--` are never treated as options. Control "
-                  "characters in text from other machines are replaced or escaped.");
+    print_section(
+        out, "Input and output",
+        "Disruptive commands such as `halt` and `remove` describe their impact and ask for confirmation, twice if "
+        "they can discard committed blocks. Arguments after `--` are never treated as options. Control "
+        "characters in text from other machines are replaced or escaped.");
     print_section(out, "Exit codes",
                   "0  success\n"
                   "1  the command was rejected, failed, or did not succeed on all members\n"

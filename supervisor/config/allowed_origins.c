@@ -42,14 +42,15 @@ int options_read_origins(struct options *opts, const struct given *given, char *
         snprintf(origin, ORIGIN_SIZE, "%.*s", (int)len, at);
         if (len >= ORIGIN_SIZE || !normalise(origin)) {
             snprintf(err, err_size,
-                     "invalid config: entry %u of --rpc.allowed-origins is no origin; want http:// or https://, a host "
-                     "without wildcards, and maybe a port, such as https://dashboard.example",
+                     "invalid config: entry %u of --rpc.allowed-origins is not a valid origin; want http:// or "
+                     "https://, a host "
+                     "without wildcards, and an optional port, such as https://dashboard.example",
                      (unsigned)list->count);
             return OC_ESYNTAX;
         }
         if (strcmp(origin, "*") == 0 && opts->jwt_secret_path[0] == '\0')
             options_warn(opts, "",
-                         "Any web page that an operator opens can stop the chain. Name the origins in "
+                         "Any web page that an operator opens can stop the chain. List the origins in "
                          "--rpc.allowed-origins, or use tokens (--rpc.jwt-secret)");
         at += len;
     }

@@ -137,12 +137,12 @@ static int check_tls(const struct check *c)
     if (count == 0 && !is_loopback(o->consensus_host))
         options_warn(
             o, "",
-            "Connections between conductors are not protected. Use TLS (--consensus.tls.cert), or keep port %u "
+            "Connections between conductors are not protected. Use mTLS (--consensus.tls.cert), or keep port %u "
             "on a private network",
             o->consensus_port);
     return count == 0 || count == 3
                ? 0
-               : FAIL_CONFIG(c, "TLS between conductors needs --consensus.tls.cert, --consensus.tls.key and "
+               : FAIL_CONFIG(c, "mTLS between conductors needs --consensus.tls.cert, --consensus.tls.key and "
                                 "--consensus.tls.ca: set all three, or none");
 }
 
@@ -159,8 +159,8 @@ static int check_url(const struct check *c, const char *flag, const char *what, 
         return FAIL_CONFIG(c, "%s: \"%.200s\" of --%s must start with http:// or https://", what, FLAG_SHOWN(flag, url),
                            flag);
     if (*host == '\0' || *host == '/' || strpbrk(url, " \t\r\n") != NULL)
-        return FAIL_CONFIG(c, "%s: \"%.200s\" of --%s has no host or contains a blank or a line end", what,
-                           FLAG_SHOWN(flag, url), flag);
+        return FAIL_CONFIG(c, "%s: \"%.200s\" of --%s has no host or contains whitespace", what, FLAG_SHOWN(flag, url),
+                           flag);
     return 0;
 }
 
@@ -168,7 +168,7 @@ static int check_url(const struct check *c, const char *flag, const char *what, 
 static int check_endpoint(const struct check *c, const char *flag, const char *what, char *url, bool required)
 {
     if (*url != '\0' && strchr("\"' \t", *url) != NULL) /* the message below would hide this */
-        return FAIL_CONFIG(c, "%s: --%s begins with a quote or a blank", what, flag);
+        return FAIL_CONFIG(c, "%s: --%s begins with a quote or whitespace", what, flag);
     if (*url == '\0' || strncmp(url, "http://", 7) == 0 || strncmp(url, "https://", 8) == 0)
         return check_url(c, flag, what, url, required);
     const char *problem = options_check_endpoint(url);
@@ -185,7 +185,7 @@ static int check_identity(const struct check *c)
         return FAIL_CONFIG(
             c,
             "invalid raft server ID: --raft.server.id is \"%s\"; it is part of paths and addresses, so it "
-            "must not be \".\" or \"..\" or contain '/', '@' or blanks",
+            "must not be \".\" or \"..\" or contain '/', '@' or whitespace",
             FLAG_SHOWN("raft.server.id", id));
     if (*c->opts->storage_dir == '\0')
         return FAIL_CONFIG(c, "missing raft storage directory: --raft.storage.dir is empty; give a directory");
@@ -199,7 +199,7 @@ static void limit_with_warning(const struct check *c, const char *flag, uint64_t
 {
     if (*value <= max)
         return;
-    options_warn(c->opts, "", "--%s is %llu: using %llu, which is the most", flag, (unsigned long long)*value,
+    options_warn(c->opts, "", "--%s is %llu: using %llu, which is the maximum", flag, (unsigned long long)*value,
                  (unsigned long long)max);
     *value = max;
 }
@@ -247,9 +247,10 @@ static int check_boost(const struct check *c)
         return FAIL_CONFIG(c, "only one of rollup-boost or rollup-boost next healthchecks can be enabled: drop "
                               "--rollup-boost.enabled or --rollup-boost.next-enabled");
     if (o->boost_enabled && url_is_ipc(o->execution_rpc))
-        return FAIL_CONFIG(c, "--rollup-boost.enabled asks /healthz at --execution.rpc, which an IPC socket does not "
-                              "have: give rollup-boost's http:// URL there, or use --rollup-boost.next-enabled and "
-                              "--rollup-boost.next-healthcheck-url");
+        return FAIL_CONFIG(c,
+                           "--rollup-boost.enabled requests /healthz at --execution.rpc, which an IPC socket does not "
+                           "have: give rollup-boost's http:// URL there, or use --rollup-boost.next-enabled and "
+                           "--rollup-boost.next-healthcheck-url");
     if (o->boost_next_enabled)
         return check_url(c, "rollup-boost.next-healthcheck-url", "missing rollup-boost next healthcheck URL",
                          o->boost_next_url, true);
@@ -366,7 +367,7 @@ static int check_file_names(const struct check *c)
         const char *text = c->given->text[i];
         if (text != NULL && flag_secrecy(&flag_table[i]) == SECRET_OR_PATH &&
             strcmp(SHOWN(SECRET_OR_PATH, text), HIDDEN) == 0 && access(text, F_OK) != 0)
-            return FAIL_CONFIG(c, "--%s names no file that exists. Give its path, not what is in it",
+            return FAIL_CONFIG(c, "--%s names no file that exists. Pass the file's path, not its contents",
                                flag_table[i].name);
     }
     return 0;
@@ -378,10 +379,11 @@ static int check_secret(const struct check *c)
     struct stat st;
     char error[512];
     if (o->jwt_secret_path[0] == '\0' && !is_loopback(o->rpc_host))
-        options_warn(o, "",
-                     "Whoever reaches the RPC port can stop the chain. Use tokens (--rpc.jwt-secret), or keep port "
-                     "%u on a private network",
-                     o->rpc_port);
+        options_warn(
+            o, "",
+            "Anyone who can reach the RPC port can stop the chain. Use tokens (--rpc.jwt-secret), or keep port "
+            "%u on a private network",
+            o->rpc_port);
     if (o->jwt_secret_path[0] == '\0')
         return 0;
     int count = jwt_secrets_read(o->jwt_secret_path, o->jwt_secrets, error, sizeof error);
@@ -389,7 +391,7 @@ static int check_secret(const struct check *c)
         return FAIL_CONFIG(c, "invalid rpc config: --rpc.jwt-secret: %s", error);
     o->jwt_secret_count = (uint32_t)count;
     if (stat(o->jwt_secret_path, &st) == 0 && (st.st_mode & S_IROTH) != 0)
-        options_warn(o, "", "Every user of this machine can read the RPC secret %.300s: run chmod o-r on it",
+        options_warn(o, "", "Every user of this machine can read the JWT secret %.300s: run chmod o-r on it",
                      o->jwt_secret_path);
     return 0;
 }
@@ -408,7 +410,7 @@ static int check_engine(const struct check *c)
     if (rc < 0)
         return FAIL_CONFIG(c,
                            "invalid engine config: --engine.jwt-secret: cannot read 64 hex digits from that file (%s). "
-                           "Name the file that the execution client has its secret in",
+                           "Use the execution client's JWT secret file",
                            err_text(rc));
     return check_url(c, "engine.rpc", "invalid engine config", o->engine_rpc, true);
 }

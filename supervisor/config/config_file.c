@@ -57,7 +57,7 @@ static const char *why_unreadable(int rc)
 {
     switch (rc) {
     case -EACCES:
-        return "permission denied; it must belong to the user of the supervisor";
+        return "permission denied; it must be owned by the user that runs op-conductor";
     case -EINVAL:
         return "it is not a regular file";
     case OC_ERANGE:
@@ -120,7 +120,7 @@ enum options_outcome config_file_start(struct config_file *c, int argc, char *co
         /* The service names its file in the variable, and has its values in any case. */
         if (!is_joined || is_flag || has_failed || ret_report->is_check)
             return add_cause(ret_report, is_flag, cause);
-        options_warn(ret_opts, "", "No reload will work: %s", cause);
+        options_warn(ret_opts, "", "Configuration reloads will fail: %s", cause);
     }
     if (has_failed)
         config_file_add_line(c, ret_opts, ret_report->bad_flag, ret_report->error, sizeof ret_report->error);
@@ -130,7 +130,7 @@ enum options_outcome config_file_start(struct config_file *c, int argc, char *co
     snprintf(cause, sizeof cause, "line %u of %.200s: %s", file->bad_line, c->path, file->problem);
     if (has_failed || ret_report->is_check)
         return add_cause(ret_report, ret_report->is_check, cause);
-    options_warn(ret_opts, "", "Mend line %u of %.200s before a reload: %s", file->bad_line, c->path, file->problem);
+    options_warn(ret_opts, "", "Fix line %u of %.200s before a reload: %s", file->bad_line, c->path, file->problem);
     return ret_report->outcome;
 }
 
@@ -156,7 +156,7 @@ static int read_strictly(const struct config_file *c, struct env_file *ret, char
         return rc;
     }
     if (c->start_rc < 0) { /* then nothing tells which variables came from the file */
-        snprintf(error, error_size, "%s could not be read at the start: restart once, and reloads will work", c->path);
+        snprintf(error, error_size, "%s could not be read at startup: restart once to enable reloads", c->path);
         return c->start_rc;
     }
     if (ret->bad_line == 0)

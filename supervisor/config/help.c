@@ -1,6 +1,7 @@
 /* Renders --help from the flag table. */
 #include "supervisor/config/help.h"
 
+#include "shared/base/wrap.h"
 #include "shared/proto/message_bodies.h"
 #include "supervisor/config/env.h"
 #include "supervisor/config/flags_and_defaults.h"
@@ -21,8 +22,10 @@ static void print_flag(FILE *out, const struct flag *flag)
     char env[ENV_NAME_SIZE];
     int used = 0;
     env_name_from_flag(flag->name, env);
-    fprintf(out, "  --%s%s%s\n      %s\n      ", flag->name, flag->value_name != NULL ? " " : "",
-            flag->value_name != NULL ? flag->value_name : "", flag->help);
+    fprintf(out, "  --%s%s%s\n", flag->name, flag->value_name != NULL ? " " : "",
+            flag->value_name != NULL ? flag->value_name : "");
+    wrap_print(out, flag->help, 6, HELP_COLUMNS);
+    fprintf(out, "      ");
     if ((flag->traits & (FLAG_RELOADS | FLAG_MATCHES)) != 0)
         fprintf(out, "%s\n      ",
                 (flag->traits & FLAG_MATCHES) == 0   ? "Reloads."
@@ -37,17 +40,18 @@ static void print_flag(FILE *out, const struct flag *flag)
 
 static void print_all(FILE *out)
 {
-    fprintf(out,
-            "NAME:\n   op-conductor - Optimism Sequencer Conductor Service\n\n"
-            "USAGE:\n   op-conductor [flags]                     beside an op-node that runs on its own\n"
-            "   op-conductor [flags] -- op-node ARGS…    run op-node as a managed child\n\n"
-            "VERSION:\n   %s\n\n"
-            "DESCRIPTION:\n   Keeps exactly one sequencer of a cluster producing blocks: takes part in a Raft\n"
-            "   cluster, watches op-node and the execution client, starts and stops sequencing.\n"
-            "   A flag wins over its environment variable (in brackets), which wins over the default.\n"
-            "   The file of --config stands between the variable and the default.\n"
-            "   Reloads: conductorctl reload applies a change. Should match: use one value on all members.\n",
-            OC_VERSION);
+    fprintf(
+        out,
+        "NAME:\n   op-conductor - Optimism Sequencer Conductor Service\n\n"
+        "USAGE:\n   op-conductor [flags]                     use an op-node that you run separately\n"
+        "   op-conductor [flags] -- op-node ARGS…    run op-node as a managed child process\n\n"
+        "VERSION:\n   %s\n\n"
+        "DESCRIPTION:\n   Provides high availability for an OP Stack sequencer. The conductors form a Raft cluster,\n"
+        "   monitor op-node and the execution client, and let only the leader's op-node sequence.\n"
+        "   Precedence: flag, environment variable (in brackets), --config file, default.\n"
+        "   \"Reloads\" marks a setting that conductorctl reload applies without a restart.\n"
+        "   \"Should match\" marks a setting that should have the same value on all members.\n",
+        OC_VERSION);
     for (unsigned g = 0; g < GROUP_COUNT; g++) {
         fprintf(out, "\n%s:\n", flag_group_title((enum flag_group)g));
         for (unsigned i = 0; i < flag_count; i++) {
@@ -55,9 +59,9 @@ static void print_all(FILE *out)
                 print_flag(out, &flag_table[i]);
         }
     }
-    fprintf(out, "\nOTHER:\n  --check\n      Check the settings and their files, start nothing, and exit with 0 if "
+    fprintf(out, "\nOTHER:\n  --check\n      Validate the settings and their files without starting; exit with 0 if "
                  "they are valid.\n"
-                 "  --help, -h\n      Show this and exit.\n  --version, -v\n      Show the version and exit.\n");
+                 "  --help, -h\n      Show this help and exit.\n  --version, -v\n      Show the version and exit.\n");
 }
 
 char *help_render(const char *first_line)

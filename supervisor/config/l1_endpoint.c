@@ -24,7 +24,7 @@ static const char *find_obstacle(const char *url)
         return "is too long";
     for (const char *c = url; *c != '\0'; c++)
         if ((unsigned char)*c <= ' ')
-            return "contains a blank";
+            return "contains whitespace";
     const struct url_server server = url_find_server(url);
     if (server.host[0] == '\0' || server.port == 0)
         return "has no valid host and port (in a password, write %40 for @ and %2F for /)";

@@ -23,14 +23,14 @@ static const char *add_entry(struct member_list *list, const char *entry, size_t
         return "too long";
     for (size_t i = 0; i < len; i++)
         if (i != name_len && (!isgraph((unsigned char)entry[i]) || strchr("/@=\"'", entry[i]) != NULL))
-            return "a character that no name or address may have";
+            return "invalid character in the name or address";
     memcpy(m.name, entry, name_len);
     memcpy(m.address, entry + name_len + 1, len - name_len - 1);
     const char *reason = host_port_split(m.address, host, sizeof host, &port);
     if (reason != NULL)
         return reason;
     if (strcmp(host, "0.0.0.0") == 0 || strcmp(host, "::") == 0)
-        return "nobody can dial this address";
+        return "other members cannot connect to a wildcard address";
     for (unsigned i = 0; i < list->count; i++)
         if (strcmp(list->members[i].name, m.name) == 0 || strcmp(list->members[i].address, m.address) == 0)
             return "another entry has the same name or address";
@@ -83,12 +83,12 @@ int options_read_members(struct options *opts, const struct given *given, char *
     if (list->count > 0 && list->initial_count <= list->count / 2) {
         snprintf(err, err_size,
                  "invalid config: --raft.optional-members must list fewer nodes than --raft.initial-members, or the "
-                 "chain would stop when they stop");
+                 "cluster would lose its quorum when they stop");
         return OC_ESYNTAX;
     }
     if (list->count > 0 && opts->raft_bootstrap) {
         opts->raft_bootstrap = false;
-        options_warn(opts, "", "--raft.bootstrap has no effect beside --raft.initial-members");
+        options_warn(opts, "", "--raft.bootstrap has no effect with --raft.initial-members");
     }
     const struct listed_member *own = member_list_find(list, opts->server_id);
     if (own != NULL && opts->consensus_advertised[0] == '\0')

@@ -24,11 +24,11 @@ static const char *make_absolute(char path[CONFIG_URL_SIZE])
     char directory[PATH_MAX] = "";
     struct sockaddr_un address;
     if (!url_is_ipc(path) && getcwd(directory, sizeof directory) == NULL)
-        return "is relative to a directory that is gone; give the whole path";
+        return "is relative to a directory that no longer exists; use an absolute path";
     const int len = snprintf(address.sun_path, sizeof address.sun_path, "%s%s%s", directory,
                              strlen(directory) > 1 ? "/" : "", path);
     if (len < 0 || (size_t)len >= sizeof address.sun_path)
-        return "is too long for a Unix socket, whose whole path has at most 107 bytes";
+        return "is too long for a Unix socket, whose absolute path may have at most 107 bytes";
     memcpy(path, address.sun_path, (size_t)len + 1);
     return NULL;
 }
@@ -40,6 +40,6 @@ const char *options_check_endpoint(char endpoint[CONFIG_URL_SIZE])
     if (!url_has_websocket_scheme(endpoint))
         return "must start with http:// or https://, ws:// or wss://, or be the path of an IPC socket";
     if (!url_is_websocket(endpoint))
-        return "has no valid host and port, or contains a blank (in a password, write %40 for @ and %2F for /)";
+        return "has no valid host and port, or contains whitespace (in a password, write %40 for @ and %2F for /)";
     return NULL;
 }

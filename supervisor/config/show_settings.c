@@ -213,9 +213,9 @@ static const char *find_obstacle(const struct config_file *config, const struct 
     if (env_is_unknown(entry))
         return "there is no such setting";
     if (own != NULL && strcmp(own, value) != 0)
-        return "the environment has another value, which wins";
+        return "the environment overrides it";
     if (index >= 0 && *value != '\0' && wanted->given[index] != NULL && strcmp(wanted->given[index], value) != 0)
-        return "the command line has another value, which wins";
+        return "the command line overrides it";
     return NULL;
 }
 

@@ -19,12 +19,12 @@ static bool starts_with(const char *text, const char *prefix)
 static const char *judge_word(const char *word)
 {
     if (starts_with(word, ENV_PREFIX) && strchr(word, '=') != NULL)
-        return "has swallowed the next setting: remove the backslash at the end of its last line";
+        return "continues into the next setting: remove the backslash at the end of its last line";
     if (*word == '#')
         return "has a comment, which op-node would get as arguments: remove it";
     if (strstr(word, NO_BREAK_SPACE "-") != NULL || starts_with(word, NO_BREAK_SPACE) || starts_with(word, EN_DASH) ||
         starts_with(word, EM_DASH))
-        return "has a no-break space or a long dash, as web pages have them: type that place again";
+        return "has a no-break space or a Unicode dash, perhaps pasted from a web page: replace it with ASCII";
     return NULL;
 }
 

@@ -79,7 +79,7 @@ static void test_a_mistake_is_named_without_the_key(void **state)
     (void)state;
     expect_refused("OP_CONDUCTOR_L1_RPC=wss://l1/" KEY, "--l1.rpc is a WebSocket URL");
     expect_refused("OP_CONDUCTOR_L1_RPC=l1/" KEY, "--l1.rpc does not start with");
-    expect_refused("OP_CONDUCTOR_L1_RPC=https://l1/" KEY " ", "--l1.rpc contains a blank");
+    expect_refused("OP_CONDUCTOR_L1_RPC=https://l1/" KEY " ", "--l1.rpc contains whitespace");
     expect_refused("OP_CONDUCTOR_L1_RPC=https:///" KEY, "--l1.rpc has no valid host");
     expect_refused("OP_CONDUCTOR_L1_RPC=https://u:" KEY "/x@l1", "--l1.rpc has no valid host");
     snprintf(env, sizeof env, "OP_CONDUCTOR_L1_RPC=https://l1/" KEY "%0*d", CONFIG_URL_SIZE, 0);

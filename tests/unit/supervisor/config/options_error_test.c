@@ -118,7 +118,7 @@ static const struct error_case error_cases[] = {
     {REQUIRED "--node.command a -- b", "", OPTIONS_CONFIG_ERROR, {"given twice"}},
     {REQUIRED "--raft.initial-members=a=h:1,h:2,c=h:3", "", OPTIONS_CONFIG_ERROR, {"\"h:2\"", "no name"}},
     {REQUIRED "--raft.initial-members=a=h", "", OPTIONS_CONFIG_ERROR, {"missing port"}},
-    {REQUIRED "--raft.initial-members=a=http://h:1", "", OPTIONS_CONFIG_ERROR, {"a character"}},
+    {REQUIRED "--raft.initial-members=a=http://h:1", "", OPTIONS_CONFIG_ERROR, {"invalid character"}},
     {REQUIRED "--raft.initial-members=a=h:1 --raft.optional-members=b=h:1", "", OPTIONS_CONFIG_ERROR, {"same name or"}},
     {REQUIRED "--raft.initial-members=a=h:1 --raft.optional-members=b=h:2", "", OPTIONS_CONFIG_ERROR, {"fewer nodes"}},
     {REQUIRED "--raft.start-active", "", OPTIONS_CONFIG_ERROR, {"needs --raft.initial-members"}},

@@ -307,7 +307,7 @@ static void test_defaults(void **state)
     assert_false(o->paused);
     assert_null(o->node_argv);
     assert_int_equal(o->warning_count, 1);
-    assert_non_null(strstr(o->warnings[0].message, "Whoever reaches the RPC port can stop the chain"));
+    assert_non_null(strstr(o->warnings[0].message, "Anyone who can reach the RPC port can stop the chain"));
     parsed_free(&p);
 }
 
