@@ -181,15 +181,15 @@ static void put_commits(const struct metrics *m, const struct metrics_gauges *ga
             histogram_put(&m->commit_binary[ok], &buckets_of_commits, out, binary,
                           ok ? "success=\"true\"" : "success=\"false\"");
     put_histogram(out, &m->commit_total, &buckets_of_commits, "op_conductor_commit_duration_seconds",
-                  "From the first byte of a successful commit to its answer.");
+                  "Latency of successful commits, from the first request byte to the response.");
     put_histogram(out, &m->commit_parse, &buckets_of_parse_and_apply, "op_conductor_commit_marshal_duration_seconds",
-                  "From the complete body to SSZ.");
+                  "Time to convert the request body of a commit to SSZ.");
     put_histogram(out, &m->commit_raft, &buckets_of_commits, "op_conductor_commit_raft_apply_duration_seconds",
-                  "From sending a commit to consensus to its answer.");
+                  "Time that a commit spends in the consensus worker.");
     put_histogram(out, &m->commit_store, &buckets_of_disk_writes, "op_conductor_raft_log_store_duration_seconds",
-                  "From the proposal of a successful commit until it is on this node's disk.");
+                  "Time from proposing a block until it is durable on this node's disk.");
     put_histogram(out, &m->commit_apply, &buckets_of_parse_and_apply, "op_conductor_fsm_apply_duration_seconds",
-                  "From the quorum of a commit until it is applied.");
+                  "Time from reaching a quorum until the block is applied to the state machine.");
     put_histogram(out, &m->commit_size, &buckets_of_payload_sizes, "op_conductor_commit_payload_size_bytes",
                   "Size of committed payloads.");
     metrics_put_head(out, stage, "histogram", "Duration of each stage of successful commits.");
@@ -206,7 +206,7 @@ static void put_commits(const struct metrics *m, const struct metrics_gauges *ga
 static void put_refusals(const struct refusals *r, struct text *out)
 {
     static const char name[] = "op_conductor_rpc_refused_total";
-    metrics_put_head(out, name, "counter", "RPC requests that were refused because of who sent them.");
+    metrics_put_head(out, name, "counter", "RPC requests rejected by access control.");
     for (int i = 0; i < REFUSAL_COUNT; i++)
         text_put(out, "%s{reason=\"%s\"} %" PRIu64 "\n", name, refusal_name((enum refusal)i), r->count[i]);
 }

@@ -68,8 +68,8 @@ static void put_node(struct text *out, const struct page_health *page)
     metrics_put_gauge(out, "op_conductor_node_safe_head_number", "Number of op-node's safe head.", h->safe_head.number);
     metrics_put_gauge(out, "op_conductor_node_safe_lag_seconds",
                       "How much older op-node's safe head is than its unsafe head.", heads_safe_lag_s(h));
-    metrics_put_gauge(out, "op_conductor_node_safe_interval_seconds",
-                      "The limit for this: --healthcheck.safe-interval.", page->safe_interval_ms / 1000);
+    metrics_put_gauge(out, "op_conductor_node_safe_interval_seconds", "Value of --healthcheck.safe-interval.",
+                      page->safe_interval_ms / 1000);
     metrics_put_gauge(out, "op_conductor_node_l1_lag_seconds", "Age of the newest L1 block that op-node knows.",
                       heads_l1_lag_s(h, wall_s));
     metrics_put_gauge(out, "op_conductor_node_peers", "Peers of op-node at the last check.", h->peer_count);
@@ -92,40 +92,47 @@ static void put_page_histogram(struct text *out, const struct page_histogram *pa
 static void put_supervisor(struct text *out, const struct page_supervisor *p)
 {
     static const char *const words[] = {"false", "true"};
-    put_pair(out, "op_conductor_leader_transfers_count", "Leadership transfers that the control loop decided on.",
-             p->transfers_ok_total, p->transfers_failed_total);
+    put_pair(out, "op_conductor_leader_transfers_count",
+             "Leadership transfers that the conductor initiated automatically.", p->transfers_ok_total,
+             p->transfers_failed_total);
     put_pair(out, "op_conductor_requested_transfers_total",
              "Leadership transfers requested by an operator, or caused by a stop.", p->asked_transfers_ok_total,
              p->asked_transfers_failed_total);
-    put_pair(out, "op_conductor_sequencer_starts_count", "Sequencer starts; false: it was running already.",
-             p->starts_ok_total, p->starts_already_total);
-    put_pair(out, "op_conductor_sequencer_stops_count", "Sequencer stops; false: it was stopped already.",
-             p->stops_ok_total, p->stops_already_total);
+    put_pair(out, "op_conductor_sequencer_starts_count",
+             "Sequencer starts; success is false if the sequencer was already running.", p->starts_ok_total,
+             p->starts_already_total);
+    put_pair(out, "op_conductor_sequencer_stops_count",
+             "Sequencer stops; success is false if the sequencer was already stopped.", p->stops_ok_total,
+             p->stops_already_total);
     metrics_put_head(out, "op_conductor_state_changes_count", "counter", "Number of state changes.");
     for (unsigned i = 0; i < 8; i++)
         if (p->state_changes_total[i] > 0)
             text_put(out, "op_conductor_state_changes_count{active=\"%s\",healthy=\"%s\",leader=\"%s\"} %" PRIu64 "\n",
                      words[i & 1], words[i >> 1 & 1], words[i >> 2], p->state_changes_total[i]);
-    metrics_put_gauge(out, "op_conductor_paused", "1 while the control loop is paused.", p->paused);
+    metrics_put_gauge(out, "op_conductor_paused", "1 while this conductor is paused.", p->paused);
     metrics_put_gauge(out, "op_conductor_stopped", "1 after conductor_stop.", p->stopped);
-    metrics_put_gauge(out, "op_conductor_leader_overridden", "1 while leadership is overridden here.", p->overridden);
-    metrics_put_gauge(out, "op_conductor_healthy", "1 while the last health check is good.", p->healthy);
+    metrics_put_gauge(out, "op_conductor_leader_overridden",
+                      "1 while conductor_overrideLeader is in effect on this node.", p->overridden);
+    metrics_put_gauge(out, "op_conductor_healthy", "1 if the last health check passed.", p->healthy);
     metrics_put_gauge(out, "op_conductor_sequencing", "1 while op-node's sequencer is known to run.",
                       p->active == NODE_YES);
-    metrics_put_gauge(out, "op_conductor_ready", "1 while this node could sequence.", p->ready_reason == READY_OK);
-    metrics_put_head(out, "op_conductor_waits_for", "gauge", "1 for what this node waits for before it acts.");
+    metrics_put_gauge(out, "op_conductor_ready", "1 while this node is ready to sequence.",
+                      p->ready_reason == READY_OK);
+    metrics_put_head(out, "op_conductor_waits_for", "gauge",
+                     "1 for the condition that this node is waiting for, or for the reason nothing.");
     for (uint64_t reason = 0; reason < WAIT_REASON_COUNT; reason++)
         text_put(out, "op_conductor_waits_for{reason=\"%s\"} %d\n", wait_reason_words(reason)->name,
                  reason == p->wait_reason);
-    put_value(out, "op_conductor_last_handover_seconds", "gauge",
-              "Duration of the last handover, from gaining leadership to starting the sequencer; 0 before the first.",
-              (double)p->last_handover_us / 1e6);
+    put_value(
+        out, "op_conductor_last_handover_seconds", "gauge",
+        "Time from gaining leadership to starting the sequencer when this node last took over; 0 if it never has.",
+        (double)p->last_handover_us / 1e6);
     put_page_histogram(out, &p->handovers, "op_conductor_handover_duration_seconds",
-                       "Duration of handovers, from gaining leadership to starting the sequencer.");
+                       "Time from gaining leadership to starting the sequencer.");
     put_page_histogram(out, &p->loop_times, "op_conductor_loop_execution_time",
-                       "Duration of a turn of the control loop in seconds, including the wait for events.");
-    metrics_put_gauge(out, "op_conductor_log_queued_bytes", "Log output that waits for the reader of standard output.",
-                      p->log_queued_bytes);
+                       "Duration of a control loop iteration in seconds, including the wait for events.");
+    metrics_put_gauge(out, "op_conductor_log_queued_bytes",
+                      "Log output that is buffered until standard output is read.", p->log_queued_bytes);
     put_counter(out, "op_conductor_log_lines_dropped_total",
                 "Log lines dropped because standard output was not read in time.", p->log_dropped_total);
 }
@@ -186,8 +193,8 @@ static void put_flashblocks(const struct status *status, struct text *out, const
                 r.forwarded_total);
     put_counter(out, "op_conductor_flashblocks_discarded_total", "Flashblocks that this node discarded as follower.",
                 r.discarded_total);
-    put_counter(out, "op_conductor_flashblocks_slow_clients_total", "Clients that were dropped as too slow.",
-                r.slow_clients_total);
+    put_counter(out, "op_conductor_flashblocks_slow_clients_total",
+                "Flashblocks clients that were disconnected for reading too slowly.", r.slow_clients_total);
     metrics_put_gauge(out, "op_conductor_flashblocks_source_down", "1 while the relay is not connected to its source.",
                       status_has_child(p, CHILD_RELAY) && r.is_connected == 0);
     put_value(out, "op_conductor_flashblocks_silence_seconds", "gauge",
@@ -204,7 +211,8 @@ static void put_server(struct text *out, const char *name, const struct page_ser
 
 static void put_raft(struct text *out, const struct page_consensus *p)
 {
-    metrics_put_gauge(out, "op_conductor_leader", "1 while this node is the leader and ready.", p->leader_ready);
+    metrics_put_gauge(out, "op_conductor_leader", "1 while this node is the leader and has applied its Raft log.",
+                      p->leader_ready);
     metrics_put_gauge(out, "op_conductor_raft_term", "Raft term.", p->term);
     metrics_put_gauge(out, "op_conductor_raft_commit_index", "Raft commit index.", p->commit_index);
     metrics_put_gauge(out, "op_conductor_raft_applied_index", "Last applied Raft index.", p->applied_index);
@@ -212,16 +220,17 @@ static void put_raft(struct text *out, const struct page_consensus *p)
     metrics_put_gauge(out, "op_conductor_raft_first_index", "First Raft index in the log.", p->first_index);
     metrics_put_gauge(out, "op_conductor_raft_snapshot_index", "Raft index of the newest snapshot.", p->snapshot_index);
     metrics_put_gauge(out, "op_conductor_raft_durable_index", "Last Raft index on this node's disk.", p->durable_index);
-    put_counter(out, "op_conductor_rewinds_total", "How often acknowledged blocks were given up.", p->rewinds_total);
-    put_counter(out, "op_conductor_rewound_blocks_total", "Acknowledged blocks that were given up.",
+    put_counter(out, "op_conductor_rewinds_total",
+                "Rewinds that discarded acknowledged blocks (unsafe reorgs), for example after an L1 reorg.",
+                p->rewinds_total);
+    put_counter(out, "op_conductor_rewound_blocks_total", "Acknowledged blocks that rewinds discarded.",
                 p->rewound_blocks_total);
     put_counter(out, "op_conductor_raft_elections_total", "Elections that this node started.", p->elections_total);
-    metrics_put_gauge(out, "op_conductor_raft_disk_bytes", "Size of log and snapshots.", p->disk_bytes);
+    metrics_put_gauge(out, "op_conductor_raft_disk_bytes", "Disk usage of the Raft log and snapshots.", p->disk_bytes);
     metrics_put_gauge(out, "op_conductor_certificate_expiry_timestamp_seconds",
-                      "When the certificate for TLS between conductors expires; 0 without TLS.",
-                      p->certificate_expires_s);
+                      "Expiry time of the mTLS certificate; 0 without mTLS.", p->certificate_expires_s);
     put_counter(out, "op_conductor_tls_refused_total",
-                "Connections of other conductors that were refused because of TLS.", p->tls_refused_total);
+                "Connections from other conductors that were rejected because of mTLS.", p->tls_refused_total);
     metrics_put_gauge(out, "op_conductor_window_payloads", "Payloads in the replicated window.", p->window_count);
     metrics_put_gauge(out, "op_conductor_window_bytes", "Bytes of the replicated window.", p->window_bytes);
     metrics_put_gauge(out, "op_conductor_unsafe_head_number", "Number of the consensus head; 0 when there is none.",
@@ -231,35 +240,36 @@ static void put_raft(struct text *out, const struct page_consensus *p)
     put_counter(out, "op_conductor_commits_failed_total", "Commits that failed, since consensus started.",
                 p->commits_failed_total);
     metrics_put_gauge(out, "op_conductor_refused_block_number",
-                      "Number of the lowest block that most op-nodes refuse; 0 when there is none.", p->refused.number);
+                      "Lowest committed block that a quorum of op-nodes rejects; 0 if there is none.",
+                      p->refused.number);
     uint64_t forked = 0;
     for (uint64_t i = 0; i < p->server_count; i++)
         forked += heads_are_forked(p, &p->servers[i]);
     metrics_put_gauge(out, "op_conductor_forked_members",
-                      "Members whose op-node is on another branch than the leader's.", forked);
+                      "Members whose op-node is on a different branch from the leader's.", forked);
     metrics_put_head(out, "op_conductor_peer_contact_age_seconds", "gauge",
-                     "Time since the last message from a server.");
+                     "Time since the last message from a member.");
     for (uint64_t i = 0; i < p->server_count; i++)
         if (p->servers[i].contact_age_ms != UINT64_MAX)
             put_server(out, "op_conductor_peer_contact_age_seconds", &p->servers[i],
                        (double)p->servers[i].contact_age_ms / 1e3);
-    metrics_put_head(out, "op_conductor_peer_queued_bytes", "gauge", "Bytes that wait to be sent to a server.");
+    metrics_put_head(out, "op_conductor_peer_queued_bytes", "gauge", "Bytes queued for sending to a member.");
     for (uint64_t i = 0; i < p->server_count; i++)
         put_server(out, "op_conductor_peer_queued_bytes", &p->servers[i], (double)p->servers[i].queued_bytes);
 }
 
 static void put_chain(struct text *out, const struct page_consensus *p)
 {
-    metrics_put_gauge(out, "op_conductor_kept_blocks", "Newest blocks that this node can give to op-node.",
+    metrics_put_gauge(out, "op_conductor_kept_blocks", "Payloads that this node retains for replay to op-node.",
                       p->kept_count);
-    metrics_put_gauge(out, "op_conductor_kept_bytes", "Size of the kept blocks.", p->kept_bytes);
+    metrics_put_gauge(out, "op_conductor_kept_bytes", "Total size of the retained payloads.", p->kept_bytes);
     metrics_put_gauge(out, "op_conductor_kept_limit_bytes",
-                      "The limit for this: --raft.keep-bytes, or less if the disk is short of space.",
-                      p->kept_limit_bytes);
-    metrics_put_gauge(out, "op_conductor_kept_capped", "1 while that limit has cost blocks that are not safe yet.",
+                      "Retention cap: --raft.keep-bytes, or less if disk space is low.", p->kept_limit_bytes);
+    metrics_put_gauge(out, "op_conductor_kept_capped",
+                      "1 while payloads that are not yet safe have been evicted because of the retention cap.",
                       p->kept_is_capped != 0);
     metrics_put_gauge(out, "op_conductor_unproven_reorg",
-                      "1 while the chain stands still, because no majority can tell whether L1 has reorganised.",
+                      "1 while the chain is stalled because no quorum can confirm an L1 reorg.",
                       p->recovery.state == RECOVERY_UNPROVEN);
     put_counter(out, "op_conductor_kept_damaged_total",
                 "Retained payloads or files that were found damaged or missing.", p->kept_damaged_total);
@@ -291,7 +301,7 @@ static void put_l1_endpoint(struct text *out, const struct page_consensus *p, co
         text_put(out, "op_conductor_l1_endpoint{state=\"%s\"} %d\n", heads_endpoint_state_name(state),
                  self != NULL && self->record.facts.endpoint_state == state);
     metrics_put_gauge(out, "op_conductor_l1_endpoint_lag_blocks",
-                      "How far it is behind the newest L1 block that a member knows.",
+                      "Blocks by which --l1.rpc is behind the newest L1 block that any member knows.",
                       self != NULL ? heads_endpoint_lag(p, self) : 0);
 }
 
