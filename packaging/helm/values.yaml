@@ -6,53 +6,54 @@ image: ""
 imagePullPolicy: IfNotPresent
 imagePullSecrets: []
 
-# 3 or 5. Changing it restarts no pod.
+# The number of members: 3 or 5. Scaling does not restart the existing pods.
 replicas: 3
 
-# No chain runs yet, so the new cluster starts it without "conductorctl resume".
+# Set this only for a new chain. The cluster then starts sequencing without "conductorctl resume".
 startActive: false
 
-# Flags of op-conductor (docs/configuration.md). They replace those that the chart sets.
+# Flags of op-conductor (docs/configuration.md). They override those that the chart sets.
 options:
   healthcheck.interval: 1
   healthcheck.unsafe-interval: 10
   healthcheck.min-peer-count: 1
 
-# Give each a container that runs in the pod, or a URL such as http://op-node-$(POD_INDEX):9545. The chart names the
-# containers and tells op-node's to obey the conductor. A startupProbe in them would delay the conductor.
+# For op-node and for the execution client, set either a container to run in the pod, or an external URL such as
+# http://op-node-$(POD_INDEX):9545. The chart names the containers and configures op-node to use the conductor.
+# Do not add a startupProbe to them, because it would delay the start of the conductor.
 opNode:
   url: http://127.0.0.1:9545
   container: {}
 execution:
   url: http://127.0.0.1:8545
   container: {}
-# For these containers. The ports are added to each pod's Service.
+# Volumes and ports of those two containers. The ports are added to each pod's Service.
 volumes: []
 volumeClaimTemplates: []
 ports: []
 
-# The HTTP or HTTPS URL of an L1 node (--l1.rpc), with which the conductors prove reorgs. If it holds a key, name a Secret
-# that has it as l1-rpc instead. Without either, it is the URL in --l1=URL or OP_NODE_L1_ETH_RPC of opNode.container, if
-# that is written out and not a WebSocket. The URL "none" turns this off.
+# The HTTP(S) URL of an L1 node (--l1.rpc), used to confirm L1 reorgs; "none" disables it. If the URL contains an API key,
+# store it as l1-rpc in a Secret and set l1Secret instead. If neither is set, the chart uses --l1=URL or OP_NODE_L1_ETH_RPC
+# of opNode.container, provided that it is a literal value and not a WebSocket URL.
 l1Url: ""
 l1Secret: ""
 
-# Each block is written here before it is acknowledged, and kept until it is safe or space gets short. Use a fast class,
-# not a network file system.
+# The volume for the Raft log and the retained payloads. Every commit waits for an fsync here, so use a low-latency storage
+# class and no network file system.
 storage:
   className: ""
   size: 10Gi
 
-# A Secret with ca.crt, and with POD.crt and POD.key for each pod.
+# Enables mTLS between conductors: a Secret with ca.crt, and with POD.crt and POD.key for each pod.
 tlsSecret: ""
-# A Secret with jwt.hex, and with node-token for op-node's container.
+# Enables RPC authentication: a Secret with jwt.hex, and with node-token for op-node's container.
 tokenSecret: ""
 
 resources:
   requests: {cpu: 500m, memory: 256Mi}
   limits: {memory: 1Gi}
 
-# No two pods run on nodes that have the same value of this label. If empty, they may share a node.
+# The topology key for pod anti-affinity. If it is empty, pods may share a Kubernetes node.
 spreadBy: kubernetes.io/hostname
 nodeAffinity: {}
 nodeSelector: {}
@@ -60,24 +61,24 @@ tolerations: []
 priorityClassName: ""
 podAnnotations: {}
 
-# How long a pod must have been ready before an update takes the next one away.
+# How long a pod must have been ready before a rolling update replaces the next pod.
 minReadySeconds: 5
-# For the handover, and then for op-node and the execution client to stop.
+# Time for the leadership transfer, and then for op-node and the execution client to stop.
 terminationGracePeriodSeconds: 90
-# Lets a drain take only one pod at a time.
+# Creates a PodDisruptionBudget, so that kubectl drain evicts only one pod at a time.
 disruptionBudget: true
 
-# Lets the pods reach each other, and shuts out everybody else who is not named here.
+# Allows traffic between the pods, and denies all other ingress that is not listed here.
 networkPolicy:
   enabled: false
-  # For example op-batcher: [{podSelector: {matchLabels: {app: op-batcher}}}]. Name op-nodes outside the pods, too.
+  # Clients of the RPC port, including external op-nodes. Example: [{podSelector: {matchLabels: {app: op-batcher}}}].
   rpcFrom: []
   metricsFrom: []
-  # More rules, such as for op-node's gossip.
+  # Additional ingress rules, such as for op-node's gossip.
   ingress: []
 
 monitoring:
-  # These two need the Prometheus Operator. The alerts cover all clusters, so turn them on in one release only.
+  # These two need the Prometheus Operator. The alerts cover all clusters, so enable them in one Helm release only.
   serviceMonitor: false
   alerts: false
   # A ConfigMap for Grafana's sidecar.
