@@ -5,6 +5,7 @@
 #include "healthd/op_node_commands.h"
 #include "shared/base/clock.h"
 #include "shared/base/log.h"
+#include "shared/base/log_repeat.h"
 
 #include <stdlib.h>
 
@@ -15,6 +16,7 @@ struct healthd {
     struct l1_watch *l1; /* NULL: there is no --l1.rpc */
     bool is_witness;
     uint32_t client_kind; /* of the last report */
+    struct log_repeat result_log;
 };
 
 static void on_health(void *ctx, const struct page_health *page)
@@ -49,7 +51,9 @@ static void on_result(void *ctx, uint64_t request_id, const struct msg_node_resu
 {
     struct healthd *d = ctx;
     bool is_routine = r->verb == NODE_CMD_FOLLOW && (r->rc == NODE_OK || r->rc == NODE_AHEAD);
-    enum log_level level = is_routine ? LOG_DEBUG : r->rc == NODE_OK ? LOG_INFO : LOG_WARN;
+    const uint64_t condition = log_repeat_hash((uint64_t)r->verb * NODE_RC_COUNT + r->rc, r->text);
+    bool is_repeat = !log_repeat_note(&d->result_log, condition, clock_mono_ns()) && r->rc != NODE_OK;
+    enum log_level level = is_routine || is_repeat ? LOG_DEBUG : r->rc == NODE_OK ? LOG_INFO : LOG_WARN;
     LOG_AT(level, "op-node command done", LOG_S("command", verb_text(r->verb)), LOG_S("result", rc_text(r->rc)),
            LOG_U("took_us", r->duration_us), LOG_U("posted", r->posted_count), LOG_U("head", r->head.number),
            LOG_HASH("hash", r->head.hash), LOG_S("text", r->text));

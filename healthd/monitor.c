@@ -172,28 +172,6 @@ static void take_active(struct monitor *m, enum node_tristate active)
         m->light_wanted = true;
 }
 
-/* Logs every verdict, even if it has not changed, because alerts count these lines. */
-static void log_verdict(const struct monitor *m, const struct check_verdict *v)
-{
-    switch (v->reason) {
-    case HEALTH_OK:
-        LOG_INFO("sequencer is healthy", LOG_U("unsafe", m->page.last.unsafe_head.number));
-        break;
-    case HEALTH_UNSAFE_LAG:
-        LOG_ERROR("unsafe head is falling behind the unsafe interval", LOG_S("reason", v->text));
-        break;
-    case HEALTH_SAFE_LAG:
-        LOG_ERROR("safe head is falling behind the safe interval", LOG_S("reason", v->text));
-        break;
-    case HEALTH_PEERS:
-        LOG_ERROR("peer count is below minimum", LOG_S("reason", v->text));
-        break;
-    default:
-        LOG_ERROR("health check failed", LOG_S("err", health_reason_text(v->reason)), LOG_S("reason", v->text));
-        break;
-    }
-}
-
 /* One failed check is not enough, because a connection may break for other reasons. A client that has never answered
  * does not count as gone: an operator who does not need it may have configured any address. */
 static bool el_is_gone(struct monitor *m, const struct round_facts *f, uint64_t now_ns)
@@ -251,7 +229,9 @@ static void take_full(struct monitor *m, const struct round_facts *f, uint64_t n
     m->full_wanted |= m->el_head.lost_count == 1 && !was_suspect; /* the second look tells */
     facts.head_still_s = (now_ns - m->head_moved_ns) / (1000 * MS_NS);
     check_evaluate(m->config, &facts, &m->tolerance, &v);
-    log_verdict(m, &v);
+    /* At every check, as in the Go op-conductor: alerts use it as a heartbeat. Failures: see health_log.h. */
+    if (v.reason == HEALTH_OK)
+        LOG_INFO("sequencer is healthy", LOG_U("unsafe", h->unsafe_head.number));
     h->healthy = v.reason == HEALTH_OK;
     h->reason = v.reason;
     h->failing = v.failing;

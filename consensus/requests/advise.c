@@ -3,10 +3,9 @@
 #include "consensus/entries/level.h"
 #include "consensus/node.h"
 #include "shared/base/log.h"
+#include "shared/base/log_repeat.h"
 
 #include <stdio.h>
-
-#define LOG_PERIOD_MS 10000
 
 static void log_refused(const struct node *n, const struct head_case *c)
 {
@@ -55,6 +54,7 @@ void advise_update(struct node *n, const struct head_case *heads, uint64_t now_m
 {
     struct recovery *r = &n->recovery;
     const uint64_t state = r->advice.state;
+    const bool was_advised = r->advice.is_advised;
     const struct block_id head = r->advice.head;
     const struct recovery_case c = {.heads = heads,
                                     .verdict = &n->head_watch.verdict,
@@ -66,10 +66,10 @@ void advise_update(struct node *n, const struct head_case *heads, uint64_t now_m
     recovery_advise(&c, &r->watch, &r->advice);
     if (r->advice.state != state || !block_id_equal(&r->advice.head, &head))
         r->since_ms = now_ms;
-    if (r->advice.state != state)
+    if (r->advice.state != state || (bool)r->advice.is_advised != was_advised)
         r->logged_ms = 0;
     if (r->advice.state == RECOVERY_NONE || !node_view(n).leader_ready ||
-        (r->logged_ms != 0 && now_ms < r->logged_ms + LOG_PERIOD_MS))
+        (r->logged_ms != 0 && now_ms < r->logged_ms + LOG_REPEAT_REMINDER_MS))
         return;
     r->logged_ms = now_ms;
     log_advice(n, heads);

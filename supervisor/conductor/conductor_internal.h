@@ -9,6 +9,7 @@
 #include "supervisor/conductor/conductor.h"
 #include "supervisor/conductor/decide/decide.h"
 #include "supervisor/conductor/decide/remedy.h"
+#include "supervisor/conductor/health_log.h"
 #include "supervisor/conductor/observe/member_contact.h"
 #include "supervisor/conductor/record_events.h"
 #include "supervisor/conductor/sequencer/sequencer.h"
@@ -54,6 +55,7 @@ struct conductor {
     struct page_supervisor status;
     struct report report;
     struct event_history events;
+    struct health_log health_log;
 };
 
 static inline int conductor_send(struct conductor *c, enum proc_role to, enum msg_type type, uint64_t request_id,

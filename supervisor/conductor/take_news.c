@@ -42,8 +42,8 @@ void news_take_health(struct conductor *c, const struct msg_health *h)
         LOG_WARN("op-node builds blocks beyond --sequencer.max-safe-lag, so the conductor ignores that flag. Give both "
                  "the same value",
                  LOG_U("limit", f->opts->max_safe_lag));
-    if (news.has_verdict && !f->node.is_healthy) /* at every check, because alerts count these lines */
-        LOG_ERROR("Sequencer is unhealthy", LOG_S("server", f->opts->server_id), LOG_S("err", f->node.health.text));
+    if (news.has_verdict)
+        health_log_verdict(&c->health_log, f);
     if (c->sequencer.step != WORK_START) /* then only its own result counts: this check may have been made before it */
         op_node_learn(&f->node, sequencer_read(h->sequencer_active));
     if (news.has_recovered || news.may_be_new)

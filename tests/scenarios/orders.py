@@ -5,7 +5,7 @@ import signal
 import time
 
 from forming import empty_disk, own_dir
-from scene import BY_HAND, WitnessNode, cl, scenario, variants, wall_ms
+from scene import BY_HAND, OutsideNode, WitnessNode, cl, scenario, variants, wall_ms
 
 SMALL_LOG = ["--raft.snapshot-threshold=4", "--raft.trailing-logs=2", "--raft.snapshot-interval=200ms"]
 
@@ -525,3 +525,36 @@ def orders_and_faults_in_any_order(s):
         events = s.c.journal_events("sequencer_started" if name else "acknowledged", from_ms + 300)
         assert not [e for e in events if e["t"] < to_ms and name in (None, e["node"])], (name, from_ms, to_ms)
     assert s.c.journal_events("acknowledged")
+
+
+@scenario(form=False, kinds={i: OutsideNode for i in range(3)}, flags=["--healthcheck.unsafe-interval=3"])
+def persistent_conditions_do_not_flood_the_log(s):
+    """A halt logs no health errors, but a real fault during it does. Failing retries are logged only at first."""
+    for n in s.c.nodes:
+        n.start_op_node("--sequencer.stopped")
+    s.begin()
+    wait_level(s)
+    halt(s, "ordered")
+    lead = s.c.leader()
+    seen = len(lead.log_text())
+    cl.wait_for(lambda: lead.status()["healthy"] is False, 20, "the head to become stale")
+    time.sleep(3)
+    assert "lvl=error" not in lead.log_text()[seen:], lead.log_text()[seen:]
+    s.switch(lead, peers_connected=0)
+    cl.wait_for(lambda: "peer count is below minimum" in lead.log_text()[seen:], 10, "the real fault in the log")
+    s.switch(lead, peers_connected=5)
+    lead.call("conductor_endHalt")
+    s.wait_moving()
+    for n in s.c.nodes:
+        n.stop_op_node()
+
+    def is_quiet():
+        before = [n.log_text() for n in s.c.nodes]
+        time.sleep(4)
+        return before == [n.log_text() for n in s.c.nodes]
+
+    cl.wait_for(is_quiet, 50, "the logs to become quiet while all op-nodes are down")
+    assert all("cannot connect to sequencer rpc endpoints" in n.log_text() for n in s.c.nodes)
+    for n in s.c.nodes:
+        n.start_op_node("--sequencer.stopped")
+    s.wait_moving()

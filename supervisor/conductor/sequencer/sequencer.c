@@ -57,6 +57,7 @@ void sequencer_ask_check(struct sequencer *q)
 
 void sequencer_on_leadership(struct sequencer *q, bool is_won)
 {
+    q->begin_log = q->failure_log = (struct log_repeat){0};
     q->start = q->stop = (struct retry){0};
     q->is_ahead = q->closes_relay = false;
     permit_on_event(q, PERMIT_NEW_TERM, "");

@@ -3,6 +3,7 @@
 #ifndef OC_SUPERVISOR_CONDUCTOR_SEQUENCER_SEQUENCER_H
 #define OC_SUPERVISOR_CONDUCTOR_SEQUENCER_SEQUENCER_H
 
+#include "shared/base/log_repeat.h"
 #include "shared/ipc/chan.h"
 #include "supervisor/conductor/decide/situation.h"
 #include "supervisor/conductor/sequencer/commit_permit.h"
@@ -88,8 +89,9 @@ struct sequencer {
     bool closes_relay; /* consensus has been asked to */
     struct permit permit;
     struct feed feed;
-    uint64_t reset_from_l1; /* op-node is not asked to reset again below this L1 head */
-    unsigned resets;        /* that have not helped */
+    uint64_t reset_from_l1;                   /* op-node is not asked to reset again below this L1 head */
+    unsigned resets;                          /* that have not helped */
+    struct log_repeat begin_log, failure_log; /* since the last success or change of leadership */
 };
 
 struct doing sequencer_doing(const struct sequencer *q);

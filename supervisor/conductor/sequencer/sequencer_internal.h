@@ -43,8 +43,8 @@ bool work_is_waiting(const struct sequencer *q, enum sequencer_work step, uint64
 /* failure: NULL on success. */
 void work_report(struct sequencer *q, enum outcome_kind kind, const struct msg_node_result *node,
                  const struct work_result *failure);
-void work_log_begin(const struct sequencer *q, const char *what);
-void work_log_failure(const struct sequencer *q, const char *what, const char *err);
+void work_log_begin(struct sequencer *q, const char *what);
+void work_log_failure(struct sequencer *q, const char *what, const char *err);
 
 /* ---- bring_blocks.c ---- */
 /* Whether op-node's head, whatever its number, is not one to build on. */

@@ -31,20 +31,26 @@ void work_report(struct sequencer *q, enum outcome_kind kind, const struct msg_n
                                     .text = failure != NULL ? failure->text : "",
                                     .node = node,
                                     .work = &q->work};
+    if (failure == NULL && (kind == OUTCOME_START || kind == OUTCOME_STOP))
+        q->begin_log = q->failure_log = (struct log_repeat){0};
     q->port.report(q->port.ctx, &outcome);
 }
 
-void work_log_begin(const struct sequencer *q, const char *what)
+void work_log_begin(struct sequencer *q, const char *what)
 {
     const struct facts *f = q->facts;
-    LOG_INFO(what, LOG_S("server", f->opts->server_id), LOG_B("leader", sequencer_leads(q)),
-             LOG_B("healthy", f->node.is_healthy), LOG_B("active", f->node.sequencer == SEQUENCER_RUNS));
+    const bool is_due = log_repeat_note(&q->begin_log, log_repeat_hash(0, what), f->now_ns);
+    LOG_AT(is_due ? LOG_INFO : LOG_DEBUG, what, LOG_S("server", f->opts->server_id),
+           LOG_B("leader", sequencer_leads(q)), LOG_B("healthy", f->node.is_healthy),
+           LOG_B("active", f->node.sequencer == SEQUENCER_RUNS));
 }
 
-void work_log_failure(const struct sequencer *q, const char *what, const char *err)
+void work_log_failure(struct sequencer *q, const char *what, const char *err)
 {
-    LOG_ERROR("failed to execute step, queueing another one to retry", LOG_S("step", what), LOG_S("err", err),
-              LOG_S("server", q->facts->opts->server_id));
+    const bool is_due =
+        log_repeat_note(&q->failure_log, log_repeat_hash(log_repeat_hash(0, what), err), q->facts->now_ns);
+    LOG_AT(is_due ? LOG_ERROR : LOG_DEBUG, "failed to execute step, queueing another one to retry", LOG_S("step", what),
+           LOG_S("err", err), LOG_S("server", q->facts->opts->server_id), LOG_U("attempts", q->failure_log.count));
 }
 
 /* ---- the table ---- */

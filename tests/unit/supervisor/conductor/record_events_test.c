@@ -1,7 +1,8 @@
-/* What the conductor writes to the event record. */
+/* What the conductor writes to the event record, and what it logs about health. */
 #include "fake_node.h"
 
 #include "shared/base/err.h"
+#include "shared/base/log.h"
 #include "supervisor/conductor/record_events.h"
 
 #include <setjmp.h>
@@ -24,6 +25,7 @@ static int setup(void **state)
 static int teardown(void **state)
 {
     (void)state;
+    log_set_sink(NULL, NULL);
     fake_close(&f);
     return 0;
 }
@@ -316,6 +318,125 @@ static void every_action_has_a_name(void **state)
     }
 }
 
+/* ---- health in the log ---- */
+
+#define STALE HEALTH_BIT(HEALTH_UNSAFE_LAG)
+
+static char logged[1 << 17];
+
+static void keep_line(void *ctx, const char *line, size_t len)
+{
+    (void)ctx;
+    const size_t used = strlen(logged);
+    assert_true(used + len < sizeof logged);
+    memcpy(logged + used, line, len);
+    logged[used + len] = '\0';
+}
+
+static unsigned count_logged(const char *part)
+{
+    unsigned count = 0;
+    for (const char *at = strstr(logged, part); at != NULL; at = strstr(at + 1, part))
+        count++;
+    return count;
+}
+
+/* The node follows b, and the consensus head is block 10. */
+static void set_halt(enum halt_kind kind)
+{
+    f.opts.unsafe_interval_ms = 10000;
+    fake_set_head(&f, 10);
+    fake_say(&f, MSG_LEADERSHIP,
+             &(struct msg_leadership){
+                 .term = 1, .leader_id = "b", .orders = {.halt = kind, .halt_serial = 1, .counts_on_it = 1}});
+}
+
+/* Clears the log, and reports one health check per second. */
+static void run_checks(unsigned count, uint32_t failing, uint64_t unsafe, uint64_t safe)
+{
+    const struct msg_health h = {.is_full_check = 1,
+                                 .node_reachable = 1,
+                                 .node_incarnation = 1,
+                                 .healthy = failing == 0,
+                                 .reason = failing == 0 ? HEALTH_OK : HEALTH_UNSAFE_LAG,
+                                 .failing = failing,
+                                 .unsafe_head = fake_block(unsafe),
+                                 .unsafe_timestamp = FAKE_WALL_MS / 1000 - 100 + unsafe,
+                                 .safe_head = fake_block(safe)};
+    logged[0] = '\0';
+    log_set_level(LOG_INFO);
+    log_set_sink(keep_line, NULL);
+    for (unsigned i = 0; i < count; i++) {
+        fake_run_ms(&f, 1000);
+        fake_publish(&f);
+        fake_say(&f, MSG_HEALTH, &h);
+        f.sent_count = 0;
+    }
+}
+
+static void a_persistent_fault_is_logged_once_a_minute(void **state)
+{
+    (void)state;
+    set_halt(HALT_NONE);
+    run_checks(130, STALE, 10, 10);
+    assert_int_equal(count_logged("Sequencer is unhealthy"), 3 + 2);
+    assert_int_equal(count_logged("unsafe head is falling behind"), 3 + 2);
+    assert_int_equal(count_logged("failed_checks=123"), 1);
+    run_checks(1, 0, 10, 10);
+    assert_int_equal(count_logged("lvl=error"), 0);
+    run_checks(1, STALE, 10, 10);
+    assert_int_equal(count_logged("Sequencer is unhealthy"), 1);
+}
+
+static void a_halt_logs_no_errors(void **state)
+{
+    const uint32_t failing = STALE | HEALTH_BIT(HEALTH_SAFE_LAG) | HEALTH_BIT(HEALTH_BOOST_UNHEALTHY);
+    (void)state;
+    set_halt(HALT_ORDERED);
+    run_checks(130, failing, 10, 10);
+    assert_int_equal(count_logged("lvl=error"), 0);
+    assert_int_equal(count_logged("because the chain is halted"), 1);
+    set_halt(HALT_NONE);
+    for (uint64_t i = 1; i <= 30; i++) {
+        run_checks(1, failing, 10 + 3 * i, 10);
+        assert_int_equal(count_logged("lvl=error"), 0);
+        assert_int_equal(count_logged("catches up after a halt"), i == 1);
+    }
+}
+
+static void real_faults_are_logged_during_a_halt(void **state)
+{
+    static const struct {
+        enum health_reason reason;
+        uint64_t unsafe, safe;
+        const char *text;
+    } rows[] = {
+        {HEALTH_PEERS, 10, 10, "peer count is below minimum"},
+        {HEALTH_EL_PEERS, 10, 10, "the execution client has too few peers"},
+        {HEALTH_BOOST_UNREACHABLE, 10, 10, "cannot connect to rollup boost"},
+        {HEALTH_SAFE_LAG, 10, 4, "falling behind the safe interval"},
+        {HEALTH_UNSAFE_LAG, 4, 4, "falling behind the unsafe interval"},
+    };
+    (void)state;
+    set_halt(HALT_ORDERED);
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        run_checks(5, STALE | HEALTH_BIT(rows[i].reason), rows[i].unsafe, rows[i].safe);
+        assert_non_null(strstr(logged, rows[i].text));
+        assert_int_equal(count_logged("Sequencer is unhealthy"), 3);
+    }
+}
+
+static void a_stall_after_a_halt_is_an_error(void **state)
+{
+    (void)state;
+    set_halt(HALT_PAUSED);
+    run_checks(20, STALE, 10, 10);
+    assert_int_equal(count_logged("lvl=error"), 0);
+    set_halt(HALT_NONE);
+    run_checks(20, STALE, 10, 10);
+    assert_int_equal(count_logged("Sequencer is unhealthy"), 3);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -333,6 +454,10 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_rewind_is_told_with_its_evidence, setup, teardown),
         cmocka_unit_test_setup_teardown(every_action_has_a_name, setup, teardown),
         cmocka_unit_test_setup_teardown(a_shutdown_waits_for_the_other_and_tells_so, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_persistent_fault_is_logged_once_a_minute, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_halt_logs_no_errors, setup, teardown),
+        cmocka_unit_test_setup_teardown(real_faults_are_logged_during_a_halt, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_stall_after_a_halt_is_an_error, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

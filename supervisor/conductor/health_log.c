@@ -1,0 +1,101 @@
+#include "supervisor/conductor/health_log.h"
+
+#include "shared/base/log.h"
+#include "shared/proto/health_text.h"
+
+#include <stdio.h>
+
+/* A halt can begin before the last committed blocks have reached every op-node. */
+#define HALT_LAG_MAX_BLOCKS 2
+
+static enum halt_effect track_halt(struct health_log *state, const struct facts *f)
+{
+    const uint64_t now_s = f->wall_ms / 1000, age_s = now_s - limit_shorter(now_s, f->node.health.unsafe_timestamp);
+    const bool is_halted = facts_is_halted(f);
+    if (!is_halted && (f->node.is_healthy || f->now_ns >= state->catch_up_until_ns)) {
+        state->catch_up_until_ns = 0;
+        return HALT_EFFECT_NONE;
+    }
+    if (is_halted || age_s < state->lowest_age_s) {
+        state->lowest_age_s = age_s;
+        state->catch_up_until_ns = f->now_ns + (f->verdict_check_ms + f->opts->unsafe_interval_ms) * MS_NS;
+    }
+    return is_halted ? HALT_EFFECT_STALE : HALT_EFFECT_CATCHING_UP;
+}
+
+/* The checks whose failure the halt explains. */
+static uint32_t find_expected(const struct health_log *state, const struct op_node *n, enum halt_effect effect)
+{
+    /* rollup-boost derives its health from the age of the head. */
+    uint32_t expected = HEALTH_BIT(HEALTH_BOOST_PARTIAL) | HEALTH_BIT(HEALTH_BOOST_UNHEALTHY);
+    if (effect == HALT_EFFECT_NONE)
+        return 0;
+    if (effect == HALT_EFFECT_CATCHING_UP) {
+        /* A safe head that was a fault during the halt remains one. */
+        const uint32_t safe = HEALTH_BIT(HEALTH_SAFE_LAG) & ~(uint32_t)state->faults.condition;
+        return expected | HEALTH_BIT(HEALTH_UNSAFE_LAG) | safe;
+    }
+    if (n->lag_blocks <= HALT_LAG_MAX_BLOCKS)
+        expected |= HEALTH_BIT(HEALTH_UNSAFE_LAG);
+    if (n->health.safe_head.number >= n->health.unsafe_head.number) /* else the batcher or derivation is behind */
+        expected |= HEALTH_BIT(HEALTH_SAFE_LAG);
+    return expected;
+}
+
+/* Alerts written for the Go op-conductor match the first three messages. */
+static void log_check(enum health_reason reason, const char *text)
+{
+    const struct log_attr role = LOG_S("role", "healthd"), why = LOG_S("reason", text);
+    if (reason == HEALTH_UNSAFE_LAG)
+        LOG_ERROR("unsafe head is falling behind the unsafe interval", role, why);
+    else if (reason == HEALTH_SAFE_LAG)
+        LOG_ERROR("safe head is falling behind the safe interval", role, why);
+    else if (reason == HEALTH_PEERS)
+        LOG_ERROR("peer count is below minimum", role, why);
+    else
+        LOG_ERROR("health check failed", role, LOG_S("err", health_reason_text(reason)), why);
+}
+
+/* healthd describes only the first check that fails. These are the checks that can follow that of the unsafe head. */
+static void describe_later_check(enum health_reason reason, char *ret, size_t size)
+{
+    static const char *const details[HEALTH_REASON_COUNT] = {
+        [HEALTH_NODE_UNREACHABLE] = ": opp2p_peerStats failed",
+        [HEALTH_SAFE_LAG] = ": the safe head is older than --healthcheck.safe-interval",
+        [HEALTH_PEERS] = ": op-node has fewer peers than --healthcheck.min-peer-count",
+        [HEALTH_EL_PEERS] = ": the execution client has too few peers",
+    };
+    snprintf(ret, size, "%s%s", health_reason_text(reason), details[reason] != NULL ? details[reason] : "");
+}
+
+static void log_faults(const struct facts *f, uint32_t faults, uint64_t count)
+{
+    const struct msg_health *h = &f->node.health;
+    const bool is_first_a_fault = (faults & HEALTH_BIT(h->reason)) != 0;
+    char later[TEXT_SIZE] = "";
+    if (is_first_a_fault)
+        log_check((enum health_reason)h->reason, h->text);
+    for (enum health_reason reason = HEALTH_UNKNOWN; !is_first_a_fault && reason < HEALTH_REASON_COUNT; reason++) {
+        if ((faults & HEALTH_BIT(reason)) == 0)
+            continue;
+        describe_later_check(reason, later, sizeof later);
+        log_check(reason, later);
+    }
+    LOG_ERROR("Sequencer is unhealthy", LOG_S("server", f->opts->server_id),
+              LOG_S("err", is_first_a_fault ? h->text : later), LOG_U("failed_checks", count));
+}
+
+void health_log_verdict(struct health_log *state, const struct facts *f)
+{
+    const enum halt_effect effect = track_halt(state, f);
+    const uint32_t faults = f->node.failing & ~find_expected(state, &f->node, effect);
+    const bool is_expected = !f->node.is_healthy && faults == 0;
+    if (log_repeat_note(&state->faults, faults, f->now_ns) && faults != 0)
+        log_faults(f, faults, state->faults.count);
+    if (is_expected && effect != state->logged_effect)
+        LOG_INFO(effect == HALT_EFFECT_STALE
+                     ? "The head is stale because the chain is halted; all other health checks pass"
+                     : "The head is stale while the chain catches up after a halt",
+                 LOG_U("unsafe", f->node.health.unsafe_head.number));
+    state->logged_effect = is_expected ? effect : HALT_EFFECT_NONE;
+}
