@@ -3,13 +3,14 @@
 #include "consensus/disk/identity_file.h"
 #include "consensus/head/state_snapshot.h"
 #include "consensus/recovery/discard_cost.h"
+#include "shared/base/control_char.h"
 #include "shared/base/err.h"
 
-#include <ctype.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <limits.h>
 #include <stdio.h>
+#include <string.h>
 #include <unistd.h>
 
 int offline_fail(const char *path, const char *what, int rc)
@@ -94,8 +95,8 @@ void offline_print_cost(const struct offline_storage *s)
                marks.finalized);
     if (halt->kind == HALT_NONE)
         return;
-    printf("The chain is halted in this log, and a new cluster inherits the halt. Reason: ");
-    for (const char *at = halt->reason[0] != '\0' ? halt->reason : "none was given"; *at != '\0'; at++)
-        (void)putchar(iscntrl((unsigned char)*at) ? '?' : *at);
-    printf("\n");
+    char reason[sizeof halt->reason];
+    snprintf(reason, sizeof reason, "%s", halt->reason[0] != '\0' ? halt->reason : "none was given");
+    reason[control_char_replace(reason, strlen(reason), '?')] = '\0';
+    printf("The chain is halted in this log, and a new cluster inherits the halt. Reason: %s\n", reason);
 }

@@ -306,10 +306,16 @@
     byId('verdict').dataset.level = 'bad';
     document.title = '✖ ' + self + ' · op-conductor';
   }
+  // Replaces the characters of shared/base/control_char.h, except tab and newline, in every text of a response.
+  function sanitize(value) {
+    if (typeof value === 'string') return value.replace(/(?![\t\n])[\p{Cc}\p{Bidi_Control}\u2028\u2029]/gu, '\ufffd');
+    if (value !== null && typeof value === 'object') for (const key of Object.keys(value)) value[key] = sanitize(value[key]);
+    return value;
+  }
   async function poll() {
     // The page's own URL may have a password, and fetch refuses that. The browser sends the password by itself.
     const url = new URL('status.json', location.origin + location.pathname);
-    const answer = await fetch(url, { signal: AbortSignal.timeout(TIMEOUT_MS) }).then(response => response.json()).catch(() => null);
+    const answer = await fetch(url, { signal: AbortSignal.timeout(TIMEOUT_MS) }).then(response => response.json()).then(sanitize).catch(() => null);
     setTimeout(poll, PERIOD_MS);
     byId('live').hidden = false;
     byId('live').className = answer === null ? '' : 'on';

@@ -17,3 +17,14 @@ size_t control_char_length(const char *text, size_t len)
     const bool is_control = (code >= 0 && code < 0x20) || (code >= 0x7f && code <= 0x9f);
     return is_control || is_bidi_control(code) || code == 0x2028 || code == 0x2029 ? n : 0;
 }
+
+size_t control_char_replace(char *text, size_t len, char substitute)
+{
+    size_t kept = 0;
+    for (size_t at = 0; at < len; kept++) {
+        const size_t n = control_char_length(text + at, len - at);
+        text[kept] = n > 0 ? substitute : text[at];
+        at += n > 0 ? n : 1;
+    }
+    return kept;
+}

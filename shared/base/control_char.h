@@ -8,4 +8,7 @@
  * bidirectional controls, and the line and paragraph separators. */
 size_t control_char_length(const char *text, size_t len);
 
+/* Replaces each control character with one `substitute`, in place. Returns the new length; adds no NUL. */
+size_t control_char_replace(char *text, size_t len, char substitute);
+
 #endif

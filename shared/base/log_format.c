@@ -1,6 +1,7 @@
 /* Formats an event as a log line. */
 #include "shared/base/log.h"
 
+#include "shared/base/control_char.h"
 #include "shared/base/err.h"
 #include "shared/base/log_internal.h"
 
@@ -252,9 +253,7 @@ size_t log_format_plain(char *buf, size_t buf_size, enum log_level level, const 
             (void)fit_attr(&l, &attrs[i]);
         }
     }
-    for (size_t i = 0; i < l.out.len; i++)
-        if ((unsigned char)buf[i] < ' ')
-            buf[i] = ' ';
+    l.out.len = control_char_replace(buf, l.out.len, ' ');
     buf[l.out.len++] = '\n';
     return l.out.len;
 }

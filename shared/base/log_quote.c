@@ -1,4 +1,6 @@
-/* Appends text to log lines, and quotes it as Go's log handlers do. */
+/* Appends text to log lines, and quotes it as Go's log handlers do. Unlike those, it escapes every control character
+ * (control_char.h) in every format. */
+#include "shared/base/control_char.h"
 #include "shared/base/log_internal.h"
 #include "shared/base/utf8.h"
 
@@ -64,7 +66,7 @@ static void put_quoted(struct log_buf *b, const char *text, size_t len)
         } else if (code < 0x20 || code == 0x7f) {
             snprintf(escape, sizeof escape, "\\x%02x", (unsigned char)text[i]);
             log_puts(b, escape);
-        } else if (!is_printable(code)) {
+        } else if (!is_printable(code) || control_char_length(text + i, n) > 0) {
             snprintf(escape, sizeof escape, code < 0x10000 ? "\\u%04x" : "\\U%08x", (unsigned)code);
             log_puts(b, escape);
         } else {
@@ -81,7 +83,7 @@ void log_put_logfmt(struct log_buf *b, const char *text, size_t len)
     for (size_t i = 0; i < len && !quote;) {
         int32_t code;
         size_t n = utf8_decode(text + i, len - i, &code);
-        quote = code < 0x20 || code == ' ' || code == '=' || code == '"' ||
+        quote = code < 0 || control_char_length(text + i, n) > 0 || code == ' ' || code == '=' || code == '"' ||
                 (code >= 0x80 && (code == 0xfffd || !is_printable(code)));
         i += n;
     }
@@ -140,7 +142,7 @@ void log_put_json(struct log_buf *b, const char *text, size_t len)
             log_put(b, text + i, 1);
         } else if (code == '\n' || code == '\r' || code == '\t') {
             log_puts(b, code == '\n' ? "\\n" : code == '\r' ? "\\r" : "\\t");
-        } else if (code < 0x20 || code == 0x2028 || code == 0x2029) {
+        } else if (control_char_length(text + i, n) > 0) {
             snprintf(escape, sizeof escape, "\\u%04x", (unsigned)code & 0xffff);
             log_puts(b, escape);
         } else {

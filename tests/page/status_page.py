@@ -297,7 +297,10 @@ def drain_and_halt(c, page, leader):
     page.wait(f"{text_of('#picture .drained.warn .state')} === 'drained'", 5, "the drained member")
     leader.call("conductor_undrain", other.name)
     leader.call("conductor_halt", REASON)
-    page.wait(f"{text_of('#halt p')} === {json.dumps(REASON)}", 10, "the reason of the halt")
+    shown = json.dumps(REASON.replace("\u202e", "\ufffd"))
+    page.wait(f"{text_of('#halt p')} === {shown}", 10, "the reason of the halt")
+    page.wait(f"{text_of('#events')}.includes({shown})", 10, "the reason in the events")
+    assert "\u202e" not in page.run("document.documentElement.textContent") + leader.log_text()
     page.wait(f"/^[3-9]\\.\\d s\\s+since last block/.test({text_of('#tiles .s-warn')})", 10, "the age of the last block")
     assert "halted" in page.run(VERDICT) and "conductorctl resume" in page.run(text_of("#next"))
     assert page.run("document.querySelectorAll('img').length") == 0, "a reason became markup"

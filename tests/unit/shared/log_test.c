@@ -140,7 +140,7 @@ static void values_of_every_kind(void **state)
         {LOG_S("v", "c:\\x y"), "v=\"c:\\\\x y\"", "\"v\":\"c:\\\\x y\"", "v=\"c:\\x y\""},
         {LOG_S("v", "hey!"), "v=hey!", "\"v\":\"hey!\"", "v=\"hey!\""},
         {LOG_S("v", "a\nb\t\x01"), "v=\"a\\nb\\t\\x01\"", "\"v\":\"a\\nb\\t\\u0001\"", "v=\"a\\nb\\t\\x01\""},
-        {LOG_S("v", "\x7f"), "v=\x7f", "\"v\":\"\x7f\"", "v=\"\\x7f\""},
+        {LOG_S("v", "\x7f"), "v=\"\\x7f\"", "\"v\":\"\\u007f\"", "v=\"\\x7f\""},
         {LOG_S("v", "\x1b[31m"), "v=\"\\x1b[31m\"", "\"v\":\"\\u001b[31m\"", "v=\"\\x1b[31m\""},
         {LOG_S("v", "Z\xc3\xbcrich"), "v=Z\xc3\xbcrich", "\"v\":\"Z\xc3\xbcrich\"", "v=\"Z\xc3\xbcrich\""},
         {LOG_S("v", "\xf0\x9f\x9a\x80"), "v=\xf0\x9f\x9a\x80", "\"v\":\"\xf0\x9f\x9a\x80\"", "v=\"\xf0\x9f\x9a\x80\""},
@@ -330,6 +330,31 @@ static void names_are_parsed(void **state)
     }
 }
 
+static void bidi_controls_are_never_printed_raw(void **state)
+{
+    static const struct {
+        unsigned char text[6];
+        const char *escaped;
+    } cases[] = {
+        {{'a', 0xc2, 0x9b, 'b'}, "a\\u009bb"},       {{'a', 0xd8, 0x9c, 'b'}, "a\\u061cb"},
+        {{'a', 0xe2, 0x80, 0x8e, 'b'}, "a\\u200eb"}, {{'a', 0xe2, 0x80, 0x8f, 'b'}, "a\\u200fb"},
+        {{'a', 0xe2, 0x80, 0xa9, 'b'}, "a\\u2029b"}, {{'a', 0xe2, 0x80, 0xaa, 'b'}, "a\\u202ab"},
+        {{'a', 0xe2, 0x80, 0xae, 'b'}, "a\\u202eb"}, {{'a', 0xe2, 0x81, 0xa6, 'b'}, "a\\u2066b"},
+        {{'a', 0xe2, 0x81, 0xa9, 'b'}, "a\\u2069b"},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        const struct log_attr reason = LOG_S("reason", (const char *)cases[i].text);
+        char plain[256];
+        for (struct log_options options = {0}; options.format < LOG_FMT_COUNT; options.format++) {
+            assert_non_null(strstr(format(&options, WHEN_NS, LOG_INFO, "m", &reason, 1), cases[i].escaped));
+            assert_non_null(strstr(format(&options, WHEN_NS, LOG_INFO, reason.value.str, NULL, 0), cases[i].escaped));
+        }
+        plain[log_format_plain(plain, sizeof plain - 1, LOG_CRIT, "m", &reason, 1)] = '\0';
+        assert_string_equal(plain, "op-conductor: m: a b\n");
+    }
+}
+
 int main(void)
 {
     set_zone("UTC");
@@ -343,6 +368,7 @@ int main(void)
         cmocka_unit_test(long_lines_are_cut_well),
         cmocka_unit_test(small_buffers_are_never_overrun),
         cmocka_unit_test(names_are_parsed),
+        cmocka_unit_test(bidi_controls_are_never_printed_raw),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
