@@ -70,7 +70,7 @@ static void accept_loss(struct node *n, const struct chan_msg *msg)
     }
     int rc = storage_accept_loss(n->storage); /* before the driver, or the next start would wait again */
     if (rc == 0) {
-        LOG_WARN("An operator has given up the lost end of the raft log", LOG_U("last_index", view.last_index),
+        LOG_WARN("An operator accepted the loss of the Raft log tail", LOG_U("last_index", view.last_index),
                  LOG_U("lost_index", view.lost_index), LOG_S("cost", priced.cost.text));
         rc = driver_accept_loss(n->driver);
         n->is_dirty = true;

@@ -97,7 +97,7 @@ static bool load_use(struct load *l)
     }
     int64_t days = (certificates_expire_s(l->certificates) - now_s) / DAY_S;
     if (problem != NULL) /* there is nothing better: run, and wait for a new one */
-        LOG_ERROR("Other conductors refuse this one", LOG_S("reason", problem));
+        LOG_ERROR("Other conductors will reject this node's mTLS certificate", LOG_S("reason", problem));
     else if (days < SOON_DAYS)
         LOG_WARN("The certificate expires soon: renew it", LOG_I("days", days));
     n->certificate_expires_s = certificates_expire_s(l->certificates);
@@ -116,7 +116,7 @@ int certificates_load_first(struct node *n)
     struct load *l = load_read(n, fd);
     fd_close(&fd);
     if (l == NULL) {
-        LOG_CRIT("Cannot read the certificates that the supervisor has passed on");
+        LOG_CRIT("Cannot read the certificates received from the supervisor");
         return -1;
     }
     load_parse(l);
@@ -142,7 +142,7 @@ static void on_parsed(uv_work_t *work, int status)
         if (result.is_used != 0)
             LOG_INFO("Using the new certificates for TLS between conductors");
         else
-            LOG_ERROR("The certificates have changed, but the old ones stay in use", LOG_S("reason", l->error));
+            LOG_ERROR("Cannot load the changed certificates: the old ones stay in use", LOG_S("reason", l->error));
         channels_send_supervisor(l->node->channels, MSG_CERTIFICATES_RESULT, l->request_id, &result, -1);
     }
     load_free(l);

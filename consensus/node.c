@@ -250,14 +250,13 @@ static int bootstrap(struct node *n, const char *address)
     if (member_mark_exists(n->config.storage_dir)) {
         char path[MEMBER_MARK_PATH_SIZE];
         member_mark_path(n->config.storage_dir, path);
-        LOG_WARN("No new cluster is formed: this server was a member of one, and its storage is empty. The leader adds "
-                 "it again. "
-                 "If that cluster is gone for good, delete the file and restart",
+        LOG_WARN("Skipping bootstrap: this server was a member of a cluster, and its storage is empty. The leader will "
+                 "add it again. If that cluster is permanently lost, delete the file and restart",
                  LOG_S("file", path));
         return 0;
     }
     if (storage_identity(n->storage)->gave_up_cluster) {
-        LOG_INFO("No new cluster is formed yet, because another one may add this server",
+        LOG_INFO("Delaying bootstrap, because an existing cluster may add this server",
                  LOG_U("seconds", OTHER_CLUSTER_WAIT_MS / 1000));
         n->bootstrap_again_ms = clock_mono_ms() + OTHER_CLUSTER_WAIT_MS;
         return 0;
@@ -293,7 +292,7 @@ static int start_driver(struct node *n, const char *address)
     for (unsigned i = 0; i < recovered.entry_count; i++)
         n->has_logged_block |= proposal_entry_is_of_chain(recovered.entries[i]);
     if (*text)
-        LOG_WARN("The raft log has lost its end", LOG_S("what", text));
+        LOG_WARN("The Raft log tail is lost", LOG_S("what", text));
     rc = storage_start(n->storage);
     if (rc == 0)
         rc = driver_open(&options, &io, &n->driver);
@@ -403,10 +402,10 @@ void node_give_up_cluster(struct node *n)
 {
     if (n->is_exiting)
         return;
-    LOG_WARN("Another cluster is adding this server: giving up the empty one that --raft.bootstrap formed");
+    LOG_WARN("Another cluster is adding this server: discarding the empty cluster that --raft.bootstrap formed");
     int rc = storage_give_up_cluster(n->storage);
     if (rc != 0)
-        LOG_ERROR("Cannot give up the new cluster", LOG_S("dir", n->config.storage_dir), LOG_E(rc));
+        LOG_ERROR("Cannot discard the newly bootstrapped cluster", LOG_S("dir", n->config.storage_dir), LOG_E(rc));
     node_exit(n, WORKER_EXIT_TRY_LATER);
 }
 

@@ -52,7 +52,7 @@ static bool enter_level(struct node *n, unsigned level)
     int rc = storage_enter_level(n->storage, level);
     if (rc == 0)
         return true;
-    LOG_CRIT("Cannot bring the raft storage to a newer format", LOG_S("dir", n->config.storage_dir),
+    LOG_CRIT("Cannot migrate the raft storage to a newer format", LOG_S("dir", n->config.storage_dir),
              LOG_U("level", level), LOG_E(rc));
     node_exit(n, WORKER_EXIT_TRY_LATER);
     return false;
@@ -266,7 +266,7 @@ static int peers_block(void *ctx, uint64_t from_id, uint64_t number, struct entr
 {
     int rc = fetch_take_block(ctx, from_id, number, e);
     if (rc != 0)
-        warn_refused(ctx, "a kept block", rc);
+        warn_refused(ctx, "a retained payload", rc);
     return rc;
 }
 

@@ -115,7 +115,8 @@ static void wake(const struct catch_up_case *c, struct catch_up_step *s)
     if (c->cmd->head_valid && (block_id_equal(latest, &c->cmd->head) || is_parent(c, latest)))
         bring(c, CATCH_UP_POST, limit_shorter(latest->number + 1, c->cmd->head.number), s);
     if (s->act != CATCH_UP_POST)
-        fail(s, NODE_NO_HEAD, "op-node has no unsafe head, and consensus has no block to give it on block %" PRIu64,
+        fail(s, NODE_NO_HEAD,
+             "op-node has no unsafe head, and consensus has no payload to replay on top of block %" PRIu64,
              latest->number);
 }
 
@@ -154,7 +155,8 @@ static void give_large(const struct catch_up_case *c, struct catch_up_step *s)
         bring(c, CATCH_UP_GIVE, is_parent(c, latest) ? limit_longer(latest->number + 1, c->too_large) : c->too_large,
               s);
     else
-        fail(s, NODE_UNAWARE, "the execution client has got the large block %" PRIu64 ", and op-node has yet to see it",
+        fail(s, NODE_UNAWARE,
+             "the execution client imported the large block %" PRIu64 ", but op-node has not seen it yet",
              c->too_large);
 }
 

@@ -146,7 +146,8 @@ void check_evaluate(const struct config_healthd *config, const struct check_fact
     }
     if (f->is_wedged)
         fail(v, HEALTH_WEDGED,
-             "op-node holds on to a block and answers no stop. It builds nothing until it is restarted");
+             "op-node is stuck on a block and does not respond to admin_stopSequencer. It builds nothing until it is "
+             "restarted");
     check_unsafe_head(config, f, v);
     if (config->safe_enabled)
         check_age(v, HEALTH_SAFE_LAG, "safe", f->safe_timestamp, age_s(f, f->safe_timestamp), config->safe_interval_ms);

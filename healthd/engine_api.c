@@ -62,11 +62,11 @@ bool engine_read_answer(const struct rpc_answer *a, char *ret_text, size_t size)
     const char *status = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(verdict, "status"));
     const char *reason = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(verdict, "validationError"));
     if (a->http_status == 401 || a->http_status == 403)
-        snprintf(ret_text, size, "--engine.rpc refuses the token: check --engine.jwt-secret and the clock");
+        snprintf(ret_text, size, "--engine.rpc rejects the JWT: check --engine.jwt-secret and the clock");
     else if (a->rc != NODE_OK)
         snprintf(ret_text, size, "--engine.rpc: %s", a->text);
     else
-        snprintf(ret_text, size, "--engine.rpc calls the block %s %s", status != NULL ? status : "nothing",
+        snprintf(ret_text, size, "--engine.rpc reports the block as %s %s", status != NULL ? status : "nothing",
                  reason != NULL ? reason : "");
     return a->rc == NODE_OK && status != NULL && strcmp(status, "VALID") == 0;
 }

@@ -25,7 +25,7 @@ static void on_health(void *ctx, const struct page_health *page)
     d->output.publish(d->output.ctx, page);
     if (page->last.client.kind != d->client_kind) {
         d->client_kind = page->last.client.kind;
-        LOG_INFO("the client is known", LOG_S("kind", client_of(d->client_kind)->name));
+        LOG_INFO("Identified the consensus client", LOG_S("kind", client_of(d->client_kind)->name));
     }
     commands_note_head(d->commands, &page->last.unsafe_head);
     if (page->last.sequencer_active == NODE_NO)

@@ -39,12 +39,12 @@ static void report(struct l1_watch *w, enum l1_endpoint state, const struct l1_v
     if (state == w->state && memcmp(view, &w->view, sizeof *view) == 0)
         return;
     if (state == L1_ENDPOINT_OTHER_CHAIN && w->state != state)
-        LOG_ERROR(
-            "--l1.rpc does not count: it has another chain id, or none of the L1 blocks that this chain builds on",
-            LOG_U("chain_id", w->chain_id), LOG_U("expected", w->asked.l1_id));
+        LOG_ERROR("Ignoring --l1.rpc: it has a different chain ID, or none of this chain's L1 origins",
+                  LOG_U("chain_id", w->chain_id), LOG_U("expected", w->asked.l1_id));
     if (hash_is_known(view->instead) && !block_id_equal(&view->lost, &w->view.lost))
-        LOG_WARN("L1 has another block in place of an origin of the chain", LOG_U("number", view->lost.number),
-                 LOG_HASH("origin", view->lost.hash), LOG_HASH("instead", view->instead));
+        LOG_WARN("L1 reorg detected: an L1 origin of the chain is no longer canonical",
+                 LOG_U("number", view->lost.number), LOG_HASH("origin", view->lost.hash),
+                 LOG_HASH("instead", view->instead));
     w->state = state;
     w->view = *view;
     w->changed(w->ctx, state, w->chain_id, view);
@@ -73,7 +73,7 @@ static void fail(struct l1_watch *w, const struct rpc_answer *a)
         if (!url_server_is_address(&server))
             known_secrets_add(&host, server.host, strlen(server.host));
         known_secrets_cover(&host, text, strlen(text));
-        LOG_WARN("--l1.rpc gives no usable answer", LOG_S("err", text));
+        LOG_WARN("Request to --l1.rpc failed", LOG_S("err", text));
     }
     w->has_warned = true;
     w->chain_id = 0;

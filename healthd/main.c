@@ -79,7 +79,7 @@ static void stop_sequencer(struct loop *l)
 {
     const struct msg_node_cmd stop = {.verb = NODE_CMD_STOP,
                                       .deadline_mono_ns = clock_mono_ns() + LAST_STOP_MS * MS_NS};
-    LOG_INFO("stopping the sequencer because op-conductor is gone");
+    LOG_INFO("stopping the sequencer because the supervisor has exited");
     healthd_take(l->healthd, MSG_NODE_CMD, 0, &stop, -1);
     while (!healthd_is_idle(l->healthd)) {
         (void)healthd_tick(l->healthd, clock_mono_ns());

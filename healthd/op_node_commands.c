@@ -175,7 +175,7 @@ void commands_submit(struct commands *c, uint64_t request_id, const struct msg_n
 
 void commands_cancel_posts(struct commands *c, uint64_t now_ns)
 {
-    static const char WHY[] = "consensus gave blocks up";
+    static const char WHY[] = "consensus discarded blocks";
     struct job waiting[COMMANDS_QUEUE_MAX];
     size_t count = c->queued;
     memcpy(waiting, c->queue, sizeof waiting);

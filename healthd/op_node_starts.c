@@ -58,7 +58,7 @@ void command_on_start(struct commands *c, const struct rpc_answer *a, uint64_t n
     } else if (error == CLIENT_SAYS_RUNNING) {
         command_finish(c, NODE_ALREADY, NODE_YES, a->text, now_ns);
     } else if (error == CLIENT_SAYS_OTHER_HEAD && c->lacks_safe_head && !command_starts_blindly(c)) {
-        command_finish(c, NODE_NO_HEAD, NODE_NO, "op-node waits for a higher block, to end its sync", now_ns);
+        command_finish(c, NODE_NO_HEAD, NODE_NO, "op-node needs a newer block to finish execution-layer sync", now_ns);
     } else if (error == CLIENT_SAYS_OTHER_HEAD) { /* try again until the deadline */
         snprintf(c->text, sizeof c->text, "%s", a->text);
         command_call_later(c, command_starts_blindly(c) ? STAGE_START : STAGE_READ, now_ns + START_AGAIN_NS);
@@ -76,8 +76,7 @@ static void go_on_with_restart(struct commands *c, bool was_idle, uint64_t now_n
     if (bears_it || !has_stopped)
         command_call_now(c, bears_it ? STAGE_READ : STAGE_STOP, now_ns);
     else
-        command_finish(c, NODE_REFUSED, NODE_NO, "this client may not sequence on another head than consensus has",
-                       now_ns);
+        command_finish(c, NODE_REFUSED, NODE_NO, "this client may only sequence on the consensus head", now_ns);
 }
 
 void command_on_stop(struct commands *c, const struct rpc_answer *a, uint64_t now_ns)

@@ -116,7 +116,7 @@ static void act_if_still_there(struct commands *c, const struct node_status *sta
     bool is_reset = c->job.cmd.verb == NODE_CMD_RESET;
     if (node_status_is_blank(status) ||
         !block_id_equal(is_reset ? &status->unsafe_origin : &status->unsafe_head, &c->job.cmd.head))
-        command_finish(c, NODE_LEFT_BLOCKS, NODE_DONT_KNOW, "op-node has moved meanwhile", now_ns);
+        command_finish(c, NODE_LEFT_BLOCKS, NODE_DONT_KNOW, "op-node's unsafe head changed during the command", now_ns);
     else
         command_call_now(c, is_reset ? STAGE_RESET : STAGE_START, now_ns);
 }
@@ -201,7 +201,7 @@ static void on_read(struct commands *c, const struct rpc_answer *a, uint64_t now
         act_if_still_there(c, &status, now_ns);
     else if (went_back || (c->job.records != NULL && c->left_count > c->job.cmd.left_count))
         /* L1 may have lost the blocks: do not post them again. */
-        command_finish(c, NODE_LEFT_BLOCKS, NODE_DONT_KNOW, "op-node went back", now_ns);
+        command_finish(c, NODE_LEFT_BLOCKS, NODE_DONT_KNOW, "op-node rewound its unsafe head", now_ns);
     else
         decide(c, now_ns);
 }
@@ -225,7 +225,7 @@ static void on_look(struct commands *c, const struct rpc_answer *a, uint64_t now
         decide(c, now_ns);
         return;
     }
-    snprintf(c->text, sizeof c->text, "the execution client does not say which blocks it has");
+    snprintf(c->text, sizeof c->text, "cannot read which blocks the execution client has");
     command_call_later(c, STAGE_READ, now_ns + RETRY_NS);
 }
 

@@ -157,5 +157,5 @@ void rpc_tls_log_failure(void *ctx, const char *peer, const char *reason)
 {
     (void)ctx;
     if (may_log(&port.next_failure_log_ms))
-        LOG_WARN("A client got no TLS connection", LOG_S("from", peer), LOG_S("reason", reason));
+        LOG_WARN("TLS handshake with a client failed", LOG_S("from", peer), LOG_S("reason", reason));
 }

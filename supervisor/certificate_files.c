@@ -127,12 +127,12 @@ int certificate_files_take_new(struct certificate_files *f, uint64_t now_ns)
     file_watch_note_read(&f->watch, PATHS(f->opts));
     f->is_refused = read_files(f->opts, &f->sent, error, sizeof error) < 0;
     if (f->is_refused) {
-        LOG_ERROR("The certificates have changed, but the old ones stay in use", LOG_S("reason", error));
+        LOG_ERROR("Cannot load the changed certificates: the old ones stay in use", LOG_S("reason", error));
         return -1;
     }
     const int fd = fcntl(f->sent.fd, F_DUPFD_CLOEXEC, 0);
     if (fd < 0) {
-        LOG_ERROR("Cannot pass the certificates on", LOG_E(-errno));
+        LOG_ERROR("Cannot send the certificates to the worker", LOG_E(-errno));
         fd_close(&f->sent.fd);
     }
     f->is_checking = fd >= 0;

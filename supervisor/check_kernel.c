@@ -13,7 +13,8 @@ static const char *landlock_advice(int rc)
 {
     if (rc == -EOPNOTSUPP)
         return "add landlock to the kernel's boot parameter lsm=";
-    return "it takes Linux 5.13 with CONFIG_SECURITY_LANDLOCK, and no container or emulator that refuses its calls";
+    return "Landlock requires Linux 5.13 with CONFIG_SECURITY_LANDLOCK, and no container or emulator that blocks its "
+           "system calls";
 }
 
 /* No warning: most kernels in use lack one of these. */
@@ -60,7 +61,7 @@ int kernel_check(char *error, size_t error_size)
     rc = kernel_find_seccomp();
     if (rc < 0)
         LOG_WARN("Workers can make all system calls, because seccomp is missing",
-                 LOG_S("advice", "it takes a kernel with CONFIG_SECCOMP_FILTER, and no emulator"),
+                 LOG_S("advice", "seccomp requires a kernel with CONFIG_SECCOMP_FILTER, and no emulator"),
                  LOG_S("kernel", name.release), LOG_E(rc));
     return 0;
 }

@@ -53,7 +53,7 @@ static int open_admin_socket(struct runtime *rt, char *const envp[], char *error
         return 0;
     int rc = admin_socket_open(&rt->admin, path, error, error_size);
     if (rc == 0)
-        LOG_INFO("Listening for local operators", LOG_S("path", path));
+        LOG_INFO("Listening on the admin socket", LOG_S("path", path));
     else if (!rt->opts->admin_socket_given)
         LOG_WARN("Cannot open the admin socket", LOG_S("reason", error));
     return rt->opts->admin_socket_given ? rc : 0;

@@ -47,5 +47,5 @@ int storage_enter_level(struct storage *s, unsigned level)
 int storage_migrate(struct storage *s)
 {
     int rc = s->identity.has_end ? 0 : add_end_file(s);
-    return rc != 0 ? storage_report(s, rc, "cannot bring %s from format 1 to format 2: %s", s->dir, err_text(rc)) : 0;
+    return rc != 0 ? storage_report(s, rc, "cannot migrate %s from format 1 to format 2: %s", s->dir, err_text(rc)) : 0;
 }

@@ -263,7 +263,7 @@ int segments_load(struct segments *s, int (*take)(void *ctx, uint64_t index, str
     for (size_t i = 0; i < count && rc == 0; i++) {
         if (i > 0 && firsts[i] != s->list[s->count - 1].first + s->list[s->count - 1].count) {
             rc = refuse(&l, OC_ECORRUPT,
-                        "entries %" PRIu64 " to %" PRIu64 " are missing: a log file is gone or cut short",
+                        "entries %" PRIu64 " to %" PRIu64 " are missing: a log file was deleted or truncated",
                         s->list[s->count - 1].first + s->list[s->count - 1].count, firsts[i] - 1);
             break;
         }

@@ -138,8 +138,8 @@ static int check_configuration(struct storage *s, const struct snapshot *snapsho
     if (s->meta.end_index > 0 && newest > 0 && s->end.configuration_index > newest)
         return storage_report(
             s, OC_ECORRUPT,
-            "%s: the log has lost its end, and with it the newest configuration of the cluster (entry %" PRIu64 ")",
-            s->dir, s->end.configuration_index);
+            "%s: the log tail is lost, including the newest configuration of the cluster (entry %" PRIu64 ")", s->dir,
+            s->end.configuration_index);
     s->end.configuration_index = newest;
     return 0;
 }

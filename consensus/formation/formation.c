@@ -25,7 +25,7 @@ void formation_report(struct node *n, const char *name, const char *text)
     struct msg_repair event = {"", ""};
     snprintf(event.id, sizeof event.id, "%s", name);
     snprintf(event.text, sizeof event.text, "%s", text);
-    LOG_INFO("The members change", LOG_S("server", name), LOG_S("what", text));
+    LOG_INFO("Automatic membership change", LOG_S("server", name), LOG_S("what", text));
     channels_send_supervisor(n->channels, MSG_REPAIR, 0, &event, -1);
 }
 
@@ -52,13 +52,13 @@ static void give_way(struct node *n)
 {
     int rc = storage_set_aside(n->storage);
     if (rc != 0)
-        LOG_CRIT("The other members are not in this server's cluster, and its storage cannot be renamed: empty the "
-                 "directory",
+        LOG_CRIT("The other members are in a different cluster, and this server's storage cannot be renamed: empty the "
+                 "storage directory",
                  LOG_S("dir", n->config.storage_dir), LOG_E(rc));
     else
         formation_report(n, n->config.common.server_id,
-                         "starts anew, because the other members are not in its cluster. Its old storage directory now "
-                         "ends in " STORAGE_ASIDE_SUFFIX);
+                         "restarts with empty storage, because the other members are in a different cluster. Its old "
+                         "storage directory now ends in " STORAGE_ASIDE_SUFFIX);
     node_exit(n, rc != 0 ? WORKER_EXIT_CONFIG : WORKER_EXIT_TRY_LATER);
 }
 
@@ -169,7 +169,8 @@ void formation_tick(struct node *n, uint64_t now_ms)
         return;
     f->next_ms = now_ms + PERIOD_MS;
     if (storage_is_deleted(n->storage)) {
-        LOG_CRIT("The raft storage was deleted: consensus starts anew", LOG_S("dir", n->config.storage_dir));
+        LOG_CRIT("The raft storage was deleted: restarting consensus with empty storage",
+                 LOG_S("dir", n->config.storage_dir));
         node_exit(n, WORKER_EXIT_TRY_LATER);
         return;
     }

@@ -29,10 +29,10 @@ static bool find_server(const struct node *n, unsigned position, uint64_t now_ms
 static bool repair_server(struct node *n, const struct listed_member *who, bool may_answer, uint64_t now_ms)
 {
     static const char *const texts[] = {
-        [REPAIR_JOIN] = "is listed and runs: adding it",
+        [REPAIR_JOIN] = "is a listed member and is reachable: adding it",
         [REPAIR_REJOIN] = "has lost its storage: adding it again",
-        [REPAIR_PROMOTE] = "has no vote yet: letting it catch up",
-        [REPAIR_LEAVE] = "is optional and gone: removing it",
+        [REPAIR_PROMOTE] = "is not a voter yet: replicating the log before promoting it",
+        [REPAIR_LEAVE] = "is an optional member and is unreachable: removing it",
     };
     const struct member *m = identity_find_name(node_membership(n), who->name);
     const uint64_t known_id = m != NULL ? m->id : 0, heard_ms = peers_contact_ms(n->peers, known_id);

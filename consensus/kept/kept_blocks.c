@@ -227,7 +227,7 @@ static void take_disk_state(struct node *n, uint64_t now_ms)
     if (state.damaged_total > k->disk.damaged_total &&
         (k->damage_logged_ms == 0 || now_ms - k->damage_logged_ms >= DAMAGE_LOG_PERIOD_MS)) {
         k->damage_logged_ms = now_ms;
-        LOG_WARN("A kept block cannot be read, so the other members are asked for it: check the disk",
+        LOG_WARN("Cannot read a retained payload; fetching it from the other members. Check the disk",
                  LOG_S("dir", n->config.storage_dir), LOG_U("number", state.lost_number));
     }
     k->disk = state;

@@ -148,7 +148,8 @@ static int begin_copy(struct copy *c)
     /* An inspection's copy lies in the directory that we have locked, so one that exists is from an interrupted run. */
     if (c->parent_fd < 0 || (mkdir(c->partial, 0700) != 0 && (errno != EEXIST || c->inspect == NULL)))
         return offline_fail(
-            c->partial, errno == EEXIST ? "an interrupted copy has left it, so remove it" : "cannot create it", -errno);
+            c->partial, errno == EEXIST ? "it is left over from an interrupted copy: remove it" : "cannot create it",
+            -errno);
     c->partial_fd = open(c->partial, O_RDONLY | O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW);
     return c->partial_fd < 0 ? offline_fail(c->partial, "cannot open it", -errno)
                              : for_each_file(c, c->partial_fd, remove_file, "cannot remove it");
@@ -168,9 +169,9 @@ static int check_copy(const struct copy *c)
     int code = offline_open(c->partial, &s);
     if (code == EXIT_DONE)
         printf("server %s, term %" PRIu64 ", log up to entry %" PRIu64 ": %s\n", c->identity.id.name, s.found.term,
-               s.last_index, s.found.lost_tail_index == 0 ? "checked" : "it has lost its end");
+               s.last_index, s.found.lost_tail_index == 0 ? "checked" : "the log tail is lost");
     else
-        fprintf(stderr, "the copy of %s has failed its check, and is removed\n", c->from);
+        fprintf(stderr, "the copy of %s failed verification and was removed\n", c->from);
     if (code == EXIT_DONE && c->is_restore) {
         printf("If the cluster still has a quorum, a restore discards no block. If a new cluster is forced from this "
                "backup:\n");
@@ -258,11 +259,11 @@ int backup_restore(const char *from, const char *dir, bool is_dry_run)
     if (code == EXIT_DONE && is_dry_run)
         printf("This was a dry run: nothing was changed. A restore needs %s to be missing or empty.\n", c.to);
     else if (code == EXIT_DONE)
-        printf("%s is restored. The server may have voted since the backup, so it counts as another member now.\n"
-               "If its cluster lives, start it. The leader adds it again; with --raft.auto-rejoin=false, run "
-               "conductorctl add-voter there.\n"
+        printf("%s is restored. The server may have voted since the backup, so it must rejoin as a new member.\n"
+               "If its cluster still has a quorum, start the server. The leader adds it again; with "
+               "--raft.auto-rejoin=false, run conductorctl add-voter on the leader.\n"
                "If the whole cluster is lost, run conductorctl force-new-cluster %s. The log then lacks the blocks "
-               "that came after the backup.\n",
+               "committed after the backup.\n",
                c.to, c.to);
     return code;
 }

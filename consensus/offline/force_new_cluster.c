@@ -72,7 +72,7 @@ static void show(const struct force *f)
     show_head(f);
     for (unsigned i = 0; i < f->members.count; i++)
         printf("  member %s%s\n", f->members.members[i].address,
-               f->members.members[i].role == MEMBER_VOTER ? "" : " (no vote)");
+               f->members.members[i].role == MEMBER_VOTER ? "" : " (non-voter)");
 }
 
 static bool is_answer(const char *question, const char *wanted)
@@ -92,11 +92,11 @@ static bool is_wanted(const struct force *f)
             "members can only come back with empty storage directories. Choose the server with the newest log.\n",
             f->identity->name);
     if (!isatty(STDIN_FILENO)) {
-        fprintf(stderr, "Cannot ask without a terminal: add --yes to do it.\n");
+        fprintf(stderr, "Cannot ask for confirmation without a terminal: add --yes to confirm.\n");
         return false;
     }
-    if (is_answer("Are all other members lost or stopped for good? (yes/no)", "yes") &&
-        is_answer("Type the name of this server to do it:", f->identity->name))
+    if (is_answer("Are all other members permanently lost or stopped? (yes/no)", "yes") &&
+        is_answer("Type the name of this server to confirm:", f->identity->name))
         return true;
     fprintf(stderr, "Nothing was done.\n");
     return false;
@@ -109,7 +109,7 @@ static void record_event(const struct force *f)
     r.kind = RECORDED_OPERATOR;
     r.term = f->log.last_term;
     snprintf(r.subject, sizeof r.subject, "force a new cluster of this server alone");
-    snprintf(r.text, sizeof r.text, "(the one before had %u members)", f->members.count);
+    snprintf(r.text, sizeof r.text, "(the previous cluster had %u members)", f->members.count);
     event_file_note(f->dir, &r);
 }
 

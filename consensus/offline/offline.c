@@ -91,8 +91,8 @@ void offline_print_cost(const struct offline_storage *s)
     discard_cost_find(&c, &cost);
     printf("%s\n", cost.text);
     if (marks.safe != 0)
-        printf("When this log ended, block %" PRIu64 " was safe and block %" PRIu64 " finalized.\n", marks.safe,
-               marks.finalized);
+        printf("At the last entry of this log, block %" PRIu64 " was safe and block %" PRIu64 " finalized.\n",
+               marks.safe, marks.finalized);
     if (halt->kind == HALT_NONE)
         return;
     char reason[sizeof halt->reason];

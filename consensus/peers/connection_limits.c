@@ -75,7 +75,7 @@ static bool make_room(const struct conn *c, bool of_strangers, size_t max_bytes)
         return true;
     if (conn_may_log_refusal(c))
         LOG_WARN(
-            "Other conductors send more at once than this one accepts: set --raft.window-bytes the same on every node",
+            "Incoming Raft messages exceed this node's buffer limit: set --raft.window-bytes the same on every node",
             LOG_S("server", silent->hello.name), LOG_S("from", silent->address), LOG_U("bytes", held),
             LOG_U("limit", max_bytes));
     if (silent == c)
@@ -125,10 +125,9 @@ void peers_close_silent(struct peers *p, uint64_t now_ms)
         if (c->dialed || !is_silent(c, now_ms))
             continue;
         if (class_of(c) == CLASS_CLAIMED && conn_may_log_refusal(c))
-            LOG_WARN(
-                "Closed a connection under a member's name, because the member did not confirm it: check that this "
-                "node can reach the member's address in the configuration",
-                LOG_S("server", c->hello.name), LOG_S("from", c->address));
+            LOG_WARN("Closed a connection that claimed a member's name, because the member did not confirm it: check "
+                     "that this node can reach the member's address in the configuration",
+                     LOG_S("server", c->hello.name), LOG_S("from", c->address));
         conn_close(c);
     }
 }

@@ -19,11 +19,10 @@ static void log_refused(const struct node *n, const struct head_case *c)
         node_server_name(n, m->id, name);
         len += (size_t)snprintf(names + len, sizeof names - len, "%s%s", len > 0 ? ", " : "", name);
     }
-    LOG_ERROR(a->is_advised
-                  ? "Most op-nodes refuse a block, so no other node can take over. If their logs call it invalid, "
-                    "see conductorctl adopt-head majority --dry-run"
-                  : "Most op-nodes refuse a block that is already on L1: wait until they derive it, or repair their "
-                    "execution clients",
+    LOG_ERROR(a->is_advised ? "Most op-nodes reject a committed block, so failover is not possible. If their logs "
+                              "report it as invalid, see conductorctl adopt-head majority --dry-run"
+                            : "Most op-nodes reject a block that is already on L1: wait until they derive it, or "
+                              "repair their execution clients",
               LOG_U("number", refused->number), LOG_HASH("hash", refused->hash), LOG_S("refused_by", names),
               LOG_U("head", chain_record_head(c->record)->number), LOG_S("cost", a->cost.text));
 }
@@ -39,7 +38,7 @@ static void log_advice(const struct node *n, const struct head_case *c)
         LOG_WARN("The chain is stalled while the op-nodes catch up: wait", LOG_U("highest", a->head.number), head,
                  LOG_U("current_l1", a->current_l1), LOG_U("target_l1", a->target_l1), LOG_U("eta_s", a->eta_s));
     else if (a->state == RECOVERY_UNPROVEN)
-        LOG_ERROR("An op-node went back, but no majority can tell whether L1 has reorganised. conductorctl doctor "
+        LOG_ERROR("An op-node rewound its unsafe head, but no quorum can confirm an L1 reorg. conductorctl doctor "
                   "shows how to check L1. Setting --l1.rpc avoids this",
                   LOG_U("number", a->head.number), LOG_HASH("hash", a->head.hash), head, cost);
     else

@@ -100,7 +100,7 @@ static void note_misfit(struct node *n, const struct judge_input *in, const stru
                                          .from_number = is_gap ? head->number : in->block.number,
                                          .head = *head,
                                          .block = in->block};
-    LOG_WARN(is_gap ? "op-node is ahead of the consensus head" : "op-node left the chain of the consensus head",
+    LOG_WARN(is_gap ? "op-node is ahead of the consensus head" : "op-node diverged from the committed chain",
              LOG_U("head", head->number), LOG_U("refused", in->block.number), LOG_HASH("hash", in->block.hash));
     memcpy(rebuilt.parent.hash, in->parent_hash, HASH_SIZE);
     memcpy(rebuilt.origin.hash, origin.hash, HASH_SIZE);

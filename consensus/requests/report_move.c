@@ -51,10 +51,10 @@ static const char *reason_text(uint32_t reason)
 {
     static const char *const texts[REWIND_REASON_COUNT] = {
         [REWIND_NONE] = "unknown",
-        [REWIND_L1_REORG] = "L1 has reorganised",
+        [REWIND_L1_REORG] = "L1 reorg",
         [REWIND_BAD_HASH] = "the hash of a block does not match its contents",
-        [REWIND_INVALID] = "most execution clients refuse a block",
-        [REWIND_MAJORITY] = "most op-nodes have another block",
+        [REWIND_INVALID] = "most execution clients reject a block",
+        [REWIND_MAJORITY] = "most op-nodes have a different block",
         [REWIND_OPERATOR] = "an operator has chosen another head",
     };
     return texts[reason < REWIND_REASON_COUNT ? reason : REWIND_NONE];
@@ -63,8 +63,9 @@ static const char *reason_text(uint32_t reason)
 void report_move_rewind(struct node *n, const struct msg_head_event *event)
 {
     uint64_t blocks = event->head.number + 1 - event->from_number;
-    LOG_WARN(event->acknowledged_count > 0 ? "Gave up blocks of the unsafe chain"
-                                           : "Discarded blocks that were never acknowledged",
+    LOG_WARN(event->acknowledged_count > 0
+                 ? "Gave up blocks of the unsafe chain (unsafe reorg: committed blocks were discarded)"
+                 : "Discarded blocks that were never acknowledged",
              LOG_S("reason", reason_text(event->reason)), LOG_U("blocks", blocks),
              LOG_U("new_head", event->block.number), LOG_HASH("hash", event->block.hash),
              LOG_U("old_head", event->head.number), LOG_HASH("old_hash", event->head.hash),
@@ -85,7 +86,7 @@ void report_move_adoption(struct node *n, const struct block_id *before, const s
                                    .block = verdict->head,
                                    .evidence = verdict->evidence};
     name_witnesses(n, &event);
-    LOG_WARN("The chain went on without consensus: adopting the head that a majority reports",
+    LOG_WARN("The chain advanced outside consensus: adopting the head that a quorum reports",
              LOG_U("number", event.block.number), LOG_HASH("hash", event.block.hash),
              LOG_S("witnesses", event.witnesses));
     channels_send_supervisor(n->channels, MSG_HEAD_EVENT, 0, &event, -1);

@@ -21,7 +21,7 @@ static bool may_log(struct log_budget *budget)
     if (budget->lines_left == 0)
         return false;
     if (--budget->lines_left == 0)
-        LOG_INFO("The next line comes too often, and is then left out for up to a minute");
+        LOG_INFO("The next message repeats too often and will be suppressed for up to a minute");
     return true;
 }
 

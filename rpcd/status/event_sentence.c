@@ -25,7 +25,7 @@ static void describe_sequencer_start(const struct event_record *r, char *ret, si
         snprintf(ret, size, "the sequencer %s%s%s",
                  is_start ? "could not be started" : "is running, but not on the consensus head", COLON(r->text));
     else
-        snprintf(ret, size, "the sequencer %s on block %" PRIu64 " (%" PRIu64 " missing payload%s posted)",
+        snprintf(ret, size, "the sequencer %s on block %" PRIu64 " (%" PRIu64 " missing payload%s replayed)",
                  is_start ? "was started" : "was already running and was left running", r->head.number, r->count,
                  r->count == 1 ? "" : "s");
 }
@@ -46,14 +46,14 @@ static void describe_finding(const struct event_record *r, char *ret, size_t siz
     const uint64_t lost = r->evidence.lost.number, found = r->evidence.found.number;
     switch (r->code) {
     case EVIDENCE_L1_HASH:
-        snprintf(ret, size, "L1 has another block %" PRIu64 " than they build on", lost);
+        snprintf(ret, size, "their L1 origin, block %" PRIu64 ", was reorged out", lost);
         return;
     case EVIDENCE_NEW_ORIGIN:
-        snprintf(ret, size, "the sequencer builds on another L1 block %" PRIu64 " now", lost);
+        snprintf(ret, size, "the sequencer now builds on a different L1 block %" PRIu64, lost);
         return;
     case EVIDENCE_WENT_BACK:
-        snprintf(ret, size, "at L1 block %" PRIu64 ", the op-nodes left all that builds on L1 block %" PRIu64, found,
-                 lost);
+        snprintf(ret, size, "at L1 block %" PRIu64 ", the op-nodes rewound all blocks that build on L1 block %" PRIu64,
+                 found, lost);
         return;
     case EVIDENCE_DERIVED:
         snprintf(ret, size, "block %" PRIu64 " was derived from L1, and contradicts block %" PRIu64, found, lost);
@@ -62,7 +62,7 @@ static void describe_finding(const struct event_record *r, char *ret, size_t siz
         snprintf(ret, size, "the hash of block %" PRIu64 " does not match its contents", lost);
         return;
     case EVIDENCE_REFUSED:
-        snprintf(ret, size, "the op-nodes refuse block %" PRIu64, lost);
+        snprintf(ret, size, "the op-nodes reject block %" PRIu64, lost);
         return;
     case EVIDENCE_OPERATOR:
         snprintf(ret, size, "an operator chose this head");
@@ -80,7 +80,7 @@ static void append_evidence(const struct event_record *r, char *ret, size_t size
     char finding[160];
     const size_t len = strlen(ret);
     describe_finding(r, finding, sizeof finding);
-    snprintf(ret + len, size - len, ". Evidence: %s. Witnesses: %s (%" PRIu32 " of %" PRIu32 " voters)", finding,
+    snprintf(ret + len, size - len, ". Evidence: %s. Attested by: %s (%" PRIu32 " of %" PRIu32 " voters)", finding,
              r->detail[0] != '\0' ? r->detail : "none", r->evidence.witness_count, r->evidence.voters);
 }
 
@@ -89,12 +89,13 @@ static void describe_head(const struct event_record *r, char *ret, size_t size)
     static const struct {
         const char *subject, *sentence;
     } known[] = {
-        {"left", "op-node left the acknowledged blocks; refused block:"},
-        {"ahead", "op-node is ahead of consensus; refused block:"},
-        {"replaced", "UNSAFE REORG: op-node left the acknowledged blocks again, so its own replace them; first block:"},
-        {"rewound", "UNSAFE REORG: the cluster gave up acknowledged blocks; new head:"},
+        {"left", "op-node diverged from the committed chain; rejected block:"},
+        {"ahead", "op-node is ahead of consensus; rejected block:"},
+        {"replaced", "UNSAFE REORG: op-node diverged from the committed chain again, so its blocks replace committed "
+                     "ones; first block:"},
+        {"rewound", "UNSAFE REORG: the cluster discarded committed blocks; new head:"},
         {"withdrawn", "the cluster discarded blocks that it had never acknowledged; new head:"},
-        {"adopted", "the chain continued without consensus; adopting the head that a majority reports:"},
+        {"adopted", "the chain advanced outside consensus; adopting the head that a quorum reports:"},
     };
     snprintf(ret, size, "an event that this version does not know (%s)", r->subject);
     for (size_t i = 0; i < sizeof known / sizeof known[0]; i++)
@@ -156,8 +157,9 @@ void event_sentence_make(const struct event_record *r, char *ret, size_t size)
         snprintf(ret, size, "op-node %s", r->code != 0 ? "is sequencing" : "is not sequencing");
         return;
     case RECORDED_TRANSFER:
-        snprintf(ret, size, "leadership %s %s (%s)%s%s", r->code == 0 ? "went to" : "could not be handed to",
-                 r->subject, r->detail, COLON(r->text));
+        snprintf(ret, size, "leadership %s %s (%s)%s%s",
+                 r->code == 0 ? "was transferred to" : "could not be transferred to", r->subject, r->detail,
+                 COLON(r->text));
         return;
     case RECORDED_TAKEN_OVER:
         snprintf(ret, size, "%s", r->code == 0 ? "another node is sequencing now" : r->text);
@@ -187,7 +189,7 @@ void event_sentence_make(const struct event_record *r, char *ret, size_t size)
         describe_order(r, ret, size);
         return;
     case RECORDED_CONTACT:
-        snprintf(ret, size, "%s contact with %s", r->code != 0 ? "regained" : "lost", r->subject);
+        snprintf(ret, size, "%s is %s", r->subject, r->code != 0 ? "reachable again" : "unreachable");
         return;
     case RECORDED_NONE:
     case EVENT_KIND_COUNT:

@@ -33,7 +33,7 @@
     if (us < 12e7) return (us / 1e6).toFixed(us < 1e7 ? 2 : 1) + ' s';
     return us < 72e8 ? Math.round(us / 6e7) + ' min' : (us / 36e8).toFixed(1) + ' h';
   }
-  const age = seconds => seconds < 120 ? seconds + ' s' : duration(seconds * 1e6);
+  const age = seconds => seconds < 1 ? '<1 s' : seconds < 120 ? seconds + ' s' : duration(seconds * 1e6);
   const quantile = (sorted, q) => sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * q))];
 
   // ---- the state of each member ----
@@ -141,7 +141,7 @@
     }
     say(picture.title, byId('verdict').textContent);
     const voters = all.filter(d => d.member.suffrage === 0), heard = voters.filter(d => d.heard).length;
-    say(byId('picture-note'), heard + ' of ' + voters.length + ' voters in contact · numbers in the circles: blocks behind' + (status.transferring ? ' · handing over' : ''));
+    say(byId('picture-note'), heard + ' of ' + voters.length + ' voters reachable · numbers in the circles: blocks behind' + (status.transferring ? ' · transferring leadership' : ''));
   }
 
   // ---- commit latency ----
@@ -206,7 +206,7 @@
       tile(fine.length ? ms(quantile(fine, 0.5)) : '–', fine.length ? ' ms' : '', 'commit, p50'),
       tile(fine.length ? ms(quantile(fine, 0.99)) : '–', fine.length ? ' ms' : '', 'commit, p99'),
       tile(behind, ' ' + unit, 'safe head behind', status.safe_lag_s > status.safe_interval_s ? 'warn' : ''),
-      tile(status.last_handover_us ? String(Math.round(status.last_handover_us / 1000)) : '–', status.last_handover_us ? ' ms' : '', 'last handover here'));
+      tile(status.last_handover_us ? ms(status.last_handover_us) : '–', status.last_handover_us ? ' ms' : '', 'last takeover time'));
   }
   function row(name, cells) {
     const tr = make('tr', {}, make('th', { scope: 'row' }, name));
@@ -214,10 +214,14 @@
     return tr;
   }
   const fill = (id, rows) => byId(id).querySelector('tbody').replaceChildren(...rows);
+  // Labels for the enumerated values of the status that do not explain themselves.
+  const ELIGIBILITY = { full: 'eligible', shaky: 'sequencing but not ready', doubted: 'in hold-down', maybe: 'not ready yet', tried: 'failed to commit as leader', none: 'not eligible' };
+  const PROCESS_STATES = { backoff: 'waiting to restart', reaped: 'exited' };
+  const L1_STATES = { none: 'not configured', silent: 'unreachable' };
   function fitnessOf(record) {
     const f = record && record.fitness;
     if (!f) return 'unknown';
-    return [f.ability, f.failures ? 'gave way ' + f.failures + '×' : '', f.is_behind ? 'behind' : '', ...f.failing].filter(Boolean).join(', ');
+    return [ELIGIBILITY[f.ability] || f.ability, f.failures ? 'failed over ' + f.failures + '×' : '', f.is_behind ? 'behind' : '', ...f.failing].filter(Boolean).join(', ');
   }
   function showTables(all, status) {
     fill('members', all.map(d => row(d.member.id + (d.member.id === self ? ' (this node)' : ''), [d.role, [d.state, 's-' + d.level],
@@ -225,23 +229,23 @@
       d.safe === null ? 'unknown' : count(d.safe), fitnessOf(d.member.record),
       d.member.contact_age_ms === null ? 'never' : (d.member.contact_age_ms / 1000).toFixed(1) + ' s ago', [d.member.addr, 's-soft']])));
     const known = v => v === null ? 'unknown' : v ? 'yes' : 'no';
-    const facts = [['conducting', known(status.active)], ['healthy', known(status.healthy)]];
+    const facts = [['conductor active', known(status.active)], ['healthy', known(status.healthy)]];
     if (status.waits_for !== null) facts.unshift(['waits for', [status.waits_for_text, 's-warn']]);
     if (status.health_text) facts.push(['last health check', status.health_text]);
-    facts.push(['op-node sequences', known(status.sequencer_active)], ['op-node\'s unsafe head', status.node_head ? count(status.node_head.number) : 'unknown'],
-      ['its newest L1 block', status.l1_head ? count(status.l1_head.number) + ', ' + age(status.l1_lag_s) + ' old' : 'unknown'],
-      ['commits here', count(status.commits) + (status.commits_failed ? ', ' + count(status.commits_failed) + ' failed' : '')],
-      ['window', count(status.window.payloads) + ' payloads, ' + (status.window.bytes / 1e6).toFixed(1) + ' MB'],
-      ['term', count(status.term)], ['membership', 'version ' + count(status.membership_version)]);
+    facts.push(['sequencer active', known(status.sequencer_active)], ['op-node\'s unsafe head', status.node_head ? count(status.node_head.number) : 'unknown'],
+      ['op-node\'s L1 head', status.l1_head ? count(status.l1_head.number) + ', ' + age(status.l1_lag_s) + ' old' : 'unknown'],
+      ['commits on this node', count(status.commits) + (status.commits_failed ? ', ' + count(status.commits_failed) + ' failed' : '')],
+      ['payload window', count(status.window.payloads) + ' payloads, ' + (status.window.bytes / 1e6).toFixed(1) + ' MB'],
+      ['Raft term', count(status.term)], ['membership', 'version ' + count(status.membership_version)]);
     const kept = status.kept;
-    facts.push(['kept blocks', [count(kept.blocks) + ', ' + (kept.bytes / 1e6).toFixed(1) + ' MB' + (kept.capped ? ', at the limit' : ''), kept.capped ? 's-warn' : '']]);
+    facts.push(['retained payloads', [count(kept.blocks) + ', ' + (kept.bytes / 1e6).toFixed(1) + ' MB' + (kept.capped ? ', at the limit' : ''), kept.capped ? 's-warn' : '']]);
     if (status.chain) facts.push(['chain', status.chain.l2_id + ' on L1 ' + status.chain.l1_id]);
     const own = all.find(d => d.member.id === self), l1 = own && own.member.record && own.member.record.l1_endpoint;
-    if (l1) facts.push(['L1 endpoint', l1.head ? 'at block ' + count(l1.head.number) : [l1.state.replace('_', ' '), l1.state === 'none' ? '' : 's-warn']]);
+    if (l1) facts.push(['L1 endpoint', l1.head ? 'at block ' + count(l1.head.number) : [L1_STATES[l1.state] || l1.state.replace('_', ' '), l1.state === 'none' ? '' : 's-warn']]);
     const relay = status.flashblocks;
     if (relay) facts.push(['flashblocks', [relay.text, relay.state === 'forwarding' ? 's-good' : relay.state === 'standby' ? '' : 's-bad']]);
     fill('facts', facts.map(f => row(f[0], [f[1]])));
-    fill('processes', status.children.map(c => row(c.name, [[c.state, c.state === 'running' ? 's-good' : 's-warn'], c.pid ? String(c.pid) : '', String(c.restarts)])));
+    fill('processes', status.children.map(c => row(c.name, [[PROCESS_STATES[c.state] || c.state, c.state === 'running' ? 's-good' : 's-warn'], c.pid ? String(c.pid) : '', String(c.restarts)])));
   }
 
   const sentence = text => /^(op-|conductor|--)/.test(text) ? text : text.charAt(0).toUpperCase() + text.slice(1);
@@ -302,7 +306,7 @@
   }
   // What was green a moment ago may be anything now.
   function showSilence() {
-    say(byId('verdict'), 'This node does not answer.' + (last ? ' Below is what it said at ' + clock(last.time_ms) + '.' : ''));
+    say(byId('verdict'), 'This node is unreachable.' + (last ? ' The status below is from ' + clock(last.time_ms) + '.' : ''));
     byId('verdict').dataset.level = 'bad';
     document.title = '✖ ' + self + ' · op-conductor';
   }
@@ -319,7 +323,7 @@
     setTimeout(poll, PERIOD_MS);
     byId('live').hidden = false;
     byId('live').className = answer === null ? '' : 'on';
-    say(byId('live'), answer === null ? 'no answer' : 'live');
+    say(byId('live'), answer === null ? 'unreachable' : 'live');
     document.querySelector('main').classList.toggle('stale', answer === null);
     if (answer === null) return showSilence();
     last = answer;

@@ -144,7 +144,7 @@ int worker_open(struct worker *w, enum proc_role role, void *ret_config, size_t 
     rc = say_hello(w);
     if (rc < 0) {
         worker_close(w);
-        return fail(role, WORKER_EXIT_INTERNAL, "cannot greet op-conductor: %s", err_text(rc));
+        return fail(role, WORKER_EXIT_INTERNAL, "cannot send the handshake to op-conductor: %s", err_text(rc));
     }
     return 0;
 }

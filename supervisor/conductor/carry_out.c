@@ -36,7 +36,7 @@ static void give_way(struct conductor *c, const struct situation *s, const struc
                                       .is_urgent = verdict->is_urgent,
                                       .stays = !tenure_may_step_down(&c->tenure, c->facts.now_ns),
                                       .target = carry_out_target(heir)};
-    LOG_WARN("handing leadership over", LOG_S("server", c->facts.opts->server_id),
+    LOG_WARN("Starting an automatic leadership transfer", LOG_S("server", c->facts.opts->server_id),
              LOG_S("to", handover.target.target_id), LOG_S("reason", verdict->why),
              LOG_S("state", ready_reason_words(readiness_of_node(s))->sentence));
     tenure_note_giving_way(&c->tenure, true);
@@ -78,7 +78,8 @@ static bool choose_heir_again(struct conductor *c, const struct situation *s)
     const struct page_server *heir = decide_find_heir(s, is_asked);
     const struct msg_transfer target = carry_out_target(heir);
     if (!is_asked && c->tenure.grounds == 0) {
-        LOG_INFO("keeping leadership: no other voter is better any more", LOG_S("server", c->facts.opts->server_id));
+        LOG_INFO("Leadership transfer cancelled: no other voter ranks higher any more",
+                 LOG_S("server", c->facts.opts->server_id));
         tenure_note_giving_way(&c->tenure, false);
         sequencer_on_event(&c->sequencer, EVENT_NOT_NEEDED);
         return false;

@@ -60,7 +60,7 @@ static void take_time(struct conductor *c, uint64_t now_ns)
     uint64_t passed_ns = facts_take_time(&c->facts, now_ns, c->io.wall_ms(c->io.ctx));
     if (passed_ns == 0)
         return;
-    LOG_WARN("The supervisor stood still", LOG_U("ms", passed_ns / MS_NS));
+    LOG_WARN("The supervisor process was blocked or suspended", LOG_U("ms", passed_ns / MS_NS));
     contacts_note_standstill(&c->contacts, passed_ns);
     tenure_allow(&c->tenure, now_ns);
     sequencer_on_standstill(&c->sequencer, passed_ns);

@@ -7,7 +7,7 @@
 
 static void kill_node(struct conductor *c, const struct remedy *remedy)
 {
-    LOG_WARN("Killing op-node, so that it starts anew", LOG_S("reason", remedy->why));
+    LOG_WARN("Killing op-node to restart it", LOG_S("reason", remedy->why));
     c->io.node_kill(c->io.ctx, remedy->why, remedy->finds_own_head);
     news_learn(c, NEWS_NODE_DOWN); /* the real exit is reported later */
 }
@@ -32,7 +32,7 @@ static void reply(struct conductor *c, uint64_t request_id, int rc)
 
 void end_node_on_refusal(struct conductor *c, uint64_t request_id)
 {
-    static const struct remedy remedy = {.why = "a commit has failed, and it would gossip that block"};
+    static const struct remedy remedy = {.why = "a commit failed, and op-node would gossip the uncommitted block"};
     struct endings *e = &c->endings;
     if (!e->has_process || !remedy_ends_refused(&c->facts) || e->count == ENDINGS_MAX) {
         reply(c, request_id, e->count == ENDINGS_MAX ? OC_EFULL : 0);

@@ -124,10 +124,9 @@ static void record_contacts(struct conductor *c)
         r.duration_us = n->silence_ns / 1000;
         events_put(c, &r);
         if (n->is_silent)
-            LOG_WARN("Lost contact with another conductor", peer, address, LOG_U("silent_ms", n->silence_ns / MS_NS));
+            LOG_WARN("Another conductor is unreachable", peer, address, LOG_U("silent_ms", n->silence_ns / MS_NS));
         else
-            LOG_INFO("Back in contact with another conductor", peer, address,
-                     LOG_U("silent_ms", n->silence_ns / MS_NS));
+            LOG_INFO("Another conductor is reachable again", peer, address, LOG_U("silent_ms", n->silence_ns / MS_NS));
     }
 }
 
@@ -150,9 +149,10 @@ static void log_turn(struct conductor *c)
 {
     bool waits = c->wait.reason == WAIT_TURN;
     if (waits && !c->events.waits_for_turn)
-        LOG_INFO("The sequencer starts later, in case other servers have also formed a new cluster",
-                 LOG_U("seconds",
-                       (c->wait.until_ns - limit_shorter(c->facts.now_ns, c->wait.until_ns)) / (1000 * MS_NS) + 1));
+        LOG_INFO(
+            "Delaying the sequencer start to avoid split brain, in case other servers have also formed a new cluster",
+            LOG_U("seconds",
+                  (c->wait.until_ns - limit_shorter(c->facts.now_ns, c->wait.until_ns)) / (1000 * MS_NS) + 1));
     c->events.waits_for_turn = waits;
 }
 
@@ -244,14 +244,14 @@ static const char *describe_origin(const struct conductor *c, uint32_t asked_ver
     switch (asked_verb) {
     case ADMIN_TRANSFER:
     case ADMIN_TRANSFER_TO:
-        return "an operator's transfer";
+        return "requested by an operator";
     case ADMIN_NODE_STOP:
     case ADMIN_NODE_RESTART:
         return "an operator stops or restarts op-node";
     case ADMIN_STOP:
         return "an operator stops the conductor";
     default:
-        return c->facts.orders.is_shutting_down ? "op-conductor is shutting down" : "decided here";
+        return c->facts.orders.is_shutting_down ? "op-conductor is shutting down" : "automatic";
     }
 }
 

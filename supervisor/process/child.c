@@ -179,7 +179,7 @@ static void act(struct child *c, uint64_t now_ns, enum life_event event, enum li
         send_signal(c, SIGCONT);
         break;
     case LIFE_ACT_QUIT:
-        LOG_WARN("Process does not stop and is asked for a dump of what it is doing", LOG_S("process", c->name),
+        LOG_WARN("Process did not stop in time: requesting a stack dump", LOG_S("process", c->name),
                  LOG_I("process_id", c->pid));
         send_signal(c, SIGQUIT);
         break;

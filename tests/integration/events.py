@@ -197,13 +197,13 @@ def a_silent_machine(c, lead, follower):
     lost = wait_event(lead, "the silence", kind="contact", subject=follower.name, code=0)
     back = wait_event(lead, "its end", kind="contact", subject=follower.name, code=1)
     assert lost["sequence"] < back["sequence"] and 2_500_000 < back["duration_us"] < 20_000_000, (lost, back)
-    for message in ("Lost contact with another conductor", "Back in contact with another conductor"):
+    for message in ("Another conductor is unreachable", "Another conductor is reachable again"):
         wait_logged(lead, f'msg="{message}" peer={follower.name}')
     cl.wait_for(lambda: follower.try_status() and c.leader(), 10, "all to be well again")
-    wait_logged(follower, "stood still", before)
+    wait_logged(follower, "blocked or suspended", before)
     time.sleep(2)  # for lines that must not come
     told = follower.log_text()[before:]
-    assert "Lost contact" not in told and "clock disagrees" not in told, told
+    assert "conductor is unreachable" not in told and "clock disagrees" not in told, told
 
 
 def an_operators_transfer(c, lead, target, other):

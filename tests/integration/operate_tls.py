@@ -119,7 +119,7 @@ def check_clients_here(node, tls):
     assert is_served(ask_once(node, body=ACTIVE + " " * 3_000_000, tls=tls))
     url = f"https://127.0.0.1:{node.rpc_port}"
     node.ctl("leader", rpc=url, code=3)
-    support.wait_logged(node, "A client got no TLS connection")
+    support.wait_logged(node, "TLS handshake with a client failed")
     os.environ["SSL_CERT_FILE"] = str(tls / "rpc/ca.crt")
     assert node.name in node.ctl("status", rpc=url)
     del os.environ["SSL_CERT_FILE"]

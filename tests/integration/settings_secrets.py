@@ -86,7 +86,7 @@ def repeated(bin_dir):
                 METRICS_ADDR="127.0.0.1", METRICS_PORT=0, NODE_RPC=f"http://{node}/{PROVIDER_KEY}",
                 L1_RPC=f"http://{PASSWORD}.localhost:{c.dead_port}")
         with c.running():
-            for text in (f"{block} http://a:1,http://b:1", "--l1.rpc gives no usable answer"):
+            for text in (f"{block} http://a:1,http://b:1", "Request to --l1.rpc failed"):
                 wait_for(text, lambda: text in c.logged())
             wait_for("the proxy's error", lambda: "invalid API key" in c.ctl("--json", "status").stdout)
             done = c.ctl("add-voter", "b", f"http://a:{PASSWORD}@127.0.0.1:1")

@@ -217,7 +217,7 @@ def waiting_leader(page):
         return { json: () => told }; }; })()""")
     page.wait("document.querySelector('#facts tr')?.textContent === 'waits forthe safe head'", 5, "the reason")
     assert page.run("document.querySelector('#picture .leader.warn .state').textContent") == "leader, waiting"
-    assert "doubted, gave way 2×, peers" in page.run("document.querySelector('#members tbody tr').textContent")
+    assert "in hold-down, failed over 2×, peers" in page.run("document.querySelector('#members tbody tr').textContent")
 
 
 def fits_a_phone(page):
@@ -330,7 +330,7 @@ def lose_the_majority(c, page, leader):
         node.kill_tree(signal.SIGCONT)
     page.wait("document.getElementById('verdict').dataset.level === 'good'", 40, "the majority's return")
     leader.kill_tree()
-    page.wait(f"{VERDICT}.startsWith('This node does not answer') && !!document.querySelector('main.stale')", 10, "silence")
+    page.wait(f"{VERDICT}.startsWith('This node is unreachable') && !!document.querySelector('main.stale')", 10, "silence")
     leader.start()
     page.wait("!document.querySelector('main.stale')", 20, "the node's return")
 

@@ -38,4 +38,4 @@ def gave_up(s):
 
 
 def resets_asked(s):
-    return sum(n.log_text().count("asking it to reset") for n in s.c.nodes)
+    return sum(n.log_text().count("resetting op-node's derivation pipeline") for n in s.c.nodes)

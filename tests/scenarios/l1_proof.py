@@ -119,7 +119,7 @@ def no_majority_can_know_of_a_reorg(s):
     assert first_on_origin(lead, lost, head) == last_good["number"] + 1
     s.switch(lead, l1_reorg=-lost)
     command = f"adopt-head {last_good['number']} {last_good['hash']} --force"
-    cl.wait_for(lambda: "no majority can tell" in lead.log_text(), 30, "the log to say so")
+    cl.wait_for(lambda: "no quorum can confirm" in lead.log_text(), 30, "the log to say so")
     assert command in lead.ctl("doctor", code=4) and not gave_up(s)
     time.sleep(1)
     lead.ctl(*command.split(), "--yes")

@@ -239,7 +239,7 @@ def refuse_a_block(s, recover):
         return s.c.wait_sequencer(20, not_this=lead)
 
     new = s.cost("most execution clients refuse the leader's blocks", lambda: s.switch(lead, build_invalid=1), recovered, 25)
-    cl.wait_for(lambda: "Most op-nodes refuse a block" in lead.log_text(), 5, "the alert in the log")
+    cl.wait_for(lambda: "Most op-nodes reject a" in lead.log_text(), 5, "the alert in the log")
     s.switch(lead, build_invalid=0)
     s.leads_for(new, 5)
 

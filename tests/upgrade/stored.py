@@ -160,7 +160,7 @@ def opens_whole(bin_dir):
                     before = c.told["events"][node.name]
                     now = [{key: event[key] for key in old} for old, event in zip(before, events(node))]
                     assert now == before, f"{release.commit}: {node.name} has lost events"
-                    assert "lost its end" not in node.log_text(), f"{release.commit}: {node.name} misses something"
+                    assert "log tail is lost" not in node.log_text(), f"{release.commit}: {node.name} misses something"
                 assert c.stop()[:3] == [0, 0, 0]
             (storage(voters[0]) / "end").unlink()
             assert "/end (last log position) is missing" in refusal(voters[0])
@@ -249,8 +249,8 @@ def losses_are_noticed(bin_dir):
                 (storage(third) / "end").unlink()
                 assert "storage is damaged" in refusal(third)
             start(second)
-            cl.wait_for(lambda: "lost its end" in second.log_text() or "storage is damaged" in second.log_text(), 30,
-                        f"{release.commit}: the missing log to be noticed")
+            cl.wait_for(lambda: "log tail is lost" in second.log_text() or "storage is damaged" in second.log_text(),
+                        30, f"{release.commit}: the missing log to be noticed")
 
 
 def a_cut_log_elects_no_shorter_one(bin_dir):

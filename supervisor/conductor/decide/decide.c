@@ -46,9 +46,9 @@ static struct decide_output join(const struct decide_input *in, enum decide_acti
     if (in->way == WAY_WAIT)
         return wait_for(WAIT_EVIDENCE, DECIDE_NEVER);
     if (in->way != WAY_JOIN && in->sequencer >= SEQUENCER_MAY_RUN)
-        return act_after(in, &in->stop, DECIDE_STOP, "op-node must look at L1");
+        return act_after(in, &in->stop, DECIDE_STOP, "op-node must check its L1 origin");
     if (in->way == WAY_OWN_HEAD)
-        return act_after(in, &in->start, DECIDE_RESTART, "op-node must look at L1");
+        return act_after(in, &in->start, DECIDE_RESTART, "op-node must check its L1 origin");
     return act_after(in, &in->start, action, why);
 }
 
@@ -59,7 +59,7 @@ static struct decide_output decide_staying(const struct decide_input *in)
     if (in->step != WAIT_NONE)
         return wait_for(in->step, DECIDE_NEVER);
     if (in->must_stop && in->sequencer >= SEQUENCER_MAY_RUN && in->may_command && in->order != ORDER_PAUSE)
-        return act_after(in, &in->stop, DECIDE_STOP, "op-node builds on blocks that consensus does not take");
+        return act_after(in, &in->stop, DECIDE_STOP, "op-node is building on blocks that consensus rejects");
     /* A sequencer that an operator started gets its permit, too. */
     if (in->sequencer == SEQUENCER_RUNS && in->permit == PERMIT_EARNED)
         return act(DECIDE_PERMIT, "the sequencer runs on the consensus head");

@@ -21,21 +21,21 @@ static uint64_t find_settled_ns(const struct give_way_input *in)
 static const char *explain(const struct give_way_input *in)
 {
     static const char *const by_ability[ABILITY_COUNT] = {
-        [ABILITY_NONE] = "it cannot sequence, and another voter may",
-        [ABILITY_TRIED] = "it commits no blocks, and another voter may",
-        [ABILITY_MAYBE] = "it cannot build now, and another voter can",
-        [ABILITY_SHAKY] = "it may not go on building, and another voter can",
+        [ABILITY_NONE] = "this node cannot sequence, and another voter may be able to",
+        [ABILITY_TRIED] = "this node commits no blocks, and another voter may be able to",
+        [ABILITY_MAYBE] = "this node cannot build blocks now, and another voter can",
+        [ABILITY_SHAKY] = "this node is still building blocks but is not ready, and another voter is ready",
     };
     static const char *const by_ground[GROUND_COUNT] = {
-        [GROUND_CHECKS] = "it fails more health checks than another voter",
-        [GROUND_HEAD] = "its head is old, and it does not catch up",
-        [GROUND_L1] = "its L1 head is behind that of another voter",
-        [GROUND_SAFE] = "its safe head is old, and that of another voter is not",
+        [GROUND_CHECKS] = "this node fails more health checks than another voter",
+        [GROUND_HEAD] = "this node's unsafe head is stale and is not catching up",
+        [GROUND_L1] = "this node's L1 head is behind that of another voter",
+        [GROUND_SAFE] = "this node's safe head is stale, and another voter's is not",
         [GROUND_BUILDER] = "the builder of another voter is healthier",
-        [GROUND_DISK] = "its disk is slow, and that of another voter is not",
+        [GROUND_DISK] = "this node's disk is slow, and another voter's is not",
     };
     if (in->is_drained)
-        return "it is drained";
+        return "this node is drained";
     unsigned first = (unsigned)__builtin_ctz(in->grounds);
     return first == GROUND_ABILITY ? by_ability[in->ability] : by_ground[first];
 }

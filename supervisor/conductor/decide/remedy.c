@@ -20,20 +20,21 @@ struct remedy remedy_for_trouble(const struct facts *f, const struct remedy_trie
         return (struct remedy){0};
     switch (client->trouble) {
     case TROUBLE_WEDGED:
-        return (struct remedy){.why = "it holds on to a block, and answers no stop"};
+        return (struct remedy){.why = "op-node is stuck on a block and does not respond to admin_stopSequencer"};
     case TROUBLE_STUCK:
-        return (struct remedy){.why = "it takes no more blocks"};
+        return (struct remedy){.why = "op-node no longer accepts blocks"};
     case TROUBLE_UNAWARE:
-        return (struct remedy){"only a new process sees the large block that its execution client has got",
+        return (struct remedy){"op-node needs a restart to see the large block that its execution client imported",
                                f->opts->node_needs_block};
     case TROUBLE_NO_HEAD:
         if (f->opts->node_needs_block && is_head_awaited(f))
-            return (struct remedy){"it waits for a block to get its head, and there is none to give", true};
+            return (struct remedy){"op-node needs a block to find its head, and there is none to replay", true};
         return (struct remedy){0};
     case TROUBLE_GAP: /* if the blocks are not kept, only that sync can bring them */
         if (f->opts->node_needs_block &&
             client->block.number + f->cluster.view.replay_depth >= f->cluster.view.head.number)
-            return (struct remedy){"its execution client lacks blocks that op-node does not take in this mode", true};
+            return (struct remedy){"the execution client lacks blocks that op-node does not accept in this sync mode",
+                                   true};
         return (struct remedy){0};
     default:
         return (struct remedy){0};

@@ -56,7 +56,7 @@ void permit_on_refusal(struct sequencer *q, const struct msg_head_event *m)
     }
     give_back(q, m->from_number,
               m->kind == HEAD_AHEAD ? "op-node is ahead of the consensus head"
-                                    : "op-node left blocks that consensus has");
+                                    : "op-node diverged from the committed chain");
 }
 
 void permit_grant(struct sequencer *q, uint64_t looked_ns)

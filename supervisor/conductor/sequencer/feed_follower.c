@@ -118,9 +118,9 @@ void feed_on_result(struct sequencer *q, const struct msg_node_result *res)
     } else if (q->facts->now_ns >= feed->try_gossip_ns) {
         /* If the conductor were always faster, it would never learn that gossip works again. */
         feed->try_gossip_ns = sequencer_after(q, LIMIT_NOTICE_MS);
-        LOG_WARN(
-            "op-node does not get blocks in time, so it gets them from consensus. If this repeats, check its peers",
-            LOG_U("number", res->head.number));
+        LOG_WARN("op-node is not receiving blocks over P2P in time; replaying them from consensus. If this repeats, "
+                 "check its peers",
+                 LOG_U("number", res->head.number));
     }
 }
 

@@ -25,7 +25,7 @@ void leave_on_time(struct sequencer *q)
         return;
     q->reset_from_l1 = h->l1_head.number + (RESET_AGAIN_L1_BLOCKS << q->resets);
     q->resets += q->resets < RESET_DOUBLINGS_MAX;
-    LOG_INFO("op-node is on blocks that L1 has no place for: asking it to reset",
+    LOG_INFO("Unsafe head conflicts with canonical L1; resetting op-node's derivation pipeline",
              LOG_U("number", h->unsafe_head.number), LOG_U("origin", h->unsafe_origin.number));
     (void)sequencer_send(q, ROLE_HEALTHD, MSG_NODE_CMD, ++q->request_count, &cmd, -1);
 }
@@ -34,7 +34,7 @@ void leave_on_rewound(struct sequencer *q)
 {
     (void)sequencer_send(q, ROLE_HEALTHD, MSG_NODE_CMD, 0, &(struct msg_node_cmd){.verb = NODE_CMD_CANCEL}, -1);
     feed_cancel(q);
-    permit_on_event(q, PERMIT_REWOUND, "consensus gave blocks up");
+    permit_on_event(q, PERMIT_REWOUND, "consensus discarded blocks");
     q->start = (struct retry){0};
     if (!sequencer_is_starting(q->step) || q->work.is_on_own_head)
         return;

@@ -76,9 +76,9 @@ void sequencer_on_node(struct sequencer *q, const struct op_node_news *news)
     if (q->facts->node.sequencer <= SEQUENCER_IDLE || (news != NULL && news->may_be_new))
         permit_on_event(q, PERMIT_ENDED, "");
     if (news != NULL && news->went_back)
-        permit_on_event(q, PERMIT_WENT_BACK, "its unsafe head went back");
+        permit_on_event(q, PERMIT_WENT_BACK, "op-node rewound its unsafe head");
     if (news != NULL && news->client_went_back)
-        permit_on_event(q, PERMIT_WENT_BACK, "the execution client's head went back");
+        permit_on_event(q, PERMIT_WENT_BACK, "the execution client rewound its head");
 }
 
 void sequencer_on_process(struct sequencer *q, bool is_up)

@@ -33,8 +33,9 @@ void start_request_own_head(struct sequencer *q)
     cmd.head_valid = 1;
     cmd.head = f->node.health.unsafe_head;
     q->work.l1_head = f->node.health.facts.node_l1.head;
-    LOG_INFO("starting the sequencer where op-node stands, so that it looks at L1. Its blocks are refused there",
-             LOG_U("number", cmd.head.number), LOG_U("consensus", f->cluster.last.head.number));
+    LOG_INFO(
+        "Starting the sequencer on op-node's own head so that it checks its L1 origin. Blocks built there are rejected",
+        LOG_U("number", cmd.head.number), LOG_U("consensus", f->cluster.last.head.number));
     work_request(q, ROLE_HEALTHD, MSG_NODE_CMD, &cmd, -1, cmd.deadline_mono_ns);
 }
 
@@ -80,8 +81,8 @@ void start_on_export_result(struct sequencer *q, const struct chan_msg *msg)
 static void note_ahead(struct sequencer *q, const struct msg_node_result *res)
 {
     if (!q->is_ahead)
-        LOG_WARN("op-node is ahead of the consensus head. Its head is adopted when a majority of the voters has it, or "
-                 "with `conductorctl adopt-head`",
+        LOG_WARN("op-node is ahead of the consensus head. Its head is adopted when a quorum reports it, or with "
+                 "`conductorctl adopt-head`",
                  LOG_U("number", res->head.number), LOG_HASH("hash", res->head.hash),
                  LOG_U("consensus", q->facts->cluster.last.head.number));
     q->is_ahead = true;

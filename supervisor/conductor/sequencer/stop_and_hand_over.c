@@ -103,7 +103,7 @@ void handover_on_stop_result(struct sequencer *q, const struct work_result *r)
     }
     if (q->step == WORK_STOP_FIRST) {
         work_report(q, OUTCOME_STOP, res, r);
-        LOG_WARN("failed to stop sequencer, handing over regardless", LOG_S("err", r->text));
+        LOG_WARN("failed to stop sequencer, transferring leadership anyway", LOG_S("err", r->text));
     }
     work_handle(q, EVENT_FAILED, r);
 }
@@ -181,7 +181,7 @@ bool handover_on_time(struct sequencer *q)
     } else if (q->step == WORK_SUCCESSOR && is_over) {
         work_report(q, OUTCOME_SUCCESSOR, NULL,
                     &(struct work_result){.rc = OC_EDEADLINE, .text = "no other node started sequencing in time"});
-        LOG_WARN("handed over, but no other node started sequencing in time");
+        LOG_WARN("Leadership was transferred, but no other node started sequencing in time");
     } else if (q->step != WORK_STOP_FIRST || op_node_answers(&f->node)) {
         return false;
     }

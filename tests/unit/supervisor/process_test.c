@@ -193,7 +193,7 @@ static void a_stubborn_op_node_and_its_helpers_are_killed(void **state)
     rig_start(r, STUBBORN_NODE, "--node.stop-timeout=100ms", -1);
     rig_wait_for(r, "journal", "node up");
     stop(r, RIG_WAIT_MS);
-    assert_non_null(strstr(rig_read(r, "log"), "asked for a dump"));
+    assert_non_null(strstr(rig_read(r, "log"), "requesting a stack dump"));
 }
 
 static void a_second_signal_hastens(void **state)

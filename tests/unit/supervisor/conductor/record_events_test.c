@@ -141,7 +141,7 @@ static void an_operators_transfer_is_told_from_request_to_result(void **state)
     fake_transfer_result(&f, s.request_id, 0);
     r = told(RECORDED_TRANSFER);
     assert_string_equal(r->subject, "b");
-    assert_string_equal(r->detail, "an operator's transfer");
+    assert_string_equal(r->detail, "requested by an operator");
     assert_int_equal(r->code, 0);
     assert_int_equal(r->duration_us, 3000);
     assert_int_equal(told(RECORDED_PERMIT)->code, 0);
