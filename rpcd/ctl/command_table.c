@@ -8,14 +8,14 @@ const struct command command_table[] = {
      .examples = "conductorctl status\n"
                  "conductorctl status --watch\n"
                  "conductorctl status --node seq-2 --json",
-     .manual = "troubleshooting.md#what-status-shows"},
+     .manual = "troubleshooting.md#readiness-reasons"},
     {"leader", "", 0, 0, 0, METHOD_LEADER_WITH_ID, NULL, .summary = "show the current leader",
      .description = "Prints the name and consensus address of the Raft leader. Exits with 1 if no leader is known.",
-     .examples = "conductorctl leader", .manual = "everyday.md#look-at-the-cluster"},
+     .examples = "conductorctl leader", .manual = "everyday.md#check-cluster-health"},
     {"active", "", 0, 0, 0, METHOD_ACTIVE, NULL, .summary = "print false if paused, stopped or halted, otherwise true",
      .description = "Prints `false` if this conductor is paused or stopped, or if the chain is halted. Otherwise it "
                     "prints `true`, on followers too. The exit status is 0 in both cases.",
-     .examples = "conductorctl active", .manual = "everyday.md#planned-work-on-a-node"},
+     .examples = "conductorctl active", .manual = "everyday.md#node-maintenance"},
     {"members", "", 0, 0, 0, METHOD_CLUSTER_MEMBERSHIP, NULL, .summary = "list the members of the cluster",
      .description = "Lists the name and consensus address of every member, whether it is a voter or a non-voter (shown "
                     "as `standby`), and the membership version.",
@@ -25,18 +25,18 @@ const struct command command_table[] = {
                     "its time and cause. A node keeps its last 1024 events across restarts.",
      .examples = "conductorctl events --limit 20\n"
                  "conductorctl events --follow",
-     .manual = "everyday.md#look-at-the-cluster"},
+     .manual = "everyday.md#check-cluster-health"},
     {"timeline", "", 0, 0, 0, METHOD_EVENTS, ctl_timeline, .summary = "show the merged event history of all members",
      .description = "Merges the events of all reachable members by time, and shows who issued each operator command. "
                     "The order depends on the machines' clocks, so the command warns about clock skew.",
-     .examples = "conductorctl timeline --limit 500", .manual = "everyday.md#what-happened-last-night"},
+     .examples = "conductorctl timeline --limit 500", .manual = "everyday.md#investigate-an-incident"},
     {"report", "[FILE]", 0, 1, COMMAND_ONE_FORMAT, METHOD_COUNT, ctl_report,
      .summary = "write a diagnostic bundle for a bug report",
      .description = "Writes the status, events, settings and `doctor` findings of every member to one JSON file. FILE "
                     "defaults to a timestamped name in the current directory, and `-` means standard output.",
      .risks = "The report contains no tokens, keys or op-node output, but it does contain host names, user names and "
               "halt reasons.",
-     .examples = "conductorctl report incident.json", .manual = "everyday.md#what-happened-last-night"},
+     .examples = "conductorctl report incident.json", .manual = "everyday.md#investigate-an-incident"},
     {"settings", "", 0, 0, 0, METHOD_SETTINGS, NULL, .summary = "show the settings that are in effect",
      .description = "Lists the settings of the running conductor, and whether changing each one requires a restart. "
                     "Secrets are hidden.",
@@ -48,7 +48,7 @@ const struct command command_table[] = {
          "Stricter health thresholds can trigger a failover. Removing a JWT secret invalidates its tokens immediately.",
      .examples = "conductorctl reload\n"
                  "conductorctl reload --all",
-     .manual = "everyday.md#change-a-setting"},
+     .manual = "everyday.md#change-and-reload-the-configuration"},
     {"payload", "", 0, 0, COMMAND_ONE_FORMAT, METHOD_LATEST_PAYLOAD, NULL,
      .summary = "print the payload of the consensus head as JSON",
      .description = "Prints the execution payload envelope of the newest committed block that this node knows.",
@@ -100,7 +100,7 @@ const struct command command_table[] = {
          "all members are paused and the sequencer stops, the chain is halted until `resume`, even across restarts.",
      .examples = "conductorctl pause\n"
                  "conductorctl pause --all",
-     .manual = "everyday.md#planned-work-on-a-node"},
+     .manual = "everyday.md#node-maintenance"},
     {"resume", "", 0, 0, 0, METHOD_RESUME, ctl_resume, .summary = "end a halt of the chain and the pause of this node",
      .description = "Ends a halt of the chain, and ends the pause of this conductor, including the initial pause of a "
                     "new cluster. Exits with 1 if no voter may sequence after the halt.",
@@ -108,25 +108,25 @@ const struct command command_table[] = {
               "`conductorctl call conductor_resume`.",
      .examples = "conductorctl resume\n"
                  "conductorctl resume --all",
-     .manual = "everyday.md#planned-work-on-a-node"},
+     .manual = "everyday.md#node-maintenance"},
     {"drain", "NAME", 1, 1, COMMAND_FOR_LEADER, METHOD_COUNT, ctl_drain,
      .summary = "exclude a member from leadership for maintenance",
      .description =
          "Transfers leadership away from member NAME, and keeps it from sequencing until `undrain`. The member still "
          "votes and replicates blocks. The drain is stored in the Raft log, so it survives restarts.",
      .risks = "A drained member does not take over even if the chain stalls.", .examples = "conductorctl drain seq-3",
-     .manual = "everyday.md#planned-work-on-a-node"},
+     .manual = "everyday.md#node-maintenance"},
     {"undrain", "NAME", 1, 1, COMMAND_FOR_LEADER, METHOD_COUNT, ctl_undrain,
      .summary = "make a drained member eligible for leadership again", .description = "Ends the drain of member NAME.",
      .risks = "The member can become the leader at the next failover, so finish its maintenance first.",
-     .examples = "conductorctl undrain seq-3", .manual = "everyday.md#planned-work-on-a-node"},
+     .examples = "conductorctl undrain seq-3", .manual = "everyday.md#node-maintenance"},
     {"stop", "", 0, 0, COMMAND_CONFIRMS, METHOD_STOP, NULL,
      .summary = "disable sequencing on this node until it restarts",
      .description = "Transfers leadership away and keeps this node from sequencing. The conductor keeps running and "
                     "voting. To stop the whole chain, use `halt`.",
      .risks = "Only a restart of op-conductor undoes this command. The chain stalls if this node is the leader and no "
               "other voter is ready.",
-     .examples = "conductorctl stop --node seq-3", .manual = "everyday.md#planned-work-on-a-node"},
+     .examples = "conductorctl stop --node seq-3", .manual = "everyday.md#node-maintenance"},
     {"transfer", "", 0, 0, COMMAND_FOR_LEADER, METHOD_TRANSFER_LEADER, ctl_transfer,
      .summary = "transfer leadership to the best voter",
      .description =
@@ -137,7 +137,7 @@ const struct command command_table[] = {
      .risks = "If the transfer target cannot sequence, the chain stalls until leadership moves again.",
      .examples = "conductorctl transfer\n"
                  "conductorctl transfer seq-2",
-     .manual = "everyday.md#move-leadership"},
+     .manual = "everyday.md#transfer-leadership-switchover"},
     {"transfer", "NAME", 1, 1, COMMAND_FOR_LEADER, METHOD_TRANSFER_LEADER_TO, ctl_transfer,
      .summary = "transfer leadership to this voter if it is ready"},
     {"transfer", "NAME HOST:PORT", 2, 2, COMMAND_FOR_LEADER, METHOD_TRANSFER_LEADER_TO, ctl_transfer,
@@ -188,12 +188,12 @@ const struct command command_table[] = {
     {"node start", "", 0, 0, 0, METHOD_START_NODE, NULL, .summary = "start the managed op-node",
      .description = "Starts the managed op-node after `node stop`. op-node always starts with its sequencer stopped.",
      .risks = "The node can become the leader as soon as it is ready.", .examples = "conductorctl node start",
-     .manual = "everyday.md#restart-every-op-node"},
+     .manual = "everyday.md#rolling-restart-or-upgrade-of-op-node"},
     {"node stop", "", 0, 0, COMMAND_CONFIRMS, METHOD_STOP_NODE, NULL, .summary = "stop the managed op-node",
      .description = "Stops the managed op-node and keeps it down until `node start`. A leader transfers leadership. "
                     "The conductor keeps voting.",
      .risks = "The chain stalls if this node is the leader and no other voter is ready.",
-     .examples = "conductorctl node stop --node seq-3", .manual = "everyday.md#restart-every-op-node"},
+     .examples = "conductorctl node stop --node seq-3", .manual = "everyday.md#rolling-restart-or-upgrade-of-op-node"},
     {"node restart", "", 0, 0, COMMAND_CONFIRMS, METHOD_RESTART_NODE, NULL, .summary = "restart the managed op-node",
      .description = "Restarts the managed op-node. A leader transfers leadership.\n\n"
                     "With `--rolling`, it restarts the followers' op-nodes one at a time, transfers leadership, checks "
@@ -202,14 +202,14 @@ const struct command command_table[] = {
      .risks = "Without `--rolling`, the chain stalls if this node is the leader and no other voter is ready.",
      .examples = "conductorctl node restart --node seq-2\n"
                  "conductorctl node restart --rolling",
-     .manual = "everyday.md#restart-every-op-node"},
+     .manual = "everyday.md#rolling-restart-or-upgrade-of-op-node"},
     {"node logs", "", 0, 0, 0, METHOD_NODE_LOGS, ctl_node_logs,
      .summary = "show the recent output of the managed op-node",
      .description = "Shows the recent output of the managed op-node, including output from before its last crash. The "
                     "output can contain secrets, so the command works only through the local admin socket.",
      .examples = "conductorctl node logs -n 500\n"
                  "conductorctl node logs --follow",
-     .manual = "everyday.md#look-at-the-cluster"},
+     .manual = "everyday.md#check-cluster-health"},
     {"restart", "WORKER", 1, 1, COMMAND_CONFIRMS, METHOD_RESTART_WORKER, NULL,
      .summary = "restart a worker process of the conductor",
      .description = "Restarts one worker process. WORKER is `consensus` (Raft), `healthd` (health checks and op-node "
@@ -226,7 +226,7 @@ const struct command command_table[] = {
               "disaster recovery runbook.",
      .examples = "conductorctl override true\n"
                  "conductorctl override false",
-     .manual = "emergencies.md#a-majority-is-down-and-the-chain-cannot-wait"},
+     .manual = "emergencies.md#temporary-quorum-loss"},
     {"adopt-head", "NUMBER HASH", 2, 2, COMMAND_CONFIRMS | COMMAND_CONFIRMS_TWICE | COMMAND_FOR_LEADER,
      METHOD_ADOPT_HEAD, NULL, .summary = "set the consensus head to this block",
      .description = "Makes the block with this decimal NUMBER and HASH the consensus head. The block must be the "
@@ -234,7 +234,7 @@ const struct command command_table[] = {
      .risks = "Unless the block descends from the consensus head, committed blocks are discarded, which is an unsafe "
               "reorg. That requires `--force`, except for a rewind that `doctor` recommends.",
      .examples = "conductorctl adopt-head 1042 \"$HASH\" --dry-run",
-     .manual = "emergencies.md#the-op-nodes-report-different-heads"},
+     .manual = "emergencies.md#heads-differ-after-an-override"},
     {"adopt-head majority", "", 0, 0, COMMAND_CONFIRMS | COMMAND_CONFIRMS_TWICE | COMMAND_FOR_LEADER, METHOD_ADOPT_HEAD,
      NULL, .summary = "rewind the consensus head as doctor recommends",
      .description =
@@ -244,7 +244,7 @@ const struct command command_table[] = {
               "could still be recovered.",
      .examples = "conductorctl adopt-head majority --dry-run\n"
                  "conductorctl adopt-head majority",
-     .manual = "emergencies.md#blocks-that-cannot-return"},
+     .manual = "emergencies.md#unrecoverable-blocks"},
     {"discarded", "", 0, 0, COMMAND_ONE_FORMAT, METHOD_COUNT, ctl_discarded,
      .summary = "print the payloads that adopt-head discarded",
      .description = "Prints the discarded payloads that this node has quarantined, newest first, as one JSON envelope "
@@ -258,7 +258,7 @@ const struct command command_table[] = {
               "that `doctor` names are permanently lost, with their disks.",
      .examples = "conductorctl accept-loss --dry-run\n"
                  "conductorctl accept-loss",
-     .manual = "emergencies.md#a-node-has-lost-the-end-of-its-log"},
+     .manual = "emergencies.md#lost-log-tail"},
     {"backup", "DIR TO", 2, 2, COMMAND_LOCAL | COMMAND_ONE_FORMAT, METHOD_COUNT, ctl_run_offline_tool,
      .summary = "back up the Raft storage of a stopped node",
      .description = "Copies the node's storage directory DIR to the directory TO, and verifies the copy. Stop the "
@@ -283,7 +283,7 @@ const struct command command_table[] = {
      .risks = "Committed blocks that only the other nodes have are lost. If the old cluster is still running, you risk "
               "a split brain.",
      .examples = "sudo conductorctl force-new-cluster /var/lib/op-conductor/seq-1 --dry-run",
-     .manual = "emergencies.md#a-majority-is-lost-for-good"},
+     .manual = "emergencies.md#permanent-quorum-loss"},
     {"token", "read|node|batcher|operate", 1, 1, COMMAND_LOCAL | COMMAND_ONE_FORMAT, METHOD_COUNT, ctl_token,
      .summary = "print an access token for the RPC port",
      .description =
@@ -292,14 +292,14 @@ const struct command command_table[] = {
          "The JWT secret is read from the file that `OP_CONDUCTOR_RPC_JWT_SECRET` names, or from "
          "`/etc/op-conductor/jwt.hex`. conductorctl authenticates with the same secret, so it needs no token.",
      .risks = "A token is valid until you rotate the JWT secret. Anyone with the `operate` token can halt the chain.",
-     .examples = "sudo conductorctl token batcher", .manual = "access.md#tokens"},
+     .examples = "sudo conductorctl token batcher", .manual = "access.md#jwt-authentication"},
     {"pki init", "[DIR]", 0, 1, COMMAND_LOCAL | COMMAND_ONE_FORMAT, METHOD_COUNT, ctl_pki_init,
      .summary = "create a CA for mTLS between conductors",
      .description = "Creates `ca.crt` and `ca.key` in DIR, which defaults to `/etc/op-conductor/tls`. An existing CA "
                     "is never overwritten.",
      .risks = "Anyone with `ca.key` can impersonate any member. Back the key up, because no certificate can be issued "
               "without it.",
-     .examples = "sudo conductorctl pki init", .manual = "access.md#certificates"},
+     .examples = "sudo conductorctl pki init", .manual = "access.md#mtls-between-conductors"},
     {"pki issue", "NAME[,HOST...] [DIR]", 1, 2, COMMAND_LOCAL | COMMAND_ONE_FORMAT, METHOD_COUNT, ctl_pki_issue,
      .summary = "issue or renew the certificate of a member",
      .description = "Issues an mTLS certificate and key for the member whose `--raft.server.id` is NAME. DIR holds the "
@@ -308,7 +308,7 @@ const struct command command_table[] = {
      .risks = "The member's existing certificate and key in DIR are replaced. The old certificate is not revoked.",
      .examples = "sudo conductorctl pki issue seq-2\n"
                  "sudo conductorctl pki issue seq-2,seq-2.example.net,10.0.0.2",
-     .manual = "access.md#certificates"},
+     .manual = "access.md#mtls-between-conductors"},
     {"invite", "NAME [DIR]", 1, 2, COMMAND_LOCAL | COMMAND_ONE_FORMAT, METHOD_COUNT, ctl_invite,
      .summary = "print an invitation for a new machine",
      .description =
@@ -316,7 +316,7 @@ const struct command command_table[] = {
          "it as root on the machine that has the CA key in DIR, which defaults to `/etc/op-conductor/tls`.",
      .risks = "The invitation contains the member's private key and any JWT secret. Transfer it securely and delete it "
               "after use.",
-     .examples = "sudo conductorctl invite seq-4", .manual = "access.md#certificates"},
+     .examples = "sudo conductorctl invite seq-4", .manual = "access.md#mtls-between-conductors"},
     {"call", "METHOD [PARAMS-JSON]", 1, 2, 0, METHOD_COUNT, NULL, .summary = "call any JSON-RPC method",
      .description = "Calls METHOD and prints its result. PARAMS-JSON is a JSON array, and defaults to `[]`. With "
                     "`--rpc`, you can also call op-node.",
