@@ -19,7 +19,7 @@ const struct command command_table[] = {
     {"members", "", 0, 0, 0, METHOD_CLUSTER_MEMBERSHIP, NULL, .summary = "list the members of the cluster",
      .description = "Lists the name and consensus address of every member, whether it is a voter or a non-voter (shown "
                     "as `standby`), and the membership version.",
-     .examples = "conductorctl members", .manual = "everyday.md#replace-a-node"},
+     .examples = "conductorctl members", .manual = "everyday.md#add-or-remove-a-member"},
     {"events", "", 0, 0, 0, METHOD_EVENTS, ctl_events, .summary = "show the event history of this node",
      .description = "Shows elections, sequencer starts and stops, process restarts and operator commands, each with "
                     "its time and cause. A node keeps its last 1024 events across restarts.",
@@ -74,7 +74,8 @@ const struct command command_table[] = {
     {"bench-disk", "DIR", 1, 1, COMMAND_LOCAL, METHOD_COUNT, ctl_bench_disk,
      .summary = "check whether a disk is fast enough for the Raft log",
      .description = "Measures write and fsync latency in DIR. The 99th percentile must be below a quarter of the block "
-                    "time. Exits with 4 for an error and 5 for a warning.",
+                    "time, and the median below half the election timeout. "
+                    "Exits with 4 for an error and 5 for a warning.",
      .risks = "The benchmark slows down a running node that uses the same disk.",
      .examples = "sudo conductorctl bench-disk /var/lib/op-conductor --block-time 1000", .manual = "install.md"},
     {"wait-ready", "", 0, 0, 0, METHOD_COUNT, ctl_wait_ready, .summary = "wait until this node is ready to take over",
@@ -157,7 +158,7 @@ const struct command command_table[] = {
                     "VERSION is the membership version that `members` prints. If you pass it, the change is rejected "
                     "when the membership has changed since.",
      .risks = "An additional voter can increase the quorum size.",
-     .examples = "conductorctl add-voter seq-4 10.0.0.4:50050", .manual = "everyday.md#replace-a-node"},
+     .examples = "conductorctl add-voter seq-4 10.0.0.4:50050", .manual = "everyday.md#add-or-remove-a-member"},
     {"add-nonvoter", "NAME [HOST:PORT [VERSION]]", 1, 3, COMMAND_FOR_LEADER, METHOD_ADD_NONVOTER, ctl_change_member,
      .summary = "add a non-voter (standby)",
      .description = "Adds the running conductor NAME at the consensus address HOST:PORT. It replicates blocks but "
@@ -165,7 +166,7 @@ const struct command command_table[] = {
                     "VERSION is the membership version that `members` prints. If you pass it, the change is rejected "
                     "when the membership has changed since.",
      .risks = "A non-voter does not improve fault tolerance until you promote it.",
-     .examples = "conductorctl add-nonvoter seq-4 10.0.0.4:50050", .manual = "everyday.md#replace-a-node"},
+     .examples = "conductorctl add-nonvoter seq-4 10.0.0.4:50050", .manual = "everyday.md#add-or-remove-a-member"},
     {"demote", "NAME [VERSION]", 1, 2, COMMAND_CONFIRMS | COMMAND_FOR_LEADER, METHOD_DEMOTE_VOTER, ctl_change_member,
      .summary = "demote a voter to a non-voter",
      .description = "Makes voter NAME a non-voter, unless the remaining reachable voters would not form a quorum.\n\n"
@@ -173,7 +174,7 @@ const struct command command_table[] = {
                     "when the membership has changed since.",
      .risks = "The cluster may tolerate fewer failures. If `--force` leaves it without a quorum, it can neither commit "
               "blocks nor undo the change.",
-     .examples = "conductorctl demote seq-3", .manual = "everyday.md#replace-a-node"},
+     .examples = "conductorctl demote seq-3", .manual = "everyday.md#add-or-remove-a-member"},
     {"remove", "NAME [VERSION]", 1, 2, COMMAND_CONFIRMS | COMMAND_FOR_LEADER, METHOD_REMOVE_SERVER, ctl_change_member,
      .summary = "remove a member from the cluster",
      .description = "Removes member NAME, unless the remaining reachable voters would not form a quorum. Also delete "
@@ -184,7 +185,7 @@ const struct command command_table[] = {
               "blocks nor undo the change.",
      .examples = "conductorctl remove seq-3 --dry-run\n"
                  "conductorctl remove seq-3",
-     .manual = "everyday.md#replace-a-node"},
+     .manual = "everyday.md#add-or-remove-a-member"},
     {"node start", "", 0, 0, 0, METHOD_START_NODE, NULL, .summary = "start the managed op-node",
      .description = "Starts the managed op-node after `node stop`. op-node always starts with its sequencer stopped.",
      .risks = "The node can become the leader as soon as it is ready.", .examples = "conductorctl node start",

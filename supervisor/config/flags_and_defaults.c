@@ -65,7 +65,7 @@ const struct flag flag_table[] = {
      "Leadership priority. When a new leader is needed, the ready voter with the highest value is preferred.",
      FIELD_THAT(RELOADS, raft_priority)},
     {"raft.heartbeat-timeout", FLAG_DURATION, GROUP_RAFT, NEED_NO, "DURATION", "300ms",
-     "Election timeout: how long a follower waits without a heartbeat before it starts an election. Higher values "
+     "Election timeout: a follower starts an election after 1.5 times this long without a heartbeat. Higher values "
      "tolerate slower networks and disks, but delay failover.", FIELD_THAT(MATCHES, election_timeout_ms)},
     {"raft.lease-timeout", FLAG_DURATION, GROUP_RAFT, NEED_NO, "DURATION", "",
      "Validated for compatibility, but not used. The leader lease is derived from raft.heartbeat-timeout.", NOWHERE},
