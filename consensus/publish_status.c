@@ -122,7 +122,8 @@ void publish_page(struct node *n)
     if (node_cluster_counts(n))
         memcpy(page.cluster_id, storage_identity(n->storage)->cluster_id, sizeof page.cluster_id);
     memcpy(page.self_addr, n->advertised, sizeof page.self_addr);
-    memcpy(page.outside, n->formation.outside, sizeof page.outside);
+    page.outside_reason = n->formation.outside.code;
+    memcpy(page.outside, n->formation.outside.text, sizeof page.outside);
     fill_servers(n, &view, &page);
     page_publish_part(n->worker.page, &page, used_bytes, now_ns);
     n->publisher.page_ns = n->publisher.beat_ns = now_ns;

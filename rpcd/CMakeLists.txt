@@ -7,11 +7,15 @@ add_custom_command(OUTPUT status_page_files.c
                            -P ${CMAKE_CURRENT_SOURCE_DIR}/status_page/embed.cmake
                    DEPENDS ${page_files} status_page/embed.cmake VERBATIM)
 
-file(GLOB OC_RPCD_SOURCES CONFIGURE_DEPENDS *.c access/*.c status/*.c rpc/*.c methods/*.c metrics/*.c status_page/*.c
-     fields/*.c findings/*.c)
+# The typed status and its findings: the status page and conductorctl.
+file(GLOB OC_FINDINGS_SOURCES CONFIGURE_DEPENDS fields/*.c report/*.c findings/*.c)
+add_library(oc_findings STATIC ${OC_FINDINGS_SOURCES})
+target_link_libraries(oc_findings PUBLIC oc_shared PkgConfig::CJSON)
+
+file(GLOB OC_RPCD_SOURCES CONFIGURE_DEPENDS *.c access/*.c status/*.c rpc/*.c methods/*.c metrics/*.c status_page/*.c)
 list(FILTER OC_RPCD_SOURCES EXCLUDE REGEX "/main\\.c$")
 add_library(oc_rpcd STATIC ${OC_RPCD_SOURCES} ${CMAKE_CURRENT_BINARY_DIR}/status_page_files.c)
-target_link_libraries(oc_rpcd PUBLIC oc_jwt oc_http oc_loop PkgConfig::CJSON PkgConfig::CRYPTO)
+target_link_libraries(oc_rpcd PUBLIC oc_findings oc_jwt oc_http oc_loop PkgConfig::CJSON PkgConfig::CRYPTO)
 
 add_executable(op-conductor-rpcd main.c)
 target_link_libraries(op-conductor-rpcd PRIVATE oc_rpcd oc_curl oc_sandbox)
@@ -24,10 +28,10 @@ install(TARGETS op-conductor-relay DESTINATION ${CMAKE_INSTALL_LIBEXECDIR}/op-co
 
 # conductorctl shares the method table and the tokens with rpcd.
 file(GLOB OC_CTL_SOURCES CONFIGURE_DEPENDS ctl/*.c ctl/doctor/*.c ctl/pki/*.c ctl/show/*.c ctl/cluster/*.c
-     ctl/repair/*.c fields/*.c findings/*.c)
+     ctl/repair/*.c)
 list(FILTER OC_CTL_SOURCES EXCLUDE REGEX "/conductorctl\\.c$")
 add_library(oc_ctl STATIC ${OC_CTL_SOURCES} access/token.c rpc/method_table.c)
-target_link_libraries(oc_ctl PUBLIC oc_jwt oc_websocket PkgConfig::CURL PkgConfig::CJSON PkgConfig::CRYPTO)
+target_link_libraries(oc_ctl PUBLIC oc_findings oc_jwt oc_websocket PkgConfig::CURL PkgConfig::CJSON PkgConfig::CRYPTO)
 add_executable(conductorctl ctl/conductorctl.c)
 oc_define_version(conductorctl ctl/conductorctl.c)
 target_link_libraries(conductorctl PRIVATE oc_ctl)

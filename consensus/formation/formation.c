@@ -6,7 +6,6 @@
 #include "consensus/node.h"
 #include "shared/base/clock.h"
 #include "shared/base/log.h"
-#include "shared/proto/outside_text.h"
 
 #include <stdio.h>
 
@@ -63,33 +62,35 @@ static void give_way(struct node *n)
 }
 
 /* Of a path that is too long, the end says more than the beginning. */
-static void name_mark(const struct node *n, char ret_why[TEXT_SIZE])
+static void name_mark(const struct node *n, struct reason *ret_why)
 {
     const char *dir = n->config.storage_dir;
     const size_t len = strlen(dir), skipped = len > PATH_SHOWN_BYTES ? len - PATH_SHOWN_BYTES : 0;
-    snprintf(ret_why, TEXT_SIZE, OUTSIDE_WAS_MEMBER ". If that is gone for good, delete %s%.*s%s and restart",
-             skipped > 0 ? "..." : "", PATH_SHOWN_BYTES, dir + skipped, MEMBER_MARK_SUFFIX);
+    reason_set(ret_why, REASON_STORAGE_LOST,
+               OUTSIDE_WAS_MEMBER ". If that is gone for good, delete %s%.*s%s and restart", skipped > 0 ? "..." : "",
+               PATH_SHOWN_BYTES, dir + skipped, MEMBER_MARK_SUFFIX);
 }
 
 /* Returns the founder that this empty server supports, as founding_choose does. */
 static uint64_t choose_founder(const struct node *n, const struct founding_view *v, uint64_t now_ms,
-                               char ret_why[TEXT_SIZE])
+                               struct reason *ret_why)
 {
     const struct listed_member *own = member_list_find(v->list, n->config.common.server_id);
     uint64_t founder_id = founding_choose(v, ret_why);
     if (own == NULL || strcmp(own->address, n->advertised) != 0)
-        snprintf(ret_why, TEXT_SIZE, OUTSIDE_NOT_LISTED " %.60s=%.120s", n->config.common.server_id, n->advertised);
+        reason_set(ret_why, REASON_NOT_LISTED, OUTSIDE_NOT_LISTED " %.60s=%.120s", n->config.common.server_id,
+                   n->advertised);
     else if (n->formation.was_member && founder_id != 0)
         name_mark(n, ret_why);
     else if (founder_id != 0 && peers_is_wanted(n->peers, now_ms))
-        snprintf(ret_why, TEXT_SIZE, WANTED_TEXT);
+        reason_set(ret_why, REASON_AWAITING_REJOIN, WANTED_TEXT);
     else
         return founder_id;
     return 0;
 }
 
 /* The probes also tell a leader that this server wants in. ret_why: why it is not a member. */
-static void seek_cluster(struct node *n, uint64_t now_ms, char ret_why[TEXT_SIZE])
+static void seek_cluster(struct node *n, uint64_t now_ms, struct reason *ret_why)
 {
     struct formation *f = &n->formation;
     const bool is_empty = node_membership(n)->count == 0;
@@ -108,7 +109,7 @@ static void seek_cluster(struct node *n, uint64_t now_ms, char ret_why[TEXT_SIZE
         if ((is_leaderless && founding_must_give_way(&v, node_membership(n))) || founding_was_needless(&v))
             give_way(n);
         else if (is_leaderless && founding_has_lost_majority(&v, node_membership(n)))
-            snprintf(ret_why, TEXT_SIZE, LEFT_ALONE_TEXT);
+            reason_set(ret_why, REASON_CLUSTER_LOST, LEFT_ALONE_TEXT);
         return;
     }
     self.told.founder_id = choose_founder(n, &v, now_ms, ret_why);
@@ -124,19 +125,21 @@ static void seek_cluster(struct node *n, uint64_t now_ms, char ret_why[TEXT_SIZE
     }
 }
 
-/* Returns why this server is not a member although it should be one, or "". seeking: what seek_cluster said. */
-static const char *find_why_outside(const struct node *n, uint64_t now_ms, const char *seeking)
+/* Sets ret_why if this server is not a member although it should be one. */
+static void find_why_outside(const struct node *n, uint64_t now_ms, struct reason *ret_why)
 {
     const struct driver_view view = node_view(n);
     const struct member *self = identity_find_id(view.membership, n->raft_id);
-    if (seeking[0] != '\0')
-        return seeking;
-    if (!node_cluster_counts(n) && peers_is_wanted(n->peers, now_ms))
-        return WANTED_TEXT;
-    if (view.membership->count > 0 && (self == NULL || self->role == MEMBER_SPARE))
-        return self != NULL || view.leader_id != 0 ? OUTSIDE_CATCHES_UP : OUTSIDE_REMOVED;
+    const bool lacks_role = view.membership->count > 0 && (self == NULL || self->role == MEMBER_SPARE);
     const char *refusal = view.leader_id == 0 ? peers_why_shut_out(n->peers) : NULL;
-    return refusal != NULL ? refusal : "";
+    if (!node_cluster_counts(n) && peers_is_wanted(n->peers, now_ms))
+        reason_set(ret_why, REASON_AWAITING_REJOIN, WANTED_TEXT);
+    else if (lacks_role && (self != NULL || view.leader_id != 0))
+        reason_set(ret_why, REASON_CATCHING_UP, OUTSIDE_CATCHES_UP);
+    else if (lacks_role)
+        reason_set(ret_why, REASON_REMOVED, OUTSIDE_REMOVED);
+    else if (refusal != NULL)
+        reason_set(ret_why, reason_from_text(REASON_OF_MEMBERSHIP, refusal), "%s", refusal);
 }
 
 /* While a cluster wants this server, nobody must be led to delete the mark. */
@@ -165,7 +168,8 @@ void formation_start(struct node *n, uint64_t now_ms)
 void formation_tick(struct node *n, uint64_t now_ms)
 {
     struct formation *f = &n->formation;
-    if (now_ms < f->next_ms && !(n->is_dirty && f->outside[0] != '\0')) /* a server that was added says so at once */
+    if (now_ms < f->next_ms &&
+        !(n->is_dirty && f->outside.code != REASON_NONE)) /* a server that was added says so at once */
         return;
     f->next_ms = now_ms + PERIOD_MS;
     if (storage_is_deleted(n->storage)) {
@@ -175,7 +179,7 @@ void formation_tick(struct node *n, uint64_t now_ms)
         return;
     }
     const struct driver_view view = node_view(n);
-    char seeking[TEXT_SIZE] = "";
+    struct reason why = {REASON_NONE, ""};
     forget_probes_of_members(n);
     if (view.leader_ready)
         formation_start_repair(n, now_ms);
@@ -186,12 +190,13 @@ void formation_tick(struct node *n, uint64_t now_ms)
         f->told.founder_id = 0;
     }
     if (n->config.listed.count > 0 && (!node_has_blocks(n) || now_ms >= f->led_ms + SEEK_AFTER_MS))
-        seek_cluster(n, now_ms, seeking);
+        seek_cluster(n, now_ms, &why);
     else if (view.leader_id == 0 && is_kept_from_bootstrap(n, now_ms))
-        name_mark(n, seeking);
+        name_mark(n, &why);
     tell_peers(n);
-    const char *why = find_why_outside(n, now_ms, seeking);
-    if (why[0] != '\0' && strcmp(why, f->outside) != 0)
-        LOG_INFO("This server is not a member", LOG_S("reason", why));
-    snprintf(f->outside, sizeof f->outside, "%s", why);
+    if (why.code == REASON_NONE)
+        find_why_outside(n, now_ms, &why);
+    if (why.code != REASON_NONE && strcmp(why.text, f->outside.text) != 0)
+        LOG_INFO("This server is not a member", LOG_S("reason", why.text));
+    f->outside = why;
 }

@@ -5,6 +5,7 @@
 #define OC_CONSENSUS_FORMATION_FORMATION_H
 
 #include "consensus/formation/survey.h"
+#include "shared/proto/reason_codes.h"
 
 struct node;
 
@@ -19,7 +20,7 @@ struct formation {
     uint64_t probed_ms[CLUSTER_SERVERS_MAX]; /* when each listed server last probed this one; 0: never */
     uint64_t repaired_ms, repaired_version;  /* when the last repair began, and in which configuration */
     unsigned next_repair;                    /* one repair that keeps failing must not hold up the others */
-    char outside[TEXT_SIZE];                 /* see page_consensus */
+    struct reason outside;                   /* see page_consensus */
 };
 
 void formation_start(struct node *n, uint64_t now_ms);

@@ -1,7 +1,6 @@
 #include "consensus/formation/founding.h"
 
 #include "shared/base/crc32c.h"
-#include "shared/proto/outside_text.h"
 
 #include <stdio.h>
 
@@ -31,23 +30,24 @@ static bool is_willing(const struct founding_view *v, const struct sighting *s)
 }
 
 /* Whether a cluster exists, or may exist. One that was seen with blocks still exists when it falls silent. */
-static bool may_have_cluster(const struct founding_view *v, char ret_why[TEXT_SIZE])
+static bool may_have_cluster(const struct founding_view *v, struct reason *ret_why)
 {
     bool is_open = false;
     for (unsigned i = 0; i < v->list->count; i++) {
         const struct sighting *s = v->seen[i];
         is_open |= s->kind == SIGHTING_UNASKED;
         if (s->kind == SIGHTING_MEMBER || s->kind == SIGHTING_ALONE || s->told.height > 0) {
-            snprintf(ret_why, TEXT_SIZE, OUTSIDE_NOT_ADDED " %s's cluster adds it", v->list->members[i].name);
+            reason_set(ret_why, REASON_AWAITING_JOIN, OUTSIDE_NOT_ADDED " %s's cluster adds it",
+                       v->list->members[i].name);
             return true;
         }
     }
-    snprintf(ret_why, TEXT_SIZE, OUTSIDE_LOOKS);
+    reason_set(ret_why, REASON_DISCOVERING, OUTSIDE_LOOKS);
     return is_open;
 }
 
 /* The founder is the first server of the list that sees an empty majority itself. */
-uint64_t founding_choose(const struct founding_view *v, char ret_why[TEXT_SIZE])
+uint64_t founding_choose(const struct founding_view *v, struct reason *ret_why)
 {
     unsigned willing = 0;
     uint64_t founder_id = 0;
@@ -56,15 +56,15 @@ uint64_t founding_choose(const struct founding_view *v, char ret_why[TEXT_SIZE])
     for (unsigned i = v->list->initial_count; i-- > 0;) {
         const struct sighting *s = v->seen[i];
         if (!is_willing(v, s))
-            snprintf(ret_why, TEXT_SIZE, OUTSIDE_TOO_FEW ". %.60s: %.150s", v->list->members[i].name,
-                     s->kind == SIGHTING_ABSENT ? s->problem : "its --raft.initial-members differs");
+            reason_set(ret_why, REASON_TOO_FEW_MEMBERS, OUTSIDE_TOO_FEW ". %.60s: %.150s", v->list->members[i].name,
+                       s->kind == SIGHTING_ABSENT ? s->problem : "its --raft.initial-members differs");
         else if (s == v->self || s->told.founder_id != 0)
             founder_id = s->raft_id;
         willing += is_willing(v, s);
     }
     if (!is_majority(v, willing))
         return 0;
-    snprintf(ret_why, TEXT_SIZE, OUTSIDE_NO_AGREEMENT " to form a cluster");
+    reason_set(ret_why, REASON_AWAITING_BOOTSTRAP, OUTSIDE_NO_AGREEMENT " to form a cluster");
     return founder_id;
 }
 

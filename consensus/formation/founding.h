@@ -7,6 +7,7 @@
 
 #include "consensus/formation/sighting.h"
 #include "shared/config/member_list.h"
+#include "shared/proto/reason_codes.h"
 
 /* The listed servers as a server sees them. It need not be listed itself. */
 struct founding_view {
@@ -20,7 +21,7 @@ uint64_t founding_list_id(const struct member_list *list);
 
 /* For an empty server: returns the raft id of the founder that it supports, or 0 if no cluster may be formed. ret_why
  * says what it waits for. */
-uint64_t founding_choose(const struct founding_view *v, char ret_why[TEXT_SIZE]);
+uint64_t founding_choose(const struct founding_view *v, struct reason *ret_why);
 /* Whether this server forms the cluster now. chosen_ms: since when it has supported itself. */
 bool founding_is_due(const struct founding_view *v, uint64_t chosen_ms, uint64_t now_ms);
 void founding_make_membership(const struct founding_view *v, struct membership *ret);

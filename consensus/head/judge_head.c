@@ -143,8 +143,8 @@ static void judge_order(const struct head_case *c, struct head_verdict *v)
         v->rc = OC_ECONFLICT;
         v->must_wait = other == NULL;
         snprintf(v->text, sizeof v->text,
-                 "block %" PRIu64 " %s the unsafe head, %" PRIu64 ": acknowledged blocks %s be given up. To give them "
-                 "up, use --force",
+                 "block %" PRIu64 " %s the unsafe head, %" PRIu64
+                 ": acknowledged blocks %s be discarded. To discard them, use --force",
                  wanted->number, other != NULL ? "does not build on" : "is not known to build on", head->number,
                  other != NULL ? "would" : "might");
     } else {

@@ -64,7 +64,7 @@ static void judge_conflicting(const struct judge_input *in, struct judge_verdict
 {
     if (!is_recorded(in, head)) {
         answer(v, JUDGE_CONFLICT, OC_ECONFLICT,
-               "payload %" PRIu64 " is older than all blocks that are kept (the unsafe head is %" PRIu64 ")",
+               "payload %" PRIu64 " is older than all retained blocks (the unsafe head is %" PRIu64 ")",
                in->block.number, head->number);
         return;
     }
@@ -139,7 +139,8 @@ static void judge_gap(const struct judge_input *in, struct judge_verdict *v, con
     memcpy(parent.hash, in->parent_hash, HASH_SIZE);
     enum rewind_reason gone = chain_record_gave_up(in->chain->record, &parent);
     if (gone != REWIND_NONE && gone != REWIND_OPERATOR)
-        answer(v, JUDGE_GAP, OC_ECONFLICT, "payload %" PRIu64 " builds on a block that was given up", in->block.number);
+        answer(v, JUDGE_GAP, OC_ECONFLICT, "payload %" PRIu64 " builds on a block that was discarded",
+               in->block.number);
     else
         answer(v, JUDGE_GAP, OC_EGAP, "payload %" PRIu64 " leaves a gap after the unsafe head %" PRIu64,
                in->block.number, head->number);
@@ -162,7 +163,7 @@ void judge_payload(const struct judge_input *in, struct judge_verdict *v)
                "this cluster is new, and its op-node may sequence for another one. If not, and conductorctl "
                "status shows no halt, use conductorctl resume");
     else if (gone != REWIND_NONE && gone != REWIND_OPERATOR && !may_replace(in)) /* an operator may want it again */
-        answer(v, JUDGE_REFUSE, OC_ECONFLICT, "payload %" PRIu64 " was given up", in->block.number);
+        answer(v, JUDGE_REFUSE, OC_ECONFLICT, "payload %" PRIu64 " was discarded", in->block.number);
     else if (head == NULL)
         judge_first(in, v);
     else if (is_same)

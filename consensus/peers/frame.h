@@ -111,7 +111,7 @@ struct frame_hello {
 };
 
 #define FRAME_LACKS_PROOF_TEXT                                                                                         \
-    "runs release 57e24bf, which cannot share a cluster with later ones: upgrade it, and keep its storage"
+    "runs release 0.1.0-alpha, which cannot share a cluster with later ones: upgrade it, and keep its storage"
 
 /* A member's self record, sent about five times a second. It also shows that a control connection is alive. */
 struct frame_record {

@@ -19,7 +19,7 @@ static void finish(void *ctx, struct log_wait *w, int rc)
 {
     struct node *n = ctx;
     if (rc == OC_EDEADLINE)
-        members_answer(n, w->request_id, rc, "timed out waiting for a majority to store it; it may still take effect");
+        members_answer(n, w->request_id, OC_EUNCONFIRMED, NULL);
     else if (rc == 0 && w->result != PROPOSAL_ACCEPTED)
         members_answer(n, w->request_id, OC_ECONFLICT, "the unsafe head has changed meanwhile: check it again");
     else
@@ -69,8 +69,8 @@ static void judge(struct node *n, const struct leader_view *leader, struct msg_c
     const size_t len = strlen(verdict->text);
     if (verdict->rc == OC_ECONFLICT && req->head.number <= chain_record_head(leader->chain.record)->number)
         snprintf(verdict->text + len, sizeof verdict->text - len,
-                 ": %s%" PRIu64 " acknowledged blocks would be given up (safe: %" PRIu64 ", finalized: %" PRIu64
-                 ", recoverable: %" PRIu64 "). %sTo give them up, use --force",
+                 ": %s%" PRIu64 " acknowledged blocks would be discarded (safe: %" PRIu64 ", finalized: %" PRIu64
+                 ", recoverable: %" PRIu64 "). %sTo discard them, use --force",
                  cost->bound == COST_AT_LEAST ? "at least " : "", cost->count, cost->safe_count, cost->finalized_count,
                  cost->recoverable_count,
                  state == RECOVERY_CATCHING_UP || state == RECOVERY_STUCK ? "Waiting may recover them. " : "");

@@ -7,6 +7,7 @@
 #include "shared/base/clock.h"
 #include "shared/base/err.h"
 #include "shared/base/log.h"
+#include "shared/proto/reason_codes.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -58,7 +59,7 @@ static void explain_level(const struct node *n, char ret_text[TEXT_SIZE])
     node_server_name(n, m->id, name);
     snprintf(ret_text, TEXT_SIZE, "this needs level %d on every member, and %.64s %s", LEVEL_ORDERS, name,
              peers_announced_level(n->peers, m->id) == 0
-                 ? "has not been heard yet: start it, or remove it"
+                 ? "has not connected yet: start it, or remove it"
                  : "has a lower one: upgrade it, or remove its --raft.max-level");
 }
 
@@ -125,8 +126,8 @@ static void finish(void *ctx, struct log_wait *w, int rc)
     struct node *n = ctx;
     if (rc == 0)
         publish_page(n); /* the caller may ask for the status next */
-    members_answer(n, w->request_id, rc,
-                   rc == 0 ? NULL : "no majority has confirmed the order. It may still take effect: repeat it");
+    members_answer(n, w->request_id, rc == 0 ? 0 : OC_EUNCONFIRMED,
+                   rc == 0 ? NULL : "no quorum has confirmed the request. " UNCONFIRMED_TEXT);
 }
 
 void order_request(struct node *n, const struct chan_msg *msg)

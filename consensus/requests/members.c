@@ -352,7 +352,7 @@ static const char *deadline_text(const struct node *n)
 {
     const struct members *m = &n->members;
     if (m->change.is_waiting)
-        return "timed out waiting for a majority to store the change; it may still take effect";
+        return "timed out waiting for a quorum to store the change; it may still take effect";
     if (node_membership(n)->index != node_view(n).committed_membership->index)
         return QUEUED_TOO_LONG;
     switch (m->jobs[0].step) {

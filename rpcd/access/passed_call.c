@@ -88,6 +88,7 @@ const char *passed_call_read(const uint8_t *data, size_t len, const struct call_
     if (len <= PASSED_CALL_SIGNATURES_BYTES || len > CALL_REQUEST_MAX_BYTES)
         return MALFORMED;
     const char *problem = keys->count > 0 ? check_signatures(data, len, keys) : NULL;
+    ret->has_wrong_secret = problem != NULL;
     if (problem != NULL)
         return problem;
     const char *text = (const char *)data;

@@ -22,6 +22,7 @@ struct passed_call {
     uint64_t wall_ms;
     uint64_t number;       /* tells equal calls apart */
     struct json_span call; /* borrowed */
+    bool has_wrong_secret; /* set when passed_call_read rejects the signature */
 };
 
 /* The newest signed commands, so that none is carried out twice. Starts as all zero. */

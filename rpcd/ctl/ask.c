@@ -1,9 +1,8 @@
 /* Makes one call, and prints why it failed. */
 #include "rpcd/ctl/call.h"
 #include "rpcd/ctl/conductorctl.h"
-#include "rpcd/ctl/way_to_leader.h"
+#include "rpcd/ctl/leader_route.h"
 
-#include <string.h>
 #include <unistd.h>
 
 static int make(FILE *err, struct call *call, cJSON **ret_result)
@@ -41,9 +40,9 @@ int ctl_ask_within(FILE *err, const struct ctl_request *req, const char *method,
     struct call call = {
         .rpc = req->rpc, .member = req->node, .method = method, .params = params, .timeout_ms = timeout_ms};
     const int code = make(err, &call, ret_result);
-    if (err != NULL && way_was_wrong(&call) && (req->is_for_leader || req->run == NULL))
+    if (err != NULL && route_was_stale(&call) && (req->is_for_leader || req->run == NULL))
         ctl_hint_leader(req);
-    else if (err != NULL && req->is_for_leader && strstr(call.problem, "transfer timeout") != NULL)
+    else if (err != NULL && req->run == ctl_transfer && call.reason == REASON_TIMEOUT)
         fprintf(err,
                 "conductorctl: the other voter has not taken over in time. If it hangs, it may still do so when it "
                 "wakes up: see conductorctl status\n");

@@ -1,6 +1,5 @@
 /* conductorctl bootstrap: forms a cluster from a list of running conductors. */
 #include "rpcd/ctl/conductorctl.h"
-#include "rpcd/fields/member.h"
 #include "shared/base/clock.h"
 #include "shared/base/hide.h"
 
@@ -91,16 +90,16 @@ static bool is_late(const struct bootstrap *b)
     return clock_mono_ms() >= b->end_ms;
 }
 
-/* Waits until a conductor answers. Returns NULL after a timeout or a refusal, which it reports on stderr. */
-static cJSON *wait_status(const struct bootstrap *b, const char *who, const char *rpc)
+/* Waits until a conductor answers. Reports a timeout or a rejection on stderr; the status then lacks has_answered. */
+static struct node_status *wait_status(const struct bootstrap *b, const char *who, const char *rpc)
 {
     uint64_t end_ms = b->req->timeout != NULL ? b->end_ms : clock_mono_ms() + SILENCE_MAX_MS;
     bool has_printed = false;
     for (;;) {
-        cJSON *status = NULL;
-        int code = ctl_call_within(NULL, rpc, "conductor_status", "[]", STATUS_TIMEOUT_MS, &status);
+        struct node_status *status = NULL;
+        int code = ctl_call_status(NULL, rpc, STATUS_TIMEOUT_MS, &status);
         if (code == CTL_REFUSED) /* for want of a token: waiting does not help, so say why */
-            code = ctl_call_within(stderr, rpc, "conductor_status", "[]", STATUS_TIMEOUT_MS, &status);
+            code = ctl_call_status(stderr, rpc, STATUS_TIMEOUT_MS, &status);
         if (code == CTL_OK || code == CTL_REFUSED)
             return status;
         if (clock_mono_ms() >= end_ms) {
@@ -108,7 +107,7 @@ static cJSON *wait_status(const struct bootstrap *b, const char *who, const char
                     "conductorctl: %s does not answer at %s: start it, or correct its address. If it has exited, its "
                     "log says why. To wait longer, add --timeout\n",
                     who, SHOWN(SECRET_IN_URL, rpc));
-            return NULL;
+            return status;
         }
         if (!has_printed)
             printf("waiting for %s at %s\n", who, SHOWN(SECRET_IN_URL, rpc));
@@ -120,12 +119,12 @@ static cJSON *wait_status(const struct bootstrap *b, const char *who, const char
 /* ---- the leader ---- */
 
 /* What to do if no leader is found. */
-static const char *find_fix(const cJSON *status)
+static const char *find_fix(const struct node_status *status)
 {
-    if (member_is_consensus_down(status))
+    if (status->is_consensus_down)
         return "conductorctl events shows why";
-    if (cJSON_GetArraySize(field_get(status, "servers")) > 0)
-        return "start a majority of the cluster's members";
+    if (status->member_count > 0)
+        return "start a quorum of the cluster's voters";
     return "start exactly one node of the list with --raft.bootstrap, and run this there";
 }
 
@@ -134,18 +133,18 @@ static int find_leader(struct bootstrap *b)
 {
     bool has_printed = false;
     for (;;) {
-        cJSON *status = wait_status(b, "the conductor", b->req->rpc);
-        if (status == NULL)
+        struct node_status *status = wait_status(b, "the conductor", b->req->rpc);
+        if (!status->has_answered)
             return CTL_UNREACHABLE;
         char leader[128];
         const char *self = b->self;
-        snprintf(b->self, sizeof b->self, "%s", field_text(status, "node"));
-        snprintf(leader, sizeof leader, "%s", field_text(field_get(status, "leader"), "id"));
-        const char *why = member_explain_no_leader(status), *fix = find_fix(status);
+        snprintf(b->self, sizeof b->self, "%s", status->node);
+        snprintf(leader, sizeof leader, "%s", status->leader_id);
+        const char *why = node_status_explain_no_leader(status), *fix = find_fix(status);
         if (why == NULL)
             why = "was elected but does not lead yet";
-        bool leads = field_is(status, "leader_ready");
-        cJSON_Delete(status);
+        bool leads = status->has_lease;
+        ctl_status_free(status);
         if (find_listed(b, self) == NULL) {
             fprintf(stderr, "conductorctl: the conductor at %s is %s, which is not on the list\n",
                     SHOWN(SECRET_IN_URL, b->req->rpc), self);
@@ -176,19 +175,19 @@ static int find_leader(struct bootstrap *b)
 
 /* ---- the members ---- */
 
-static bool is_alone_without_blocks(const cJSON *status)
+static bool is_alone_without_blocks(const struct node_status *status)
 {
-    return cJSON_GetArraySize(field_get(status, "servers")) <= 1 && !cJSON_IsObject(field_get(status, "unsafe_head"));
+    return status->member_count <= 1 && !status->consensus_head.is_known;
 }
 
 /* Either cluster may be the one that sequences, and it must keep its members. */
-static void explain_other_cluster(const cJSON *leader, const cJSON *other)
+static void explain_other_cluster(const struct node_status *leader, const struct node_status *other)
 {
-    const char *name = field_text(other, "node");
+    const char *name = other->node;
     fprintf(stderr, "conductorctl: %s belongs to another cluster", name);
     if (is_alone_without_blocks(leader))
         fprintf(stderr, ", and %s has formed an empty one of its own. Leave %s as it is, and run this command there\n",
-                field_text(leader, "node"), name);
+                leader->node, name);
     else
         fprintf(stderr, ". Run conductorctl status on both nodes, and keep the cluster that sequences. Stop the nodes "
                         "of the other one, and empty their storage directories\n");
@@ -196,23 +195,23 @@ static void explain_other_cluster(const cJSON *leader, const cJSON *other)
 
 /* Refuses a member of another cluster at once. The leader would refuse it each time, until the timeout. A node that is
  * alone and has no blocks gives its cluster up when it is added. */
-static int check_member(const struct bootstrap *b, const struct member *m, const cJSON *leader)
+static int check_member(const struct bootstrap *b, const struct member *m, const struct node_status *leader)
 {
     if (m->rpc[0] == '\0')
         return CTL_OK;
-    cJSON *status = wait_status(b, m->name, m->rpc);
-    if (status == NULL)
+    struct node_status *status = wait_status(b, m->name, m->rpc);
+    if (!status->has_answered)
         return CTL_UNREACHABLE;
-    const char *id = field_text(status, "cluster_id"), *name = field_text(status, "node");
+    const char *id = status->cluster_id, *name = status->node;
     int code = CTL_REFUSED;
     if (strcmp(name, m->name) != 0)
         fprintf(stderr, "conductorctl: the conductor at %s is %s, not %s\n", SHOWN(SECRET_IN_URL, m->rpc), name,
                 m->name);
-    else if (id[0] != '\0' && strcmp(id, field_text(leader, "cluster_id")) != 0 && !is_alone_without_blocks(status))
+    else if (id[0] != '\0' && strcmp(id, leader->cluster_id) != 0 && !is_alone_without_blocks(status))
         explain_other_cluster(leader, status);
     else
         code = CTL_OK;
-    cJSON_Delete(status);
+    ctl_status_free(status);
     return code;
 }
 
@@ -244,12 +243,12 @@ static int add_member(const struct bootstrap *b, const struct member *m)
 
 /* Adds voters as well: the name may be all that is left of one. The leader asks who is at the address, and changes
  * nothing if that is the voter. */
-static int make_voter(const struct bootstrap *b, const struct member *m, const cJSON *leader)
+static int make_voter(const struct bootstrap *b, const struct member *m, const struct node_status *leader)
 {
     int code = check_member(b, m, leader);
     if (code != CTL_OK)
         return code;
-    if (member_is_voter(member_find(leader, m->name)))
+    if (member_find(leader, m->name)->is_voter)
         printf("%s is a voter already: adding it again if it has lost its storage\n", m->name);
     else
         printf("adding %s at %s\n", m->name, m->addr);
@@ -258,30 +257,28 @@ static int make_voter(const struct bootstrap *b, const struct member *m, const c
 
 static int add_members(struct bootstrap *b)
 {
-    cJSON *status = wait_status(b, "the leader", b->leader_rpc);
-    const cJSON *server;
-    int code = status != NULL ? CTL_OK : CTL_UNREACHABLE;
+    struct node_status *status = wait_status(b, "the leader", b->leader_rpc);
+    int code = status->has_answered ? CTL_OK : CTL_UNREACHABLE;
     for (unsigned i = 0; i < b->count && code == CTL_OK; i++) {
         const struct member *m = &b->members[i];
-        server = member_find(status, m->name);
-        if (server != NULL && strcmp(field_text(server, "addr"), m->addr) != 0) {
+        const struct member_status *server = member_find(status, m->name);
+        if (server->exists && strcmp(server->addr, m->addr) != 0) {
             fprintf(stderr, "conductorctl: %s is a member at %s, not at %s: correct the list, or remove it first\n",
-                    m->name, field_text(server, "addr"), m->addr);
+                    m->name, server->addr, m->addr);
             code = CTL_REFUSED;
-        } else if (member_is_self(status, server)) {
+        } else if (server->is_self) {
             printf("%s is a voter already\n", m->name);
         } else {
             code = make_voter(b, m, status);
         }
     }
-    cJSON_ArrayForEach(server, field_get(status, "servers"))
-    {
-        if (find_listed(b, field_text(server, "id")) != NULL)
+    FOR_EACH_MEMBER (server, status) {
+        if (find_listed(b, server->id) != NULL)
             continue;
-        printf("%s is not on the list but stays a member\n", field_text(server, "id"));
+        printf("%s is not on the list but stays a member\n", server->id);
         b->unlisted++;
     }
-    cJSON_Delete(status);
+    ctl_status_free(status);
     return code;
 }
 
@@ -289,10 +286,11 @@ static int add_members(struct bootstrap *b)
 
 static int resume_one(const struct bootstrap *b, const char *name, const char *rpc)
 {
-    cJSON *status = wait_status(b, name, rpc), *result = NULL;
-    bool is_paused = field_is(status, "paused");
-    int code = status != NULL ? CTL_OK : CTL_UNREACHABLE;
-    cJSON_Delete(status);
+    struct node_status *status = wait_status(b, name, rpc);
+    cJSON *result = NULL;
+    bool is_paused = status->is_paused;
+    int code = status->has_answered ? CTL_OK : CTL_UNREACHABLE;
+    ctl_status_free(status);
     if (code != CTL_OK || !is_paused)
         return code;
     printf("resuming %s\n", name);
@@ -324,17 +322,16 @@ static int resume_all(const struct bootstrap *b, bool is_halted)
 /* Scripts repeat this command, and one conductor_resume would end a halt by pauses. It does not end an ordered halt. */
 static int resume_without_ending_halt(const struct bootstrap *b)
 {
-    cJSON *status = wait_status(b, "the leader", b->leader_rpc);
-    if (status == NULL)
+    struct node_status *status = wait_status(b, "the leader", b->leader_rpc);
+    if (!status->has_answered)
         return CTL_UNREACHABLE;
-    const cJSON *halt = field_get(status, "halt");
-    const bool is_halted = cJSON_IsObject(halt), is_by_pauses = strcmp(field_text(halt, "kind"), "paused") == 0;
+    const bool is_halted = status->halt.kind != HALT_NONE, is_by_pauses = status->halt.kind == HALT_PAUSED;
     if (is_halted) {
         char text[CTL_HALT_SIZE];
-        ctl_describe_halt(halt, text, sizeof text);
+        ctl_describe_halt(&status->halt, text, sizeof text);
         printf("the chain stays halted: %s. See conductorctl status\n", text);
     }
-    cJSON_Delete(status);
+    ctl_status_free(status);
     return is_by_pauses ? CTL_OK : resume_all(b, is_halted);
 }
 

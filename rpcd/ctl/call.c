@@ -23,6 +23,7 @@
 #define CONNECT_TIMEOUT_MS 3000L
 #define POLL_TIMEOUT_MS 1000
 #define ANSWER_MAX_BYTES ((size_t)128 << 20)
+#define REFUSED "refused: "
 #define PASS_ON "conductor_onMember"
 
 struct answer {
@@ -210,6 +211,7 @@ static void read_http_error(const struct transfer *t, long status)
         field_make_plain(t->answer.at, false);
     }
     c->needs_token = status == 401;
+    c->reason = status == 401 || status == 403 ? REASON_FORBIDDEN : REASON_NONE;
     if (!url_find_server(c->rpc).is_tls && (strcasestr(text, "https") != NULL || strstr(text, "TLS") != NULL))
         fail(c, CALL_REFUSED, "%s: refused: that port has TLS: use --rpc https://..., and --ca FILE if needed", rpc);
     else if (status == 401 || status == 403)
@@ -226,15 +228,17 @@ static void read_error(struct call *c, const cJSON *error)
     const int code = cJSON_IsNumber(number) ? number->valueint : 0;
     const char *text = field_text(error, "message"), *rpc = SHOWN(SECRET_IN_URL, c->rpc);
     const bool is_ours = strncmp(c->method, "conductor_", 10) == 0 && method_find(c->method) != NULL;
-    if (code == JSONRPC_METHOD_NOT_FOUND && c->member != NULL && strstr(text, PASS_ON) != NULL)
-        fail(c, CALL_UNKNOWN_METHOD, "%s runs an earlier release, which cannot pass a command on", rpc);
+    const char *reason = field_text(field_get(error, "data"), "reason");
+    c->reason = reason[0] != '\0' ? reason_from_name(reason) : reason_from_text(REASON_OF_ERROR, text);
+    if (code == JSONRPC_METHOD_NOT_FOUND && c->member != NULL && c->reason == REASON_CANNOT_FORWARD)
+        fail(c, CALL_UNKNOWN_METHOD, "%s runs an earlier release, which cannot forward commands", rpc);
     else if (code == JSONRPC_METHOD_NOT_FOUND && c->member == NULL && is_ours)
         fail(c, CALL_UNKNOWN_METHOD, "%s does not know %s: is it an op-conductor's RPC? Is it of an earlier release?",
              rpc, c->method);
     else if (code == JSONRPC_NOT_REACHED && c->member != NULL)
         fail(c, CALL_NOT_REACHED, "%s", text);
     else
-        fail(c, CALL_REFUSED, "refused: %s", text[0] != '\0' ? text : "no reason given");
+        fail(c, CALL_REFUSED, REFUSED "%s", text[0] != '\0' ? text : "no reason given");
 }
 
 static void read_answer(const struct transfer *t)
@@ -298,6 +302,7 @@ void call_all(struct call *calls, unsigned count)
         if (calls[i].method == NULL)
             continue;
         calls[i].result = NULL;
+        calls[i].reason = REASON_NONE;
         calls[i].needs_token = false;
         fail(&calls[i], CALL_NO_CONDUCTOR, "out of memory"); /* until it ends */
         if (multi == NULL)
@@ -312,6 +317,11 @@ void call_all(struct call *calls, unsigned count)
         (void)curl_multi_cleanup(multi);
     }
     free(transfers);
+}
+
+const char *call_cause(const struct call *call)
+{
+    return call->problem + (strncmp(call->problem, REFUSED, strlen(REFUSED)) == 0 ? strlen(REFUSED) : 0);
 }
 
 int call_exit_code(const struct call *call)

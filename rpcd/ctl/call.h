@@ -2,6 +2,8 @@
 #ifndef OC_RPCD_CTL_CALL_H
 #define OC_RPCD_CTL_CALL_H
 
+#include "shared/proto/reason_codes.h"
+
 #include <cjson/cJSON.h>
 #include <stdbool.h>
 
@@ -27,6 +29,7 @@ struct call {
     long timeout_ms;
     /* The outcome. */
     enum call_failure failure;
+    enum reason_code reason;
     bool needs_token;
     cJSON *result; /* the caller deletes it */
     char problem[CALL_PROBLEM_SIZE];
@@ -34,6 +37,8 @@ struct call {
 
 /* Makes the calls at the same time, so that a member that hangs delays no other. */
 void call_all(struct call *calls, unsigned count);
+/* `problem` without the word that marks it as a rejection. */
+const char *call_cause(const struct call *call);
 /* An exit code. */
 int call_exit_code(const struct call *call);
 

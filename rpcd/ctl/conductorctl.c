@@ -1,7 +1,8 @@
 /* conductorctl: the operator's command line. */
 #include "rpcd/ctl/conductorctl.h"
+#include "rpcd/ctl/call.h"
 #include "rpcd/ctl/command_help.h"
-#include "rpcd/fields/member.h"
+#include "rpcd/fields/json_field.h"
 
 #include <curl/curl.h>
 #include <stdio.h>
@@ -11,15 +12,15 @@
 /* Without a leader, rpcd answers an empty name, like the Go op-conductor. */
 static int explain_no_leader(const struct ctl_request *req, const cJSON *answer)
 {
-    cJSON *status = NULL;
+    struct node_status *status = NULL;
     if (req->is_json)
         ctl_print(req, answer);
-    if (ctl_ask(stderr, req, "conductor_status", "[]", &status) == CTL_OK) {
-        const char *why = member_explain_no_leader(status);
-        fprintf(stderr, "conductorctl: %s %s\n", field_text(status, "node"),
+    if (ctl_ask_status(stderr, req, CALL_TIMEOUT_LONG_MS, &status) == CTL_OK) {
+        const char *why = node_status_explain_no_leader(status);
+        fprintf(stderr, "conductorctl: %s %s\n", status->node,
                 why != NULL ? why : "has just learned who leads: try again");
     }
-    cJSON_Delete(status);
+    ctl_status_free(status);
     return CTL_REFUSED;
 }
 

@@ -2,6 +2,8 @@
 #ifndef OC_RPCD_CTL_CONDUCTORCTL_H
 #define OC_RPCD_CTL_CONDUCTORCTL_H
 
+#include "rpcd/report/node_status.h"
+
 #include <cjson/cJSON.h>
 #include <stdbool.h>
 #include <stddef.h>
@@ -18,8 +20,6 @@ enum ctl_exit {
 };
 
 #define CTL_WORDS_MAX 24
-/* A member that has not been heard for this long counts as silent. Conductors report several times a second. */
-#define CTL_SILENCE_MS 3000
 #define CTL_RPC_SIZE 2048
 #define CTL_NAME_SIZE 128
 /* Where op-conductor.service creates its admin socket. */
@@ -67,7 +67,6 @@ struct ctl_request {
 /* Reads the command line. rpc_default is used without --rpc. Returns 0, or CTL_USAGE with `error` set.
  * The caller frees `params`. */
 int ctl_parse(int argc, char **argv, const char *rpc_default, struct ctl_request *ret);
-void ctl_print_help(void);
 
 /* The address without --rpc: $CONDUCTORCTL_RPC, else the admin socket if this user may use it, else localhost with the
  * port in $OP_CONDUCTOR_RPC_PORT or op-conductor's default port. */
@@ -93,6 +92,15 @@ int ctl_call_within(FILE *err, const char *rpc, const char *method, const char *
 int ctl_ask(FILE *err, const struct ctl_request *req, const char *method, const char *params, cJSON **ret_result);
 int ctl_ask_within(FILE *err, const struct ctl_request *req, const char *method, const char *params, long timeout_ms,
                    cJSON **ret_result);
+/* Like ctl_call_within and ctl_ask_within, for conductor_status. *ret is never NULL: after a failure, it is a status
+ * without has_answered, which need not be freed. Otherwise the caller frees it with ctl_status_free. */
+int ctl_call_status(FILE *err, const char *rpc, long timeout_ms, struct node_status **ret);
+int ctl_ask_status(FILE *err, const struct ctl_request *req, long timeout_ms, struct node_status **ret);
+/* The same for conductor_clusterMembership. */
+int ctl_ask_membership(FILE *err, const struct ctl_request *req, long timeout_ms, struct node_status **ret);
+/* Decodes and owns a result of conductor_status, which may be NULL. Exits without memory. */
+struct node_status *ctl_status_take(cJSON *json);
+void ctl_status_free(struct node_status *status);
 /* Checks the member of --node, or finds the leader for a command that only it accepts. Returns an exit code. */
 int ctl_aim(struct ctl_request *req);
 
@@ -123,7 +131,7 @@ void ctl_pause_ms(unsigned ms);
 bool ctl_confirm(const char *what, const char *warning, bool is_twice);
 /* Pure: describes how a dangerous command affects sequencing, from the status of the node asked. Returns false if it
  * has no effect, so that no confirmation is needed. */
-bool ctl_describe_impact(const struct ctl_request *req, const cJSON *status, char *ret, size_t size);
+bool ctl_describe_impact(const struct ctl_request *req, const struct node_status *status, char *ret, size_t size);
 /* Shows what a dangerous command does and costs, and asks for confirmation. Returns an exit code. */
 int ctl_confirm_request(const struct ctl_request *req);
 int ctl_dry_run(const struct ctl_request *req);
@@ -136,8 +144,8 @@ int ctl_resolve_head(struct ctl_request *req);
 int ctl_check_head(const struct ctl_request *req);
 /* Pure: why the block may not build on the unsafe head. at_wanted and at_head are the hashes that the execution client
  * has at the heights of the two blocks, "" if unknown. NULL: it does, or consensus will refuse the block itself. */
-const char *ctl_judge_head(const struct ctl_request *req, const cJSON *status, const char *at_wanted,
-                           const char *at_head);
+const char *ctl_check_ancestry(const struct ctl_request *req, const struct node_status *status, const char *at_wanted,
+                               const char *at_head);
 
 /* Commands that need more than one call. Each returns an exit code. */
 int ctl_events(const struct ctl_request *req);
@@ -179,17 +187,16 @@ void ctl_print_event(FILE *out, const cJSON *event);
 /* With its field "node", in a column of this width. */
 void ctl_print_member_event(FILE *out, const cJSON *event, int width);
 #define CTL_HALT_SIZE 768
-/* The field "halt" of a status: why, who and when. */
-void ctl_describe_halt(const cJSON *halt, char *ret, size_t size);
+/* Why, who and when. */
+void ctl_describe_halt(const struct status_halt *halt, char *ret, size_t size);
 /* Local time, with milliseconds. */
 #define CTL_TIME_SIZE 96
 void ctl_format_time(uint64_t wall_ms, char *ret, size_t size);
 /* Prints the cluster as a table. */
-void ctl_print_cluster(FILE *out, const cJSON *status);
+void ctl_print_cluster(FILE *out, const struct node_status *status);
 /* Prints that table, and the node that was asked. */
-void ctl_print_status(FILE *out, const cJSON *status);
-#define CTL_STATE_SIZE 96
-/* Pure: what a member is doing, in a few words. `server` is an element of "servers" in `status`. */
-void ctl_describe_member(const cJSON *status, const cJSON *server, char *ret, size_t size);
+void ctl_print_status(FILE *out, const struct node_status *status);
+/* The width of a column with all members' names, or with their addresses. */
+int ctl_column_width(const struct node_status *status, bool is_address, int least);
 
 #endif

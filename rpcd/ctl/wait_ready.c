@@ -1,6 +1,5 @@
 /* conductorctl wait-ready: waits until this node can take over, or leads. */
 #include "rpcd/ctl/conductorctl.h"
-#include "rpcd/fields/member.h"
 #include "shared/base/clock.h"
 #include "shared/base/hide.h"
 #include "shared/proto/ready_reason.h"
@@ -17,26 +16,26 @@
 #define QUIET_MS 1000
 
 /* Whether the node is in the requested state. If not, ret_why says why. */
-static bool is_reached(const struct ctl_request *req, const cJSON *s, char *ret_why, size_t size)
+static bool is_reached(const struct ctl_request *req, const struct node_status *s, char *ret_why, size_t size)
 {
-    const char *leader = field_text(field_get(s, "leader"), "id"), *reason = field_text(s, "ready_reason");
-    const char *node = field_text(s, "node"), *no_leader = member_explain_no_leader(s);
+    const char *leader = s->leader_id, *reason = s->readiness_name;
+    const char *node = s->node, *no_leader = node_status_explain_no_leader(s);
     if (!req->is_leading && ready_find_obstacle(reason, no_leader == NULL) == NULL)
         return true;
     if (no_leader != NULL)
         snprintf(ret_why, size, "%s %s", node, no_leader);
     else if (req->is_leading && strcmp(leader, node) != 0)
         snprintf(ret_why, size, "%s leads", leader);
-    else if (req->is_leading && !field_is(s, "leader_ready"))
+    else if (req->is_leading && !s->has_lease)
         snprintf(ret_why, size, "%s was elected but does not lead yet", node);
-    else if (req->is_leading && !field_is(s, "sequencer_active") && field_text(s, "waits_for")[0] != '\0')
+    else if (req->is_leading && s->sequencer_active != NODE_YES && s->wait_name[0] != '\0')
         snprintf(ret_why, size, "%s leads, but its op-node does not sequence (%s): it waits for %s", node, reason,
-                 field_text(s, "waits_for_text"));
-    else if (req->is_leading && !field_is(s, "sequencer_active"))
+                 s->wait_text);
+    else if (req->is_leading && s->sequencer_active != NODE_YES)
         snprintf(ret_why, size, "%s leads, but its op-node does not sequence (%s)", node, reason);
     else if (!req->is_leading)
-        snprintf(ret_why, size, "%s is not ready: %s%s%s", node, reason,
-                 field_text(s, "health_text")[0] != '\0' ? ": " : "", field_text(s, "health_text"));
+        snprintf(ret_why, size, "%s is not ready: %s%s%s", node, reason, s->health_text[0] != '\0' ? ": " : "",
+                 s->health_text);
     else
         return true;
     return false;
@@ -48,19 +47,19 @@ int ctl_wait_ready(const struct ctl_request *req)
     uint64_t timeout_s = req->timeout != NULL ? strtoull(req->timeout, NULL, 10) : TIMEOUT_DEFAULT_S;
     char why[256] = "", told[256] = "";
     for (;;) {
-        cJSON *status = NULL;
-        int code = ctl_ask_within(NULL, req, "conductor_status", "[]", CALL_TIMEOUT_MS, &status);
+        struct node_status *status = NULL;
+        int code = ctl_ask_status(NULL, req, CALL_TIMEOUT_MS, &status);
         if (code == CTL_REFUSED) /* for want of a token: waiting does not help, so say why */
-            return ctl_ask_within(stderr, req, "conductor_status", "[]", CALL_TIMEOUT_MS, &status);
+            return ctl_ask_status(stderr, req, CALL_TIMEOUT_MS, &status);
         if (code != CTL_OK)
             snprintf(why, sizeof why, "%.200s does not answer",
                      req->node != NULL ? req->node : SHOWN(SECRET_IN_URL, req->rpc));
         bool is_done = code == CTL_OK && is_reached(req, status, why, sizeof why);
         if (is_done && req->is_json)
-            ctl_print(req, status);
+            ctl_print(req, status->json);
         else if (is_done)
-            printf("%s %s\n", field_text(status, "node"), req->is_leading ? "leads and sequences" : "is ready");
-        cJSON_Delete(status);
+            printf("%s %s\n", status->node, req->is_leading ? "leads and sequences" : "is ready");
+        ctl_status_free(status);
         if (is_done)
             return CTL_OK;
         uint64_t waited_ms = clock_mono_ms() - begin_ms;

@@ -1,6 +1,10 @@
 /* Implements json_field.h. */
 #include "rpcd/fields/json_field.h"
 
+#include "shared/base/control_char.h"
+
+#include <string.h>
+
 const cJSON *field_get(const cJSON *object, const char *key)
 {
     return cJSON_GetObjectItemCaseSensitive(object, key);
@@ -8,14 +12,13 @@ const cJSON *field_get(const cJSON *object, const char *key)
 
 void field_make_plain(char *text, bool has_lines)
 {
+    const char *end = text + strlen(text);
     char *to = text;
-    while (*text != '\0') {
-        const unsigned char *c = (const unsigned char *)text;
-        /* U+0080 to U+009F: some terminals treat them like an escape sequence. */
-        bool is_wide = c[0] == 0xc2 && c[1] >= 0x80 && c[1] <= 0x9f;
-        bool is_kept = c[0] == '\t' || (has_lines && c[0] == '\n');
-        *to++ = (c[0] < 0x20 && !is_kept) || c[0] == 0x7f || is_wide ? '?' : *text;
-        text += is_wide ? 2 : 1;
+    while (text < end) {
+        const bool is_kept = *text == '\t' || (has_lines && *text == '\n');
+        const size_t control = is_kept ? 0 : control_char_length(text, (size_t)(end - text));
+        *to++ = control > 0 ? '?' : *text;
+        text += control > 0 ? control : 1;
     }
     *to = '\0';
 }
@@ -42,7 +45,9 @@ const char *field_lines(const cJSON *object, const char *key)
 uint64_t field_number(const cJSON *object, const char *key)
 {
     const cJSON *item = field_get(object, key);
-    return cJSON_IsNumber(item) && item->valuedouble > 0 ? (uint64_t)item->valuedouble : 0;
+    if (!cJSON_IsNumber(item) || item->valuedouble <= 0)
+        return 0;
+    return item->valuedouble < 0x1p64 ? (uint64_t)item->valuedouble : UINT64_MAX;
 }
 
 bool field_is(const cJSON *object, const char *key)

@@ -1,32 +1,56 @@
-/* The list of findings, and which of them comes first. */
+/* The list of findings, their priority and their JSON. */
 #include "rpcd/findings/findings.h"
 
 #include <stdarg.h>
 #include <stdio.h>
-#include <string.h>
+#include <stdlib.h>
 
-void doctor_add(struct doctor_report *r, enum doctor_severity severity, const char *check, const char *fix,
-                const char *format, ...)
+enum scope { SCOPE_NODE, SCOPE_CHAIN };
+
+static const struct {
+    const char *code, *runbook, *check;
+    enum scope scope;
+} kinds[] = {
+    {"", "", "", SCOPE_NODE},
+#define FINDING(id, code, check, scope) {code, "docs/runbooks.md#" code, check, SCOPE_##scope},
+#include "rpcd/findings/findings.def"
+#undef FINDING
+};
+
+/* `remedy` is the fix, or with DOCTOR_OK the advice. */
+__attribute__((format(printf, 5, 0))) static void add(struct doctor_report *r, enum doctor_severity severity,
+                                                      enum finding_id id, const char *remedy, const char *format,
+                                                      va_list args)
 {
-    va_list args;
     if (r->count == DOCTOR_FINDINGS_MAX)
         return;
     struct doctor_finding *f = &r->findings[r->count++];
+    f->id = severity != DOCTOR_OK || remedy[0] != '\0' ? id : FINDING_NONE;
     f->severity = severity;
-    f->check = check;
-    f->advice = "";
-    va_start(args, format);
+    f->is_outage = severity == DOCTOR_ERROR && kinds[id].scope == SCOPE_CHAIN;
+    f->code = kinds[f->id].code;
+    f->runbook = kinds[f->id].runbook;
+    f->check = kinds[id].check;
+    f->advice = severity == DOCTOR_OK ? remedy : "";
     vsnprintf(f->text, sizeof f->text, format, args);
-    va_end(args);
-    snprintf(f->fix, sizeof f->fix, "%s", severity == DOCTOR_OK ? "" : fix);
+    snprintf(f->fix, sizeof f->fix, "%s", severity == DOCTOR_OK ? "" : remedy);
 }
 
-void doctor_advise(struct doctor_report *r, const char *check, const char *advice, const char *text)
+void doctor_add(struct doctor_report *r, enum doctor_severity severity, enum finding_id id, const char *fix,
+                const char *format, ...)
 {
-    const unsigned at = r->count;
-    doctor_add(r, DOCTOR_OK, check, "", "%s", text);
-    if (r->count > at)
-        r->findings[at].advice = advice;
+    va_list args;
+    va_start(args, format);
+    add(r, severity, id, severity != DOCTOR_OK ? fix : "", format, args);
+    va_end(args);
+}
+
+void doctor_advise(struct doctor_report *r, enum finding_id id, const char *advice, const char *format, ...)
+{
+    va_list args;
+    va_start(args, format);
+    add(r, DOCTOR_OK, id, advice, format, args);
+    va_end(args);
 }
 
 enum doctor_severity doctor_worst(const struct doctor_report *r)
@@ -41,44 +65,55 @@ const char *doctor_severity_name(enum doctor_severity severity)
     return names[severity];
 }
 
-/* Causes go before what they cause. A chain that stands makes every head old, so "health" comes late. */
-static size_t rank_of(const char *check)
-{
-    static const char *const order[] = {
-        "process",    "stopped",      "member",      "cluster",     "lost-end", "halt",  "drained", "quorum",
-        "op-node",    "large_blocks", "catching-up", "lost-blocks", NULL, /* all others */
-        "all-paused", "leader",       "waits",       "contact",     "health",   "ready", "lag",     "successor",
-    };
-    size_t rank = 0;
-    for (size_t i = 0; i < sizeof order / sizeof order[0]; i++) {
-        if (order[i] == NULL)
-            rank = i;
-        else if (strcmp(order[i], check) == 0)
-            return i;
-    }
-    return rank;
-}
-
 const struct doctor_finding *doctor_next_step(const struct doctor_report *r)
 {
     const struct doctor_finding *next = NULL;
     for (const struct doctor_finding *f = r->findings; f < r->findings + r->count; f++) {
         if (f->severity == DOCTOR_OK)
             continue;
-        if (next == NULL || f->severity > next->severity ||
-            (f->severity == next->severity && rank_of(f->check) < rank_of(next->check)))
+        if (next == NULL || f->severity > next->severity || (f->severity == next->severity && f->id < next->id))
             next = f;
     }
     return next;
 }
 
-void doctor_judge_status(struct doctor_report *r, const cJSON *status)
+cJSON *doctor_finding_to_json(const struct doctor_finding *f)
 {
-    doctor_judge_orders(r, status);
-    doctor_judge_node(r, status);
-    doctor_judge_client(r, status);
-    doctor_judge_cluster(r, status);
-    doctor_judge_l1(r, status);
-    doctor_judge_evidence(r, status);
-    doctor_judge_disks(r, status);
+    cJSON *item = cJSON_CreateObject();
+    (void)cJSON_AddStringToObject(item, "severity", doctor_severity_name(f->severity));
+    (void)cJSON_AddStringToObject(item, "check", f->check);
+    (void)cJSON_AddStringToObject(item, "text", f->text);
+    (void)cJSON_AddStringToObject(item, "fix", f->fix);
+    (void)cJSON_AddStringToObject(item, "code", f->code);
+    (void)cJSON_AddStringToObject(item, "runbook", f->runbook);
+    return item;
+}
+
+cJSON *doctor_report_to_json(const struct doctor_report *r)
+{
+    const struct doctor_finding *next = doctor_next_step(r);
+    cJSON *list = cJSON_CreateArray();
+    for (const struct doctor_finding *f = r->findings; f < r->findings + r->count && list != NULL; f++) {
+        cJSON *item = doctor_finding_to_json(f);
+        (void)cJSON_AddStringToObject(item, "advice", f->advice);
+        (void)cJSON_AddBoolToObject(item, "next_step", f == next);
+        (void)cJSON_AddItemToArray(list, item);
+    }
+    return list;
+}
+
+struct doctor_report *doctor_check_status(const struct node_status *s)
+{
+    struct doctor_report *r = malloc(sizeof *r); /* not zeroed, so that only the findings in use take memory */
+    if (r == NULL)
+        return NULL;
+    r->count = 0;
+    doctor_check_halt(r, s);
+    doctor_check_node(r, s);
+    doctor_check_client(r, s);
+    doctor_check_cluster(r, s);
+    doctor_check_l1(r, s);
+    doctor_check_evidence(r, s);
+    doctor_check_disks(r, s);
+    return r;
 }

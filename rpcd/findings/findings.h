@@ -1,26 +1,34 @@
-/* What is wrong with a node and its cluster, and what to do about it. conductorctl doctor prints all findings, and the
- * status page shows the next step. The checks read the result of conductor_status, also that of an earlier release, and
- * make no calls. */
+/* What is wrong with a node and its cluster, and how to fix it. conductorctl doctor prints all findings, and verdict.h
+ * summarizes them. The checks read one node's status, from any release, and make no calls. */
 #ifndef OC_RPCD_FINDINGS_FINDINGS_H
 #define OC_RPCD_FINDINGS_FINDINGS_H
 
-#include <cjson/cJSON.h>
-#include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
+#include "rpcd/report/node_status.h"
 
 #define DOCTOR_FINDINGS_MAX 512
-/* A member's report of its state counts for this long. */
-#define DOCTOR_RECORD_MAX_MS 3000
+#define DOCTOR_TEXT_SIZE 896
+#define DOCTOR_FIX_SIZE 640
+/* Heads are sampled at different moments, so smaller differences mean nothing. */
+#define DOCTOR_LAG_BLOCKS 5
 
 enum doctor_severity { DOCTOR_OK, DOCTOR_WARNING, DOCTOR_ERROR };
 
+enum finding_id {
+    FINDING_NONE, /* the check has passed */
+#define FINDING(id, code, check, scope) FINDING_##id,
+#include "rpcd/findings/findings.def"
+#undef FINDING
+};
+
 struct doctor_finding {
+    enum finding_id id;
     enum doctor_severity severity;
-    const char *check;  /* a stable name, for scripts */
-    char text[896];     /* what was found */
-    char fix[512];      /* what to do; "" if nothing is wrong */
-    const char *advice; /* what could be better, although nothing is wrong; "": nothing */
+    bool is_outage;             /* no block is being committed, as far as this node can tell */
+    const char *code, *runbook; /* "" for FINDING_NONE */
+    const char *check;
+    const char *advice;          /* an improvement, although nothing is wrong; else "" */
+    char text[DOCTOR_TEXT_SIZE]; /* its first sentence must make sense alone */
+    char fix[DOCTOR_FIX_SIZE];   /* "" if nothing is wrong */
 };
 
 struct doctor_report {
@@ -28,43 +36,47 @@ struct doctor_report {
     struct doctor_finding findings[DOCTOR_FINDINGS_MAX];
 };
 
+/* With DOCTOR_OK, this is the same as doctor_pass. */
 __attribute__((format(printf, 5, 6))) void doctor_add(struct doctor_report *r, enum doctor_severity severity,
-                                                      const char *check, const char *fix, const char *format, ...);
-/* Adds a finding that is DOCTOR_OK. Borrows `advice`. */
-void doctor_advise(struct doctor_report *r, const char *check, const char *advice, const char *text);
+                                                      enum finding_id id, const char *fix, const char *format, ...);
+/* Reports that the check for `id` has found nothing. */
+#define doctor_pass(r, id, ...) doctor_add(r, DOCTOR_OK, id, "", __VA_ARGS__)
+/* Adds advice, which does not affect the exit code. Borrows `advice`. */
+__attribute__((format(printf, 4, 5))) void doctor_advise(struct doctor_report *r, enum finding_id id,
+                                                         const char *advice, const char *format, ...);
 enum doctor_severity doctor_worst(const struct doctor_report *r);
 /* "ok", "warning" or "error". */
 const char *doctor_severity_name(enum doctor_severity severity);
-/* The finding to begin with: of the worst ones, the one that most likely causes the others. NULL: all is well. */
+/* Of the most severe findings, the one that most likely causes the others. NULL if nothing is wrong. */
 const struct doctor_finding *doctor_next_step(const struct doctor_report *r);
+/* The caller deletes the results, which are NULL without memory. */
+cJSON *doctor_finding_to_json(const struct doctor_finding *f);
+cJSON *doctor_report_to_json(const struct doctor_report *r);
 
-/* `status` is the result of conductor_status. These functions also say what is well. */
+/* Runs all checks. The caller frees the report, which is NULL without memory. */
+struct doctor_report *doctor_check_status(const struct node_status *s);
 
-/* Runs all the checks below. */
-void doctor_judge_status(struct doctor_report *r, const cJSON *status);
-/* Names a halt, pauses that hold the chain, and the members that are drained. */
-void doctor_judge_orders(struct doctor_report *r, const cJSON *status);
-/* Checks the node itself: its processes, op-node, health, pause and stop. */
-void doctor_judge_node(struct doctor_report *r, const cJSON *status);
-/* Checks the cluster as this node sees it: leader, quorum, contact, readiness, heads, clocks. */
-void doctor_judge_cluster(struct doctor_report *r, const cJSON *status);
-/* Checks the safe head, op-node's view of L1, and whether all op-nodes are on one branch. */
-void doctor_judge_l1(struct doctor_report *r, const cJSON *status);
-/* Checks which op-nodes and L1 endpoints count as evidence, and whether a reorg of L1 can be proven. */
-void doctor_judge_evidence(struct doctor_report *r, const cJSON *status);
-/* Checks the kind of client, and whether it can be given the blocks that it lacks. */
-void doctor_judge_client(struct doctor_report *r, const cJSON *status);
-/* Checks how long the members' disks take for a write, against the election timeout. */
-void doctor_judge_disks(struct doctor_report *r, const cJSON *status);
-/* Parts of doctor_judge_node. */
-void doctor_judge_waits(struct doctor_report *r, const cJSON *status);
-void doctor_judge_kept_blocks(struct doctor_report *r, const cJSON *status);
-/* Parts of doctor_judge_cluster. */
-void doctor_judge_recovery(struct doctor_report *r, const cJSON *status);
-/* Returns false if the node is a member. */
-bool doctor_judge_outside(struct doctor_report *r, const cJSON *status);
-
-/* Whether the member was heard lately, and its report is not old. */
-bool doctor_is_in_contact(const cJSON *status, const cJSON *server);
+/* Halts, drains, and pauses that stall the chain. */
+void doctor_check_halt(struct doctor_report *r, const struct node_status *s);
+/* The node itself: processes, op-node, health, certificates. */
+void doctor_check_node(struct doctor_report *r, const struct node_status *s);
+/* The kind of client, and whether blocks can be replayed to it. */
+void doctor_check_client(struct doctor_report *r, const struct node_status *s);
+/* Leader, quorum and members. */
+void doctor_check_cluster(struct doctor_report *r, const struct node_status *s);
+/* The safe head, the op-nodes' L1 heads, and forks. */
+void doctor_check_l1(struct doctor_report *r, const struct node_status *s);
+/* Whether the voters could confirm an L1 reorg. */
+void doctor_check_evidence(struct doctor_report *r, const struct node_status *s);
+/* The members' fsync latency. */
+void doctor_check_disks(struct doctor_report *r, const struct node_status *s);
+/* Parts of doctor_check_node. */
+void doctor_check_waits(struct doctor_report *r, const struct node_status *s);
+void doctor_check_retention(struct doctor_report *r, const struct node_status *s);
+/* Parts of doctor_check_cluster. */
+void doctor_check_recovery(struct doctor_report *r, const struct node_status *s);
+void doctor_check_members(struct doctor_report *r, const struct node_status *s);
+/* Returns whether the node is a member. */
+bool doctor_check_membership(struct doctor_report *r, const struct node_status *s);
 
 #endif

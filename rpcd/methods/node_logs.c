@@ -72,9 +72,9 @@ void answer_node_logs(struct rpc_call *call)
 {
     struct msg_node_log ask = {0};
     if (!http_request_is_guarded(rpc_call_request(call))) {
-        rpc_reply_error(call, JSONRPC_SERVER,
-                        "op-node's log may hold secrets, so only the admin socket shows it (--rpc.admin-socket): run "
-                        "conductorctl on that machine, without --rpc");
+        rpc_reply_reason(call, JSONRPC_SERVER, REASON_FORBIDDEN,
+                         "op-node's log may hold secrets, so only the admin socket shows it (--rpc.admin-socket): run "
+                         "conductorctl on that machine, without --rpc");
         return;
     }
     if (reader_count == READERS_MAX) {

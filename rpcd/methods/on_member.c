@@ -36,11 +36,21 @@ static void passing_free(struct passing *p)
     free(p);
 }
 
-static void reply_not_reached(struct passing *p, const char *why, bool may_be_done)
+static void refuse(struct passing *p, int code, enum reason_code reason, const char *text)
 {
-    rpc_reply_error(p->call, JSONRPC_NOT_REACHED, "%s %s%s", p->member, why,
-                    may_be_done && p->is_command ? ": the command may or may not have been carried out" : "");
+    rpc_reply_reason(p->call, code, reason, text);
     passing_free(p);
+}
+
+/* REASON_UNCONFIRMED: the member may have received the call. That matters only for a command. */
+static void reply_not_reached(struct passing *p, const char *why, enum reason_code reason)
+{
+    char text[2 * TEXT_SIZE];
+    if (reason == REASON_UNCONFIRMED && !p->is_command)
+        reason = REASON_UNREACHABLE;
+    snprintf(text, sizeof text, "%s %s%s", p->member, why,
+             reason == REASON_UNCONFIRMED ? ": the command may or may not have been carried out" : "");
+    refuse(p, JSONRPC_NOT_REACHED, reason, text);
 }
 
 /* ---- the answer ---- */
@@ -60,7 +70,7 @@ static void reply(void *ctx)
 {
     struct passing *p = ctx;
     if (p->rc != 0) {
-        reply_not_reached(p, "gave an answer that cannot be read", true);
+        reply_not_reached(p, "gave an answer that cannot be read", REASON_UNCONFIRMED);
         return;
     }
     if (p->error.len > 0)
@@ -80,14 +90,18 @@ static void on_own_answer(void *ctx, char *answer, size_t len)
 
 static void on_result(void *ctx, int rc, const void *body, int *fd)
 {
-    static const char *const WHY[CALL_OUTCOME_COUNT] = {
-        [CALL_NO_MEMBER] = "is not a member of this cluster",
-        [CALL_NOT_CONNECTED] = "is not connected to this node",
-        [CALL_EARLIER_RELEASE] = "runs an earlier release, which takes no calls from other members: ask it directly",
-        [CALL_BUSY] = "has too many calls under way: try again",
-        [CALL_NO_RPCD] = "is restarting its rpcd: try again",
-        [CALL_SILENT] = "does not answer, so the call was not sent",
-        [CALL_LOST] = "stopped answering during the call",
+    static const struct {
+        enum reason_code reason;
+        const char *text;
+    } failures[CALL_OUTCOME_COUNT] = {
+        [CALL_NO_MEMBER] = {REASON_NOT_FOUND, "is not a member of this cluster"},
+        [CALL_NOT_CONNECTED] = {REASON_UNREACHABLE, "is not connected to this node"},
+        [CALL_EARLIER_RELEASE] = {REASON_CANNOT_FORWARD,
+                                  "runs an earlier release, which takes no calls from other members: ask it directly"},
+        [CALL_BUSY] = {REASON_UNREACHABLE, "has too many calls under way: try again"},
+        [CALL_NO_RPCD] = {REASON_UNREACHABLE, "is restarting its rpcd: try again"},
+        [CALL_SILENT] = {REASON_UNREACHABLE, "does not answer, so the call was not sent"},
+        [CALL_LOST] = {REASON_UNCONFIRMED, "stopped answering during the call"},
     };
     struct passing *p = ctx;
     const struct msg_call_result *result = body;
@@ -97,10 +111,10 @@ static void on_result(void *ctx, int rc, const void *body, int *fd)
         reply_not_reached(p,
                           rc == OC_ECLOSED ? "was cut off, because consensus on this node is restarting"
                                            : "did not answer in time",
-                          true);
+                          REASON_UNCONFIRMED);
     } else if (result->outcome != CALL_ANSWERED) {
         const uint32_t outcome = result->outcome < CALL_OUTCOME_COUNT ? result->outcome : CALL_LOST;
-        reply_not_reached(p, WHY[outcome], outcome == CALL_LOST);
+        reply_not_reached(p, failures[outcome].text, failures[outcome].reason);
     } else {
         p->fd = *fd;
         *fd = -1;
@@ -114,12 +128,6 @@ static void on_result(void *ctx, int rc, const void *body, int *fd)
 
 /* ---- the request ---- */
 
-static void refuse(struct passing *p, int code, const char *text)
-{
-    rpc_reply_error(p->call, code, "%s", text);
-    passing_free(p);
-}
-
 static void pass_on(struct passing *p)
 {
     static const char TOO_LONG[] = "invalid argument 2: too long to be passed on: ask that member directly";
@@ -131,12 +139,13 @@ static void pass_on(struct passing *p)
                                  .number = clock_mono_ns(),
                                  .call = {p->request.at, p->request.len}};
     if (caller->is_local_only) {
-        refuse(p, JSONRPC_SERVER,
+        refuse(p, JSONRPC_SERVER, REASON_FORBIDDEN,
                "the token of a managed op-node is good on its own node only: run conductorctl token");
         return;
     }
     if (app->passing_count >= (p->is_command ? CALLS_IN_FLIGHT_MAX : READS_IN_FLIGHT_MAX)) {
-        reply_not_reached(p, "was not asked, because this node has too many calls under way: try again", false);
+        reply_not_reached(p, "was not asked, because this node has too many calls under way: try again",
+                          REASON_UNREACHABLE);
         return;
     }
     memcpy(passed.to, p->member, sizeof passed.to);
@@ -144,7 +153,7 @@ static void pass_on(struct passing *p)
     memcpy(msg.member, p->member, sizeof msg.member);
     const int len = passed_call_write(&passed, &caller->keys, msg.request);
     if (len < 0) {
-        refuse(p, JSONRPC_INVALID_PARAMS, TOO_LONG);
+        refuse(p, JSONRPC_INVALID_PARAMS, REASON_NONE, TOO_LONG);
         return;
     }
     msg.len = (uint64_t)len;
@@ -153,7 +162,8 @@ static void pass_on(struct passing *p)
     if (rc == 0)
         app->passing_count++;
     else
-        reply_not_reached(p, "was not asked, because consensus on this node is restarting or busy: try again", false);
+        reply_not_reached(p, "was not asked, because consensus on this node is restarting or busy: try again",
+                          REASON_UNREACHABLE);
 }
 
 /* Returns false if it has answered the call with an error. */
@@ -167,7 +177,7 @@ static bool check_method(struct rpc_call *call, const char *name, const struct m
         jsonrpc_set_error(&e, JSONRPC_METHOD_NOT_FOUND, "the method %s does not exist/is not available", name);
     else if (rpc_is_passable(m, &e) && rpc_call_may_use(call, m->id, &e))
         return true;
-    rpc_reply_error(call, e.code, "%s", e.message);
+    rpc_reply_failure(call, &e);
     return false;
 }
 
@@ -183,7 +193,7 @@ static bool take_member(struct rpc_call *call, char ret[SERVER_ID_SIZE])
     snprintf(ret, SERVER_ID_SIZE, "%s", consensus.leader_id);
     if (ret[0] != '\0')
         return true;
-    rpc_reply_error(call, JSONRPC_NOT_REACHED, "no leader is known");
+    rpc_reply_reason(call, JSONRPC_NOT_REACHED, REASON_UNREACHABLE, "no leader is known");
     return false;
 }
 
@@ -207,7 +217,7 @@ void run_on_member(struct rpc_call *call)
     text_add(&p->request, params.at, params.len);
     text_add(&p->request, "}", 1);
     if (p->request.failed)
-        refuse(p, JSONRPC_SERVER, "out of memory");
+        refuse(p, JSONRPC_SERVER, REASON_OTHER, "out of memory");
     else if (strcmp(member, call->app->config.common.server_id) == 0)
         rpc_serve_passed(&call->app->rpc, (struct json_span){p->request.at, p->request.len},
                          rpc_call_caller(call)->access, call->who, on_own_answer, p);

@@ -16,10 +16,11 @@
 
 static void reply_failure(struct rpc_call *call, int rc)
 {
-    rpc_reply_outcome(call, rc,
-                      rc == OC_EDEADLINE || rc == OC_ECLOSED
-                          ? "consensus has not answered. The order may still take effect: repeat it"
-                          : "");
+    if (rc == OC_EDEADLINE || rc == OC_ECLOSED)
+        rpc_reply_outcome(call, OC_EUNCONFIRMED,
+                          "the consensus process has not answered the request. " UNCONFIRMED_TEXT);
+    else
+        rpc_reply_outcome(call, rc, "");
 }
 
 static void on_answer(void *ctx, int rc, const void *body, int *fd)

@@ -27,13 +27,14 @@ static void send_answer(struct rpcd *app, uint64_t ticket, const char *answer, s
     fd_close(&fd);
 }
 
-static void send_error(struct served *s, int code, const char *problem)
+static void send_error(struct served *s, int code, enum reason_code reason, const char *problem)
 {
     struct jsonrpc_error e;
     char object[JSONRPC_ERROR_TEXT_BYTES];
     struct text out = {0};
     size_t len = 0;
     jsonrpc_set_error(&e, code, "%s %s", s->app->config.common.server_id, problem);
+    e.reason = reason;
     text_put(&out, "{\"jsonrpc\":\"2.0\",\"id\":1,\"error\":%.*s}", (int)jsonrpc_format_error(&e, object), object);
     char *answer = text_finish(&out, &len);
     send_answer(s->app, s->ticket, answer, len);
@@ -45,7 +46,8 @@ static void on_done(void *ctx, char *answer, size_t len)
 {
     struct served *s = ctx;
     if (len > CALL_ANSWER_MAX_BYTES) {
-        send_error(s, JSONRPC_RESPONSE_TOO_LARGE, "has an answer of more than 4 MiB: ask for less, or ask it directly");
+        send_error(s, JSONRPC_RESPONSE_TOO_LARGE, REASON_NONE,
+                   "has an answer of more than 4 MiB: ask for less, or ask it directly");
     } else {
         send_answer(s->app, s->ticket, answer, len);
         free(s);
@@ -75,7 +77,7 @@ static void serve(void *ctx)
         problem = "has got this very call before";
     if (problem != NULL) {
         refusals_add(&app->refusals, REFUSED_TOKEN, s->msg.member, problem, clock_mono_ms());
-        send_error(s, JSONRPC_SERVER, problem);
+        send_error(s, JSONRPC_SERVER, p.has_wrong_secret ? REASON_SECRET_MISMATCH : REASON_OTHER, problem);
         return;
     }
     caller_describe_via(p.who, s->msg.member, who);

@@ -1,6 +1,7 @@
 #include "rpcd/metrics/node_metrics.h"
 
 #include "rpcd/metrics/histogram.h"
+#include "rpcd/report/status_names.h"
 #include "rpcd/status/flashblocks.h"
 #include "rpcd/status/heads.h"
 #include "shared/base/clock.h"
@@ -298,7 +299,7 @@ static void put_l1_endpoint(struct text *out, const struct page_consensus *p, co
             self = &p->servers[i];
     metrics_put_head(out, "op_conductor_l1_endpoint", "gauge", "1 for the state of this node's L1 endpoint.");
     for (uint64_t state = 0; state < L1_ENDPOINT_COUNT; state++)
-        text_put(out, "op_conductor_l1_endpoint{state=\"%s\"} %d\n", heads_endpoint_state_name(state),
+        text_put(out, "op_conductor_l1_endpoint{state=\"%s\"} %d\n", status_name_of(NAMES_OF_ENDPOINT, state),
                  self != NULL && self->record.facts.endpoint_state == state);
     metrics_put_gauge(out, "op_conductor_l1_endpoint_lag_blocks",
                       "Blocks by which --l1.rpc is behind the newest L1 block that any member knows.",

@@ -181,10 +181,23 @@ void rpc_reply_bool(struct rpc_call *call, bool value)
     rpc_reply_json(call, value ? "true" : "false", value ? 4 : 5);
 }
 
-static void reply_error(struct rpc_call *call, const struct jsonrpc_error *e)
+void rpc_reply_failure(struct rpc_call *call, const struct jsonrpc_error *e)
 {
     char text[JSONRPC_ERROR_TEXT_BYTES];
-    reply(call, "error", text, jsonrpc_format_error(e, text), e->code);
+    struct jsonrpc_error sent = *e;
+    /* The errors of Go's methods stay identical to Go's, which have no `data`. */
+    if (call->msg.method == NULL || method_is_from_go(call->msg.method))
+        sent.reason = REASON_NONE;
+    else if (sent.reason == REASON_NONE && sent.code == JSONRPC_SERVER)
+        sent.reason = REASON_OTHER;
+    reply(call, "error", text, jsonrpc_format_error(&sent, text), sent.code);
+}
+
+void rpc_reply_reason(struct rpc_call *call, int code, enum reason_code reason, const char *text)
+{
+    struct jsonrpc_error e = {.code = code, .reason = reason};
+    snprintf(e.message, sizeof e.message, "%s", text);
+    rpc_reply_failure(call, &e);
 }
 
 void rpc_reply_error(struct rpc_call *call, int code, const char *fmt, ...)
@@ -194,7 +207,7 @@ void rpc_reply_error(struct rpc_call *call, int code, const char *fmt, ...)
     va_start(args, fmt);
     vsnprintf(e.message, sizeof e.message, fmt, args);
     va_end(args);
-    reply_error(call, &e);
+    rpc_reply_failure(call, &e);
 }
 
 void rpc_reply_error_json(struct rpc_call *call, const char *json, size_t len)
@@ -207,7 +220,7 @@ void rpc_reply_outcome(struct rpc_call *call, int rc, const char *text)
     if (rc == 0)
         rpc_reply_null(call);
     else
-        rpc_reply_error(call, JSONRPC_SERVER, "%s", text[0] != '\0' ? text : err_text(rc));
+        rpc_reply_reason(call, JSONRPC_SERVER, reason_from_rc(rc), text[0] != '\0' ? text : err_text(rc));
 }
 
 /* ---- requests ---- */
@@ -237,6 +250,7 @@ bool rpc_is_allowed(const struct rpc_service *service, const struct http_request
         return true;
     jsonrpc_set_error(ret_error, JSONRPC_SERVER, "%s needs another token: run conductorctl token %s", m->name,
                       token_name(m->access));
+    ret_error->reason = REASON_FORBIDDEN;
     if (req != NULL)
         http_request_peer(req, from, sizeof from);
     refusals_add(service->refusals, REFUSED_ACCESS, from, ret_error->message, clock_mono_ms());
@@ -277,7 +291,7 @@ static void execute(struct rpc_call *call, struct jsonrpc_error *e)
 {
     const struct method *m = call->msg.method;
     if (e->code != 0 || !rpc_call_may_use(call, m->id, e)) {
-        reply_error(call, e);
+        rpc_reply_failure(call, e);
         return;
     }
     if (call->who[0] == '\0' && call->exchange->req != NULL &&

@@ -75,6 +75,8 @@ void rpc_reply_text(struct rpc_call *call, struct text *json);
 void rpc_reply_null(struct rpc_call *call);
 void rpc_reply_bool(struct rpc_call *call, bool value);
 __attribute__((format(printf, 3, 4))) void rpc_reply_error(struct rpc_call *call, int code, const char *fmt, ...);
+void rpc_reply_reason(struct rpc_call *call, int code, enum reason_code reason, const char *text);
+void rpc_reply_failure(struct rpc_call *call, const struct jsonrpc_error *e);
 /* json: a JSON-RPC error object. */
 void rpc_reply_error_json(struct rpc_call *call, const char *json, size_t len);
 /* Answers null if rc is 0, else an error with `text` ("": the text of rc). */

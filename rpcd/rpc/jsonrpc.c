@@ -16,6 +16,7 @@ void jsonrpc_set_error(struct jsonrpc_error *e, int code, const char *fmt, ...)
 {
     va_list args;
     e->code = code;
+    e->reason = REASON_NONE;
     va_start(args, fmt);
     vsnprintf(e->message, sizeof e->message, fmt, args);
     va_end(args);
@@ -25,9 +26,11 @@ size_t jsonrpc_format_error(const struct jsonrpc_error *e, char *buf)
 {
     int n = snprintf(buf, JSONRPC_ERROR_TEXT_BYTES, "{\"code\":%d,\"message\":", e->code);
     size_t len = (size_t)n;
-    len += json_string_encode(e->message, buf + len, JSONRPC_ERROR_TEXT_BYTES - len - 2);
-    buf[len++] = '}';
-    return len;
+    char end[64] = "}";
+    if (e->reason != REASON_NONE)
+        snprintf(end, sizeof end, ",\"data\":{\"reason\":\"%s\"}}", reason_name(e->reason));
+    len += json_string_encode(e->message, buf + len, JSONRPC_ERROR_TEXT_BYTES - len - strlen(end) - 1);
+    return len + (size_t)snprintf(buf + len, JSONRPC_ERROR_TEXT_BYTES - len, "%s", end);
 }
 
 struct json_cursor jsonrpc_read(struct json_span text)

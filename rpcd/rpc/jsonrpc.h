@@ -4,6 +4,7 @@
 
 #include "rpcd/rpc/method_table.h"
 #include "shared/json/json_text.h"
+#include "shared/proto/reason_codes.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -24,7 +25,8 @@ enum jsonrpc_code {
 #define JSONRPC_METHOD_NAME_MAX 128
 
 struct jsonrpc_error {
-    int code; /* 0: none */
+    int code;                /* 0: none */
+    enum reason_code reason; /* sent as data.reason, unless it is REASON_NONE */
     char message[512];
 };
 
@@ -57,7 +59,7 @@ void jsonrpc_check_args(const struct jsonrpc_message *msg, struct jsonrpc_args *
 
 __attribute__((format(printf, 3, 4))) void jsonrpc_set_error(struct jsonrpc_error *e, int code, const char *fmt, ...);
 
-/* Writes {"code":…,"message":…} into a buffer of JSONRPC_ERROR_TEXT_BYTES. Returns its length. */
+/* Writes the error object into a buffer of JSONRPC_ERROR_TEXT_BYTES. Returns its length. */
 #define JSONRPC_ERROR_TEXT_BYTES 1200
 size_t jsonrpc_format_error(const struct jsonrpc_error *e, char *buf);
 

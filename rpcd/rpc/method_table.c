@@ -27,3 +27,30 @@ bool method_is_passable(const struct method *m)
     return m->kind != KIND_PROXY && m->id != METHOD_COMMIT && m->id != METHOD_LATEST_PAYLOAD &&
            m->id != METHOD_DISCARDED_PAYLOAD && m->id != METHOD_NODE_LOGS && m->id != METHOD_ON_MEMBER;
 }
+
+bool method_is_from_go(const struct method *m)
+{
+    static const bool is_from_go[METHOD_COUNT] = {
+        [METHOD_LEADER] = true,
+        [METHOD_LEADER_WITH_ID] = true,
+        [METHOD_LEADER_OVERRIDDEN] = true,
+        [METHOD_ACTIVE] = true,
+        [METHOD_PAUSED] = true,
+        [METHOD_STOPPED] = true,
+        [METHOD_SEQUENCER_HEALTHY] = true,
+        [METHOD_CLUSTER_MEMBERSHIP] = true,
+        [METHOD_HEALTH_STATUS] = true,
+        [METHOD_RPC_MODULES] = true,
+        [METHOD_OVERRIDE_LEADER] = true,
+        [METHOD_PAUSE] = true,
+        [METHOD_RESUME] = true,
+        [METHOD_STOP] = true,
+        [METHOD_TRANSFER_LEADER] = true,
+        [METHOD_TRANSFER_LEADER_TO] = true,
+        [METHOD_ADD_VOTER] = true,
+        [METHOD_ADD_NONVOTER] = true,
+        [METHOD_REMOVE_SERVER] = true,
+        [METHOD_COMMIT] = true,
+    };
+    return m->kind == KIND_PROXY || is_from_go[m->id];
+}

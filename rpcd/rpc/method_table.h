@@ -83,6 +83,8 @@ struct method {
 /* Returns NULL if there is no method with this name. */
 const struct method *method_find(const char *name);
 const struct method *method_get(enum method_id id);
+/* Whether the Go op-conductor has it, too. */
+bool method_is_from_go(const struct method *m);
 /* Whether conductor_onMember runs it. */
 bool method_is_passable(const struct method *m);
 

@@ -2,9 +2,6 @@
 
 #include <string.h>
 
-/* Conductors tell each other their heads several times a second. An older report may be from before a reorg. */
-#define REPORT_MAX_MS 3000
-
 bool heads_is_known(const struct block_id *block)
 {
     static const struct block_id none;
@@ -31,36 +28,28 @@ static bool are_rivals(const struct block_id *a, const struct block_id *b)
     return heads_is_known(a) && heads_is_known(b) && a->number == b->number && !block_id_equal(a, b);
 }
 
+/* A stale status report does not count, because it may predate a reorg. */
 bool heads_are_forked(const struct page_consensus *c, const struct page_server *member)
 {
     const struct page_server *leader = NULL;
     for (uint64_t i = 0; i < c->server_count; i++)
         if (strcmp(c->servers[i].id, c->leader_id) == 0)
             leader = &c->servers[i];
-    return leader != NULL && leader->record_age_ms <= REPORT_MAX_MS && member->record_age_ms <= REPORT_MAX_MS &&
+    return leader != NULL && leader->record_age_ms <= LIMIT_CONTACT_MS && member->record_age_ms <= LIMIT_CONTACT_MS &&
            (member->record.reason == READY_OTHER_BRANCH ||
             are_rivals(&member->record.safe_head, &leader->record.safe_head) ||
             are_rivals(&member->record.unsafe_origin, &leader->record.unsafe_origin));
-}
-
-const char *heads_endpoint_state_name(uint64_t state)
-{
-    static const char *const names[L1_ENDPOINT_COUNT] = {[L1_ENDPOINT_NONE] = "none",
-                                                         [L1_ENDPOINT_SILENT] = "silent",
-                                                         [L1_ENDPOINT_OTHER_CHAIN] = "other_chain",
-                                                         [L1_ENDPOINT_ANSWERS] = "answers"};
-    return state < L1_ENDPOINT_COUNT ? names[state] : "unknown";
 }
 
 uint64_t heads_endpoint_lag(const struct page_consensus *c, const struct page_server *member)
 {
     const uint64_t own = member->record.facts.endpoint.head.number;
     uint64_t highest = own;
-    if (member->record_age_ms > REPORT_MAX_MS || member->record.facts.endpoint_state != L1_ENDPOINT_ANSWERS)
+    if (member->record_age_ms > LIMIT_CONTACT_MS || member->record.facts.endpoint_state != L1_ENDPOINT_ANSWERS)
         return 0;
     for (uint64_t i = 0; i < c->server_count; i++) {
         const struct chain_facts *f = &c->servers[i].record.facts;
-        if (c->servers[i].record_age_ms > REPORT_MAX_MS || chain_id_differs(&f->chain, &c->chain))
+        if (c->servers[i].record_age_ms > LIMIT_CONTACT_MS || chain_id_differs(&f->chain, &c->chain))
             continue;
         if (f->endpoint_state == L1_ENDPOINT_ANSWERS && f->endpoint.head.number > highest)
             highest = f->endpoint.head.number;

@@ -21,8 +21,6 @@ uint64_t heads_l1_lag_s(const struct msg_health *h, uint64_t wall_s);
  * height as their safe head, or as the L1 block on which their unsafe head builds. */
 bool heads_are_forked(const struct page_consensus *c, const struct page_server *member);
 
-/* "none", "silent", "other_chain" or "answers"; "unknown" for a state that this version does not have. */
-const char *heads_endpoint_state_name(uint64_t state);
 /* By how many blocks the member's L1 endpoint is behind the newest L1 block that an endpoint or an op-node of this
  * chain reports. 0 unless it answers. */
 uint64_t heads_endpoint_lag(const struct page_consensus *c, const struct page_server *member);

@@ -1,5 +1,6 @@
 #include "rpcd/status/recovery_json.h"
 
+#include "rpcd/report/status_names.h"
 #include "rpcd/status/status.h"
 #include "shared/payload/hex.h"
 
@@ -30,18 +31,13 @@ void recovery_put_cost(struct text *o, const struct discard_cost *c, bool needs_
 
 static void put_advice(struct text *o, const struct recovery_advice *a)
 {
-    static const char *const states[RECOVERY_STATE_COUNT] = {[RECOVERY_CATCHING_UP] = "catching_up",
-                                                             [RECOVERY_STUCK] = "stuck",
-                                                             [RECOVERY_LOST] = "lost",
-                                                             [RECOVERY_REFUSED] = "refused",
-                                                             [RECOVERY_UNPROVEN] = "unproven"};
     if (a->state == RECOVERY_NONE || a->state >= RECOVERY_STATE_COUNT) {
         text_put(o, "null");
         return;
     }
     text_put(o,
              "{\"state\":\"%s\",\"current_l1\":%" PRIu64 ",\"target_l1\":%" PRIu64 ",\"eta_s\":%" PRIu64 ",\"head\":",
-             states[a->state], a->current_l1, a->target_l1, a->eta_s);
+             status_name_of(NAMES_OF_RECOVERY, a->state), a->current_l1, a->target_l1, a->eta_s);
     status_put_block(o, &a->head);
     text_put(o, ",\"l1_origin\":");
     if (hash_is_known(a->origin.hash))

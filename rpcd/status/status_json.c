@@ -1,4 +1,6 @@
 /* Writes the shared pages as JSON. rpcd/methods/descriptions.toml describes the fields. */
+#include "rpcd/report/node_status.h"
+#include "rpcd/report/status_names.h"
 #include "rpcd/status/flashblocks.h"
 #include "rpcd/status/heads.h"
 #include "rpcd/status/recovery_json.h"
@@ -37,53 +39,13 @@ static const char *tristate_text(bool is_known, uint32_t t)
     return !is_known || t == NODE_DONT_KNOW ? "null" : bool_text(t == NODE_YES);
 }
 
-static const char *pick(const char *const *names, size_t count, uint32_t index)
-{
-    return index < count ? names[index] : "unknown";
-}
-
-#define PICK(names, index) pick((names), sizeof(names) / sizeof((names)[0]), (index))
-
-static const char *health_reason_name(uint32_t reason)
-{
-    static const char *const names[HEALTH_REASON_COUNT] = {
-        [HEALTH_OK] = "ok",
-        [HEALTH_UNKNOWN] = "unknown",
-        [HEALTH_NODE_UNREACHABLE] = "node_unreachable",
-        [HEALTH_UNSAFE_LAG] = "unsafe_lag",
-        [HEALTH_SAFE_LAG] = "safe_lag",
-        [HEALTH_PEERS] = "peers",
-        [HEALTH_SUPERVISOR_UNREACHABLE] = "supervisor_unreachable",
-        [HEALTH_EL_PEERS] = "el_peers",
-        [HEALTH_EL_PEERS_ERROR] = "el_peers_error",
-        [HEALTH_BOOST_UNREACHABLE] = "boost_unreachable",
-        [HEALTH_BOOST_PARTIAL] = "boost_partial",
-        [HEALTH_BOOST_UNHEALTHY] = "boost_unhealthy",
-        [HEALTH_EL_GONE] = "el_gone",
-        [HEALTH_EL_LOST] = "el_lost",
-        [HEALTH_WEDGED] = "wedged",
-    };
-    return PICK(names, reason);
-}
-
 const char *status_child_name(unsigned child)
 {
     static const char *const names[CHILD_COUNT] = {
         [CHILD_CONSENSUS] = "consensus", [CHILD_HEALTHD] = "healthd", [CHILD_RPCD] = "rpcd",
         [CHILD_RELAY] = "relay",         [CHILD_NODE] = "op-node",
     };
-    return PICK(names, child);
-}
-
-static const char *role_name(bool is_fresh, uint32_t state)
-{
-    static const char *const names[] = {
-        [RAFT_ROLE_FOLLOWER] = "follower",
-        [RAFT_ROLE_CANDIDATE] = "candidate",
-        [RAFT_ROLE_LEADER] = "leader",
-        [RAFT_ROLE_STOPPED] = "stopped",
-    };
-    return is_fresh ? PICK(names, state) : "unknown";
+    return child < CHILD_COUNT ? names[child] : "unknown";
 }
 
 static void put_chain(struct text *o, const struct chain_id *c)
@@ -106,29 +68,25 @@ static void put_facts(struct text *o, const struct page_consensus *p, const stru
     else
         text_put(o, ",\"node_id\":\"\"");
     text_put(o, ",\"l1_endpoint\":{\"state\":\"%s\",\"chain_id\":%" PRIu64 ",\"lag\":%" PRIu64 ",\"head\":",
-             heads_endpoint_state_name(f->endpoint_state), f->endpoint_id, heads_endpoint_lag(p, s));
+             status_name_of(NAMES_OF_ENDPOINT, f->endpoint_state), f->endpoint_id, heads_endpoint_lag(p, s));
     put_block(o, f->endpoint_state == L1_ENDPOINT_ANSWERS, &f->endpoint.head);
     text_put(o, "}");
 }
 
 static void put_fitness(struct text *o, const struct msg_self_record *r)
 {
-    static const char *const abilities[ABILITY_COUNT] = {
-        [ABILITY_NONE] = "none",       [ABILITY_TRIED] = "tried", [ABILITY_MAYBE] = "maybe",
-        [ABILITY_DOUBTED] = "doubted", [ABILITY_SHAKY] = "shaky", [ABILITY_FULL] = "full",
-    };
     const struct fitness *f = &r->fitness;
     const char *comma = "";
     if (f->ability == ABILITY_UNTOLD) {
         text_put(o, ",\"fitness\":null,\"disk_ms\":null");
         return;
     }
-    text_put(o, ",\"fitness\":{\"ability\":\"%s\",\"failures\":%u,\"failing\":[", PICK(abilities, f->ability),
-             f->failures);
+    text_put(o, ",\"fitness\":{\"ability\":\"%s\",\"failures\":%u,\"failing\":[",
+             status_name_of(NAMES_OF_ABILITY, f->ability), f->failures);
     for (uint32_t reason = HEALTH_OK + 1; reason < HEALTH_REASON_COUNT; reason++) {
         if ((f->failing >> reason & 1) == 0)
             continue;
-        text_put(o, "%s\"%s\"", comma, health_reason_name(reason));
+        text_put(o, "%s\"%s\"", comma, status_name_of(NAMES_OF_HEALTH, reason));
         comma = ",";
     }
     text_put(o, "],\"is_behind\":%s,\"l1_timestamp\":%" PRIu64 "},\"disk_ms\":%" PRIu64, bool_text(f->is_behind != 0),
@@ -168,7 +126,8 @@ static void put_servers(struct text *o, const struct page_consensus *p)
     for (uint64_t i = 0; i < p->server_count; i++) {
         const struct page_server *s = &p->servers[i];
         put_server(o, s, i == 0);
-        text_put(o, ",\"connected\":%s", bool_text(s->is_connected != 0));
+        text_put(o, ",\"connected\":%s,\"reachable\":%s", bool_text(s->is_connected != 0),
+                 bool_text(member_counts_as_reachable(s->is_connected != 0, s->contact_age_ms)));
         text_put(o, ",\"drained\":%s,\"awaited\":%s,\"forked\":%s,\"contact_age_ms\":", bool_text(s->is_drained != 0),
                  bool_text(s->awaited != 0), bool_text(heads_are_forked(p, s)));
         if (s->contact_age_ms == UINT64_MAX)
@@ -179,7 +138,8 @@ static void put_servers(struct text *o, const struct page_consensus *p)
         text_add_json(o, s->version);
         text_put(o, ",\"refusal\":");
         text_add_json(o, s->refusal);
-        text_put(o, ",\"record\":");
+        text_put(o, ",\"refusal_reason\":\"%s\",\"record\":",
+                 reason_name(reason_from_text(REASON_OF_MEMBERSHIP, s->refusal)));
         put_record(o, p, s);
         text_put(o, "}");
     }
@@ -233,8 +193,8 @@ static void put_supervisor(struct text *o, const struct page_supervisor *p, bool
 static void put_health(struct text *o, const struct page_health *h, bool is_known)
 {
     const struct msg_health *l = &h->last;
-    text_put(o,
-             ",\"health_reason\":\"%s\",\"health_text\":", health_reason_name(is_known ? l->reason : HEALTH_UNKNOWN));
+    text_put(o, ",\"health_reason\":\"%s\",\"health_text\":",
+             status_name_of(NAMES_OF_HEALTH, is_known ? l->reason : HEALTH_UNKNOWN));
     text_add_json(o, l->text);
     text_put(o, ",\"sequencer_active\":%s,\"conductor_enabled\":%s,\"el_syncing\":%s,\"node_head\":",
              tristate_text(is_known, l->sequencer_active), tristate_text(is_known, l->conductor_enabled),
@@ -250,12 +210,6 @@ static void put_health(struct text *o, const struct page_health *h, bool is_know
 
 static void put_client(struct text *o, const struct client_report *c, const struct page_supervisor *supervisor)
 {
-    static const char *const troubles[TROUBLE_COUNT] = {
-        [TROUBLE_NONE] = "",           [TROUBLE_WEDGED] = "wedged",
-        [TROUBLE_NO_HEAD] = "no_head", [TROUBLE_TOO_LARGE] = "too_large",
-        [TROUBLE_UNAWARE] = "unaware", [TROUBLE_STUCK] = "stuck",
-        [TROUBLE_GAP] = "gap",
-    };
     if (c->kind == CLIENT_AUTO) {
         text_put(o, ",\"client\":null");
         return;
@@ -264,7 +218,8 @@ static void put_client(struct text *o, const struct client_report *c, const stru
              ",\"client\":{\"kind\":\"%s\",\"managed\":%s,\"has_engine\":%s,\"gas_limit\":%" PRIu64
              ",\"trouble\":\"%s\",\"block_bytes\":%" PRIu64 ",\"block\":",
              client_of(c->kind)->name, bool_text(supervisor->node_managed != 0), bool_text(c->has_engine != 0),
-             c->gas_limit, PICK(troubles, c->trouble), c->trouble != TROUBLE_NONE ? c->block_bytes : 0);
+             c->gas_limit, status_name_of(NAMES_OF_TROUBLE, c->trouble),
+             c->trouble != TROUBLE_NONE ? c->block_bytes : 0);
     put_block(o, c->trouble != TROUBLE_NONE, &c->block);
     text_put(o, "}");
 }
@@ -277,8 +232,8 @@ static void put_consensus(struct text *o, const struct page_consensus *p, bool i
              ",\"role\":\"%s\",\"term\":%" PRIu64 ",\"commit_index\":%" PRIu64 ",\"applied_index\":%" PRIu64
              ",\"last_index\":%" PRIu64 ",\"lost_index\":%" PRIu64
              ",\"leader_ready\":%s,\"transferring\":%s,\"leader\":{\"id\":",
-             role_name(is_fresh, p->state), p->term, p->commit_index, p->applied_index, p->last_index, p->lost_index,
-             bool_text(p->leader_ready != 0), bool_text(p->transferring != 0));
+             is_fresh ? status_name_of(NAMES_OF_ROLE, p->state) : "unknown", p->term, p->commit_index, p->applied_index,
+             p->last_index, p->lost_index, bool_text(p->leader_ready != 0), bool_text(p->transferring != 0));
     text_add_json(o, p->leader_id);
     text_put(o, ",\"addr\":");
     text_add_json(o, p->leader_addr);
@@ -288,7 +243,7 @@ static void put_consensus(struct text *o, const struct page_consensus *p, bool i
     put_block(o, true, &p->refused);
     text_put(o, ",\"outside\":");
     text_add_json(o, p->outside);
-    text_put(o, ",\"majority_head\":");
+    text_put(o, ",\"outside_reason\":\"%s\",\"majority_head\":", reason_name(p->outside_reason));
     put_block(o, p->recovery.is_advised != 0, &p->recovery.head);
     text_put(o, ",\"unproven\":");
     put_block(o, p->recovery.state == RECOVERY_UNPROVEN, &p->recovery.head);

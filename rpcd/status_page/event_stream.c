@@ -1,8 +1,8 @@
 #include "rpcd/status_page/event_stream.h"
 
+#include "rpcd/report/node_status.h"
 #include "rpcd/status/events_json.h"
 #include "rpcd/status_page/status_page.h"
-#include "rpcd/status_page/summary_line.h"
 #include "shared/base/clock.h"
 #include "shared/base/crc32c.h"
 
@@ -39,8 +39,10 @@ static void sum_up(const struct status *status, uint32_t *ret_roles, uint32_t *r
         *ret_roles = crc32c(*ret_roles, &own.children[i], offsetof(struct page_child, resident_bytes));
     *ret_heads = crc32c(0, &c.head, sizeof c.head);
     for (uint64_t i = 0; i < c.server_count; i++) {
-        const char *state = summary_member_state(&c, &c.servers[i]);
-        *ret_roles = crc32c(*ret_roles, state, strlen(state));
+        const struct page_server *m = &c.servers[i];
+        const uint64_t state[] = {member_counts_as_reachable(m->is_connected != 0, m->contact_age_ms),
+                                  m->record_age_ms <= LIMIT_CONTACT_MS, m->record.reason, m->is_drained};
+        *ret_roles = crc32c(*ret_roles, state, sizeof state);
         *ret_heads = crc32c(*ret_heads, &c.servers[i].record.unsafe_head, sizeof(struct block_id));
     }
 }

@@ -1,9 +1,8 @@
 #include "rpcd/status_page/status_page.h"
 
-#include "rpcd/findings/findings.h"
+#include "rpcd/findings/verdict.h"
 #include "rpcd/status/events_json.h"
 #include "rpcd/status_page/status_page_files.h"
-#include "rpcd/status_page/summary_line.h"
 #include "shared/base/clock.h"
 
 #include <inttypes.h>
@@ -30,51 +29,49 @@ static void serve_file(const struct file *file, struct http_request *req)
     http_respond(req, 200, file->type, text, strlen(text));
 }
 
-/* Takes `status`. doctor's checks read what conductorctl would get, so the two cannot disagree. */
-static void put_next_step(cJSON *status, struct text *o)
+static void put_next_step(const struct doctor_finding *next, struct text *o)
 {
-    /* Not zeroed, so that only the findings in use take memory. */
-    struct doctor_report *report = status != NULL ? malloc(sizeof *report) : NULL;
-    const struct doctor_finding *next = NULL;
-    if (report != NULL) {
-        report->count = 0;
-        doctor_judge_status(report, status);
-        next = doctor_next_step(report);
-    }
-    o->failed |= report == NULL;
-    if (next == NULL) {
-        text_put(o, ",\"next_step\":null");
-    } else {
-        text_put(o,
-                 ",\"next_step\":{\"severity\":\"%s\",\"check\":\"%s\",\"text\":", doctor_severity_name(next->severity),
-                 next->check);
-        text_add_json(o, next->text);
-        text_put(o, ",\"fix\":");
-        text_add_json(o, next->fix);
-        text_put(o, "}");
-    }
-    free(report);
-    cJSON_Delete(status);
+    cJSON *json = next != NULL ? doctor_finding_to_json(next) : cJSON_CreateNull();
+    char *text = cJSON_PrintUnformatted(json);
+    o->failed |= text == NULL;
+    text_put(o, ",\"next_step\":");
+    if (text != NULL)
+        text_add(o, text, strlen(text));
+    free(text);
+    cJSON_Delete(json);
 }
 
-void page_put_summary(const struct status *s, struct text *o)
+static void put_verdict(const struct node_status *s, const struct doctor_report *report, struct text *o)
 {
-    struct page_consensus c;
-    struct page_supervisor supervisor;
     struct verdict v;
-    bool has_consensus = status_read_consensus(s, &c);
-    bool has_supervisor = status_read_supervisor(s, &supervisor);
-    summary_judge(has_consensus ? &c : NULL, has_supervisor ? &supervisor : NULL, &v);
-    text_put(o, "{\"time_ms\":%" PRIu64 ",\"level\":\"%s\",\"verdict\":", clock_wall_ms(), verdict_level_name(v.level));
+    verdict_summarize(s, report, &v);
+    text_put(o, ",\"level\":\"%s\",\"verdict\":", verdict_level_name(v.level));
     text_add_json(o, v.text);
     text_put(o, ",\"states\":[");
-    for (uint64_t i = 0; i < c.server_count; i++)
-        text_put(o, "%s\"%s\"", i > 0 ? "," : "", summary_member_state(&c, &c.servers[i]));
-    text_put(o, "],\"status\":");
+    FOR_EACH_MEMBER (m, s)
+        text_put(o, "%s\"%s\"", m > s->members ? "," : "", verdict_of_member(s, m).text);
+    text_put(o, "],\"state_codes\":[");
+    FOR_EACH_MEMBER (m, s)
+        text_put(o, "%s\"%s\"", m > s->members ? "," : "", verdict_of_member(s, m).code);
+    text_put(o, "]");
+    put_next_step(doctor_next_step(report), o);
+}
+
+/* Decodes the JSON that conductorctl would get, so that both reach the same verdict. */
+void page_put_summary(const struct status *s, struct text *o)
+{
+    struct node_status decoded;
+    text_put(o, "{\"time_ms\":%" PRIu64 ",\"status\":", clock_wall_ms());
     const size_t status_at = o->len;
     status_put_json(s, o);
-    if (!o->failed)
-        put_next_step(cJSON_ParseWithLength(o->at + status_at, o->len - status_at), o);
+    cJSON *json = o->failed ? NULL : cJSON_ParseWithLength(o->at + status_at, o->len - status_at);
+    node_status_decode(json, &decoded);
+    struct doctor_report *report = json != NULL ? doctor_check_status(&decoded) : NULL;
+    if (report != NULL)
+        put_verdict(&decoded, report, o);
+    o->failed |= report == NULL;
+    free(report);
+    cJSON_Delete(json);
 }
 
 /* Answers the summary, with commits (see commit_history.h) and events (as conductor_events). */

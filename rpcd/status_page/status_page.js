@@ -44,17 +44,17 @@
     const reported = status.servers.map(m => m.record && m.record.unsafe_head ? m.record.unsafe_head.number : 0);
     return Math.max(status.unsafe_head ? status.unsafe_head.number - 2 : 0, ...reported);
   }
-  function describe(member, reason, status, best) {
-    const record = member.record, heard = reason !== 'no contact';
+  function describe(member, reason, label, status, best) {
+    const record = member.record, heard = member.reachable;
     const leads = status.leader.id !== '' && member.id === status.leader.id;
     const head = record && record.unsafe_head ? record.unsafe_head.number : null;
     const safe = record && record.safe_head ? record.safe_head.number : null;
     const noise = Math.max(2, blockMs > 0 ? Math.ceil(1500 / blockMs) : 0);
     const behind = head === null ? null : best - head > noise ? best - head : 0;
     const waits = leads && member.id === self && status.waits_for !== null;
-    const cutOff = reason === 'no majority' || reason === 'no leader';
+    const cutOff = reason === 'no_quorum' || reason === 'no_leader';
     const runs = heard && !cutOff && record !== null && record.sequencing && !waits;
-    const state = member.drained && reason !== 'drained' ? reason + ', drained' : reason;
+    const state = member.drained && reason !== 'drained' ? label + ', drained' : label;
     const level = !heard || cutOff ? 'bad' : !member.drained && (reason === 'ready' || reason === 'witness') && (runs || !leads) ? 'good' : 'warn';
     const role = leads ? runs ? 'leader, sequencing' : status.halt ? 'leader, halted' : waits ? 'leader, waiting' : 'leader, not sequencing' : member.suffrage === 0 ? 'voter' : 'standby';
     const lag = member.forked ? 'another branch' : behind === null ? '' : behind === 0 ? 'none' : count(behind) + ' behind';
@@ -263,6 +263,7 @@
     byId('next').querySelector('.found').hidden = next.check === 'halt'; // that stands just above
     say(byId('next').querySelector('.found'), next.text);
     say(byId('next').querySelector('.fix'), sentence(next.fix));
+    say(byId('next').querySelector('.runbook'), 'Runbook: ' + next.runbook);
   }
 
   function levelOf(e) {
@@ -294,7 +295,7 @@
   // ---- polling ----
 
   function show() {
-    const status = last.status, best = bestHead(status), all = status.servers.map((m, i) => describe(m, last.states[i] || 'unknown', status, best));
+    const status = last.status, best = bestHead(status), all = status.servers.map((m, i) => describe(m, last.state_codes[i], last.states[i] || 'unknown', status, best));
     say(byId('verdict'), last.verdict);
     byId('verdict').dataset.level = last.level;
     document.title = (last.level === 'good' ? '' : last.level === 'warn' ? '⚠ ' : '✖ ') + self + ' · op-conductor';

@@ -26,7 +26,8 @@
     X(OC_ENOTLS, "the connection ended before TLS was set up")                                                         \
     X(OC_ENOTYET, "not possible yet, try again later")                                                                 \
     X(OC_ETERM, "the term is implausibly far ahead of this server's")                                                  \
-    X(OC_EHALTED, "an operator has halted the chain")
+    X(OC_EHALTED, "an operator has halted the chain")                                                                  \
+    X(OC_EUNCONFIRMED, "no quorum has confirmed the request, but it may still take effect")
 
 enum oc_err {
     OC_ERR_BASE = -1000,

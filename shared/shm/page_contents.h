@@ -91,6 +91,7 @@ struct page_consensus {
     uint64_t membership_version;
     uint8_t cluster_id[8];            /* the part of the id that is not secret */
     char self_addr[SERVER_ADDR_SIZE]; /* this node's advertised address */
+    uint64_t outside_reason;          /* enum reason_code */
     char outside[TEXT_SIZE]; /* why this node is not a member, although it was one or is meant to be; else "" */
     uint64_t server_count;
     struct page_server servers[CLUSTER_SERVERS_MAX]; /* last: those beyond server_count are not written */

@@ -293,9 +293,9 @@ def replacing(c):
     third.wait_rpc()
     time.sleep(1)  # longer than an election takes
     assert third.status()["role"] == "follower" and c.wait_sequencer() is lead
-    cl.wait_for(lambda: "silent" in run(lead, "status"), 10, "the old member's silence")
+    cl.wait_for(lambda: "unreachable for" in run(lead, "status"), 10, "the old member's silence")
     found = json.loads(run(lead, "--json", "doctor", code=4))
-    assert any(f["check"] == "contact" and third.name in f["text"] and "emptied" in f["fix"] for f in found), found
+    assert any(f["check"] == "contact" and third.name in f["text"] and "losing its storage" in f["fix"] for f in found), found
     assert run(lead, "add-voter", third.name, third.consensus_addr) == "done\n"  # takes the old member's place
     run(lead, "remove", third.name, "--yes")
     assert "no member is called" in run(lead, "remove", third.name, "--yes")

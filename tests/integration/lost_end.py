@@ -48,7 +48,7 @@ def lost_end(bin_dir):
             status = n.try_status()
             assert status["leader"]["id"] == "", status
             assert away.name in [s["id"] for s in status["servers"] if s["awaited"]], status
-            assert f"that has them: {away.name}" in n.ctl("doctor", code=4)
+            assert f"reaches these nodes: {away.name}" in n.ctl("doctor", code=4)
         assert c.head() == stuck
         away.start()
         c.wait_sequencer(30)

@@ -84,7 +84,7 @@ def halting(c):
     head = lead.status()["unsafe_head"]
     assert f"the last block is {head['number']} {head['hash']}" in text and not lead.sequencing(), text
     assert "HALTED: an exploit (ordered by alice" in third.ctl("status", "--node", lead.name)
-    assert "halted before" in third.ctl("halt", "--yes")
+    assert "already halted" in third.ctl("halt", "--yes")
     reader = f"http://any:{asked.ctl('token', 'read').strip()}@127.0.0.1:{asked.rpc_port}"
     assert asked.ctl("call", "conductor_endHalt", rpc=reader, code=1).count("\n") == 1
     asked.ctl("pause", "--all")
@@ -99,7 +99,7 @@ def halting(c):
 def draining(c):
     lead, asked, third = roles(c)
     lead.ctl("pause")
-    assert "goes on leading, because it is paused" in asked.ctl("drain", lead.name, code=1)
+    assert "remains the leader, because it is paused" in asked.ctl("drain", lead.name, code=1)
     lead.ctl("resume")
     assert f"{lead.name} is drained, and" in asked.ctl("drain", lead.name)
     assert not lead.call("conductor_leader")

@@ -17,7 +17,7 @@ def halting_while_the_leader_hangs(c):
         freeze(pid)
     try:
         text = asked.ctl("halt", "--yes", code=1)
-        assert "the chain is halted" in text and f"{lead.name} sequenced when it was last heard" in text, text
+        assert "the chain is halted" in text and f"{lead.name} was sequencing when it last reported" in text, text
         assert "has stopped\n" not in text, text
     finally:
         for pid in pids:
@@ -69,7 +69,7 @@ def resuming_in_vain(c):
     lead.ctl("pause")
     asked.ctl("drain", asked.name, "--force")
     text = asked.ctl("resume", code=1)
-    assert "STILL STANDS" in text and f"{lead.name} stays paused" in text, text
+    assert "STILL STALLED" in text and f"{lead.name} stays paused" in text, text
     asked.ctl("undrain", asked.name)
     lead.ctl("resume")
     third.kill_tree()
@@ -92,12 +92,12 @@ def one_hangs_then_two_are_down(c):
     assert [m["node"] for m in found if "error" in m] == [third.name] and sum("events" in m for m in found) == 2
     asked.ctl("status", "--node", third.name, code=3)
     cl.wait_for(lambda: any((s["contact_age_ms"] or 0) >= 3000 for s in lead.status()["servers"]), 10, "its silence")
-    assert "silent for" in asked.ctl("transfer", third.name, third.consensus_addr, code=1)
+    assert "is unreachable" in asked.ctl("transfer", third.name, third.consensus_addr, code=1)
     lead.kill_tree()
     cl.wait_for(lambda: not asked.status()["leader"]["id"], 10, "the leader to be missed")
     text = asked.ctl("halt", "--yes", code=1)
     assert "NOT HALTED" in text and "Nothing was recorded" in text and "run halt again" in text, text
-    assert "--paused" in text and "needs a majority" in asked.ctl("undrain", asked.name, code=1)
+    assert "--paused" in text and "needs a quorum" in asked.ctl("undrain", asked.name, code=1)
     for n in (lead, third):
         n.start()
     c.wait_sequencer(30)

@@ -15,7 +15,8 @@ def next_step(node):
     found = [f for f in json.loads(node.ctl("--json", "doctor", code=4)) if f["next_step"]]
     with urllib.request.urlopen(f"http://{node.host}:{node.rpc_port}/status.json", timeout=5) as answer:
         shown = json.load(answer)["next_step"]
-    assert [shown] == [{key: f[key] for key in ("severity", "check", "text", "fix")} for f in found], (found, shown)
+    keys = "severity", "check", "text", "fix", "code", "runbook"
+    assert [shown] == [{key: f[key] for key in keys} for f in found], (found, shown)
     return shown
 
 

@@ -86,7 +86,7 @@ def an_op_node_stays_away(c):
     away = data.rename(first.dir / "away")
     data.touch()  # the next op-node cannot start
     text = second.ctl(*ROLL, "--timeout=2", code=1)
-    assert f"{first.name} is not ready again" in text and f"not seen ready: {first.name}\n" in text, text
+    assert f"{first.name} failed to restart" in text and f"not seen ready: {first.name}\n" in text, text
     assert pids(lead, second) == before and c.leader() is lead
     assert "add --force" in second.ctl(*ROLL, code=1) and pids(lead, second) == before
     data.unlink()
@@ -101,7 +101,7 @@ def halted_and_one_down(c):
     before, head = pids(lead, asked), c.head()
     text = asked.ctl(*ROLL, code=1)
     assert f"{third.name}: not reached" in text and "add --force" in text and pids(lead, asked) == before, text
-    cl.wait_for(lambda: "silent" in lead.ctl("status"), 10, "its silence")
+    cl.wait_for(lambda: "unreachable for" in lead.ctl("status"), 10, "its silence")
     # With nobody to take over, even --force leaves the leader alone.
     asked.ctl("pause")
     done = json.loads(asked.ctl(*ROLL, "--force", "--json", "--timeout=2", code=1))

@@ -157,7 +157,7 @@ def lose_a_node(c, page, watched):
     page.load(f"http://127.0.0.1:{watched.rpc_port}/")
     page.wait("document.querySelectorAll('#picture .node.good').length === 3", 10, "the picture")
     lost.kill_tree()
-    page.wait(f"{VERDICT}.includes({lost.name + ' (no contact)'!r})", 10, "the lost node in words")
+    page.wait(f"{VERDICT}.includes({lost.name + ' (unreachable)'!r})", 10, "the lost node in words")
     page.wait("document.querySelectorAll('#picture .node.bad').length === 1", 5, "the lost node in the picture")
     page.wait("document.querySelectorAll('#picture .link.lost').length === 1", 5, "its link")
     lost.start()

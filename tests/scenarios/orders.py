@@ -111,7 +111,7 @@ def an_ordered_halt_outlasts_everything(s):
     s.c.stop()
     s.start(lead)
     cl.wait_for(lambda: (x := lead.try_status()) and x["halt"], 10, "a node without a leader to show the halt")
-    assert "the halt goes on" in lead.ctl("resume", code=1)
+    assert "the chain stays halted" in lead.ctl("resume", code=1)
     for n in s.others(lead):
         s.start(n)
     check()

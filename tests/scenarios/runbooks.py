@@ -339,7 +339,7 @@ def adopting_an_older_head(s):
     cl.wait_for(lambda: any(m["id"] == behind.name and m["record"]["unsafe_head"] == old for m in lead.status()["servers"]), 10,
                 "the leader to know it too")
     text = ctl(lead, "adopt-head", str(old["number"]), old["hash"], refused=True)
-    assert "acknowledged blocks would be given up" in text, text
+    assert "acknowledged blocks would be discarded" in text, text
     s.cost("the leader dies after that", lead.kill_tree, lambda: s.c.wait_sequencer(20, not_this=lead), 10)
 
 

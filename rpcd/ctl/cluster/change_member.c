@@ -6,35 +6,34 @@
 
 /* Like the Go op-conductor, rpcd reports success for changes of the membership that change nothing. Says so, so that
  * the operator does not read "done". `before` is the membership before the change. */
-static bool explain_no_effect(const struct ctl_request *req, const cJSON *before)
+static bool explain_no_effect(const struct ctl_request *req, const struct node_status *before)
 {
-    cJSON *now = NULL;
+    struct node_status *now = NULL;
     const char *name = req->words[0];
-    bool is_same =
-        ctl_ask_within(NULL, req, "conductor_clusterMembership", "[]", CALL_TIMEOUT_SHORT_MS, &now) == CTL_OK &&
-        field_number(now, "version") == field_number(before, "version");
-    const cJSON *member = member_find(now, name);
-    if (is_same && member == NULL)
+    bool is_same = ctl_ask_membership(NULL, req, CALL_TIMEOUT_SHORT_MS, &now) == CTL_OK &&
+                   now->membership_version == before->membership_version;
+    const struct member_status *member = member_find(now, name);
+    if (is_same && !member->exists)
         cluster_say(req, "nothing to do: no member is called %s", name);
-    else if (is_same && strcmp(req->command, "add-nonvoter") == 0 && member_is_voter(member))
+    else if (is_same && strcmp(req->command, "add-nonvoter") == 0 && member->is_voter)
         cluster_say(req, "nothing to do: %s is a voter and stays one (to change that: conductorctl demote %s)", name,
                     name);
     else if (is_same)
         cluster_say(req, "nothing to do: %s is a %s already", name, member_suffrage(member));
-    cJSON_Delete(now);
+    ctl_status_free(now);
     return is_same;
 }
 
 /* For a member that is known. NULL after a message. */
-static char *add_address(const struct ctl_request *req, const cJSON *members)
+static char *add_address(const struct ctl_request *req, const struct node_status *members)
 {
-    const cJSON *member = member_find(members, req->words[0]);
-    if (member == NULL) {
+    const struct member_status *member = member_find(members, req->words[0]);
+    if (!member->exists) {
         fprintf(stderr, "conductorctl: %s is not a member yet, so give its address: conductorctl %s %s HOST:PORT\n",
                 req->words[0], req->command, req->words[0]);
         return NULL;
     }
-    char *texts = cluster_make_params(req->words[0], field_text(member, "addr"), false), *params = NULL;
+    char *texts = cluster_make_params(req->words[0], member->addr, false), *params = NULL;
     if (asprintf(&params, "%.*s,0]", (int)strlen(texts) - 1, texts) < 0) {
         fprintf(stderr, "conductorctl: out of memory\n");
         params = NULL;
@@ -44,18 +43,18 @@ static char *add_address(const struct ctl_request *req, const cJSON *members)
 }
 
 /* NULL: a status cannot show that this change has worked, because it showed the same before. */
-static cluster_goal_fn find_goal(const struct ctl_request *req, const cJSON *before)
+static cluster_goal_fn find_goal(const struct ctl_request *req, const struct node_status *before)
 {
-    const cJSON *member = member_find(before, req->words[0]);
+    const struct member_status *member = member_find(before, req->words[0]);
     if (strcmp(req->command, "remove") == 0)
-        return member != NULL ? judge_is_removed : NULL;
+        return member->exists ? confirmed_removed : NULL;
     if (strcmp(req->command, "add-voter") == 0)
-        return !member_is_voter(member) ? judge_is_voter : NULL;
-    return (strcmp(req->command, "demote") == 0 ? member_is_voter(member) : member == NULL) ? judge_is_standby : NULL;
+        return !member->is_voter ? confirmed_voter : NULL;
+    return (strcmp(req->command, "demote") == 0 ? member->is_voter : !member->exists) ? confirmed_nonvoter : NULL;
 }
 
 /* The answer gets lost if leadership moves, or if one end of the call is removed. So look whether it has worked. */
-static int change(const struct ctl_request *req, const char *params, const cJSON *before)
+static int change(const struct ctl_request *req, const char *params, const struct node_status *before)
 {
     struct call call = {.rpc = req->rpc,
                         .member = req->node,
@@ -65,12 +64,12 @@ static int change(const struct ctl_request *req, const char *params, const cJSON
     const cluster_goal_fn has_worked = find_goal(req, before);
     call_all(&call, 1);
     cJSON_Delete(call.result);
-    const bool is_open = call.failure == CALL_NOT_REACHED || strstr(call.problem, "leadership lost") != NULL;
+    const bool is_open = call.failure == CALL_NOT_REACHED || call.reason == REASON_LEADERSHIP_LOST;
     bool is_done = call.failure == CALL_FINE;
     if (is_open && has_worked != NULL) {
-        cJSON *status = cluster_wait(req, has_worked, req->words[0], CLUSTER_SETTLE_MS);
+        struct node_status *status = cluster_wait(req, has_worked, req->words[0], CLUSTER_SETTLE_MS);
         is_done = has_worked(status, req->words[0]);
-        cJSON_Delete(status);
+        ctl_status_free(status);
     }
     if (is_done && (is_open || !explain_no_effect(req, before) || req->is_json))
         cluster_print_done(req);
@@ -80,16 +79,16 @@ static int change(const struct ctl_request *req, const char *params, const cJSON
             is_open ? ". The change may still take effect: see conductorctl members" : "");
     if (call.needs_token)
         ctl_hint_secret(stderr);
-    if (way_was_wrong(&call))
+    if (route_was_stale(&call))
         ctl_hint_leader(req);
     return is_open ? CTL_REFUSED : call_exit_code(&call);
 }
 
 int ctl_change_member(const struct ctl_request *req)
 {
-    cJSON *before = NULL;
+    struct node_status *before = NULL;
     char *params = NULL;
-    int code = ctl_ask(stderr, req, "conductor_clusterMembership", "[]", &before);
+    int code = ctl_ask_membership(stderr, req, CALL_TIMEOUT_LONG_MS, &before);
     if (code != CTL_OK)
         return code;
     if (req->word_count == 1 && strncmp(req->command, "add-", 4) == 0 && (params = add_address(req, before)) == NULL)
@@ -97,6 +96,6 @@ int ctl_change_member(const struct ctl_request *req)
     else
         code = change(req, params != NULL ? params : req->params, before);
     free(params);
-    cJSON_Delete(before);
+    ctl_status_free(before);
     return code;
 }

@@ -4,8 +4,9 @@
 
 #include "rpcd/ctl/call.h"
 #include "rpcd/ctl/conductorctl.h"
-#include "rpcd/ctl/judge.h"
-#include "rpcd/ctl/way_to_leader.h"
+#include "rpcd/ctl/leader_route.h"
+#include "rpcd/ctl/preflight.h"
+#include "rpcd/fields/json_field.h"
 #include "shared/proto/chain_facts.h"
 
 /* The node that was asked need not be a member. */
@@ -14,17 +15,17 @@
 /* How long a command waits for a leader, and for news to reach another member. */
 #define CLUSTER_SETTLE_MS 2000
 
-/* The leader's status, else that of the node asked, else NULL. way_judge says why. The caller deletes it. */
-cJSON *cluster_look(const struct ctl_request *req);
+/* The leader's status, else that of the node asked, which may not have answered. route_check says why. The caller frees
+ * it. */
+struct node_status *cluster_look(const struct ctl_request *req);
 /* Polls that until `is_reached`, and returns the last one. */
-typedef bool (*cluster_goal_fn)(const cJSON *status, const char *name);
-cJSON *cluster_wait(const struct ctl_request *req, cluster_goal_fn is_reached, const char *name, uint64_t timeout_ms);
-/* Whether the status is that of the leader. */
-bool cluster_is_leaders(const cJSON *status);
+typedef bool (*cluster_goal_fn)(const struct node_status *status, const char *name);
+struct node_status *cluster_wait(const struct ctl_request *req, cluster_goal_fn is_reached, const char *name,
+                                 uint64_t timeout_ms);
 /* A goal: a leader is ready for commands, or waiting would not help. */
-bool cluster_is_settled(const cJSON *status, const char *unused);
+bool cluster_is_settled(const struct node_status *status, const char *unused);
 /* Prints "conductorctl: ", `lead_in`, why the leader is not reached, and the next step. */
-void cluster_explain_way(const char *lead_in, const cJSON *status);
+void cluster_explain_route(const char *lead_in, const struct node_status *status);
 
 /* A JSON array of one or two texts, and `true` if `is_forced`. The caller frees it. Never NULL. */
 char *cluster_make_params(const char *first, const char *second, bool is_forced);
@@ -36,13 +37,13 @@ void cluster_print_done(const struct ctl_request *req);
 
 /* All members and the node that was asked, each with its latest call. */
 struct survey {
-    cJSON *status; /* of the node that was asked */
+    struct node_status *status; /* of the node that was asked */
     unsigned count, self;
     const char *names[CLUSTER_NODES_MAX];
     struct call calls[CLUSTER_NODES_MAX];
 };
 
-/* Lists the nodes. Those that are silent count as not reached at once. Returns an exit code; after CTL_OK the caller
+/* Lists the nodes. Unreachable ones count as failed at once. Returns an exit code; after CTL_OK the caller
  * must call survey_end. */
 int survey_begin(FILE *err, const struct ctl_request *req, struct survey *ret);
 /* Prepares a call for call_all, unless an earlier call to that node has failed. */
@@ -51,6 +52,8 @@ void survey_prepare(struct survey *s, unsigned node, const char *method, const c
 void survey_send(struct survey *s);
 /* Asks every node that has not failed yet. */
 void survey_ask_all(struct survey *s, const char *method, const char *params, long timeout_ms);
+/* Decodes the answer of a node to conductor_status. The caller frees it. */
+struct node_status *survey_take_status(struct survey *s, unsigned node);
 /* Names each node that failed, on stderr. Returns CTL_REFUSED if there is one. */
 int survey_explain(const struct survey *s, const char *command);
 /* Prints {"members": [{"node", "result", "error"}]}. */

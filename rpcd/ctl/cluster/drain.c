@@ -6,28 +6,27 @@
 
 #define HANDOVER_TIMEOUT_S 30
 
-static bool is_led_by_other(const cJSON *status, const char *name)
+static bool is_led_by_other(const struct node_status *status, const char *name)
 {
-    return cluster_is_leaders(status) && strcmp(judge_leader(status), name) != 0;
+    return status->is_leader && strcmp(status->leader_id, name) != 0;
 }
 
 /* A paused conductor leaves its sequencer alone, so it hands nothing over. */
-static bool leads_paused(const cJSON *status, const char *name)
+static bool leads_paused(const struct node_status *status, const char *name)
 {
-    return cluster_is_leaders(status) && strcmp(judge_leader(status), name) == 0 && field_is(status, "paused");
+    return status->is_leader && strcmp(status->leader_id, name) == 0 && status->is_paused;
 }
 
-static bool is_decided(const cJSON *status, const char *name)
+static bool is_decided(const struct node_status *status, const char *name)
 {
     return is_led_by_other(status, name) || leads_paused(status, name);
 }
 
 /* The leader refuses by itself what is wrong in other ways. */
-static bool can_do_without(const cJSON *status, const char *name)
+static bool can_do_without(const struct node_status *status, const char *name)
 {
-    const cJSON *member = member_find(status, name);
-    return !cluster_is_leaders(status) || !member_is_voter(member) || field_is(member, "drained") ||
-           judge_has_other_ready(status, name);
+    const struct member_status *member = member_find(status, name);
+    return !status->is_leader || !member->is_voter || member->is_drained || preflight_has_other_eligible(status, name);
 }
 
 static int order(const struct ctl_request *req, const char *method)
@@ -43,10 +42,10 @@ static int order(const struct ctl_request *req, const char *method)
 int ctl_drain(const struct ctl_request *req)
 {
     const char *name = req->words[0];
-    cJSON *status = cluster_wait(req, can_do_without, name, req->is_forced ? 0 : CLUSTER_SETTLE_MS);
+    struct node_status *status = cluster_wait(req, can_do_without, name, req->is_forced ? 0 : CLUSTER_SETTLE_MS);
     const bool is_allowed = req->is_forced || can_do_without(status, name);
-    const bool has_heir = judge_has_other_ready(status, name);
-    cJSON_Delete(status);
+    const bool has_target = preflight_has_other_eligible(status, name);
+    ctl_status_free(status);
     if (!is_allowed) {
         fprintf(stderr,
                 "conductorctl: refused: no voter but %s is ready, so the chain would stop (see conductorctl status). "
@@ -58,26 +57,26 @@ int ctl_drain(const struct ctl_request *req)
     if (code != CTL_OK)
         return code;
     status =
-        cluster_wait(req, is_decided, name, has_heir ? cluster_read_seconds_ms(req->timeout, HANDOVER_TIMEOUT_S) : 0);
+        cluster_wait(req, is_decided, name, has_target ? cluster_read_seconds_ms(req->timeout, HANDOVER_TIMEOUT_S) : 0);
     if (is_led_by_other(status, name)) {
-        cluster_say(req, "%s is drained, and %s leads. To end that: conductorctl undrain %s", name,
-                    judge_leader(status), name);
-    } else if (!has_heir) {
-        cluster_say(req, "%s is drained. It may go on leading until another voter is ready", name);
-    } else if (leads_paused(status, name) && cJSON_IsObject(field_get(status, "halt"))) {
+        cluster_say(req, "%s is drained, and %s leads. To end that: conductorctl undrain %s", name, status->leader_id,
+                    name);
+    } else if (!has_target) {
+        cluster_say(req, "%s is drained. It may remain the leader until another voter is ready", name);
+    } else if (leads_paused(status, name) && status->halt.kind != HALT_NONE) {
         fprintf(stderr,
-                "conductorctl: %s is drained, but goes on leading, because it is paused and a halt is in force. "
+                "conductorctl: %s is drained, but remains the leader, because it is paused and a halt is in force. "
                 "To move leadership: conductorctl transfer\n",
                 name);
         code = CTL_REFUSED;
     } else if (leads_paused(status, name)) {
         fprintf(stderr,
-                "conductorctl: %s is drained, but goes on leading, because it is paused. To end only that pause: "
+                "conductorctl: %s is drained, but remains the leader, because it is paused. To end only that pause: "
                 "conductorctl call conductor_resume --node %s\n",
                 name, name);
         code = CTL_REFUSED;
-    } else if (!cluster_is_leaders(status)) {
-        cluster_explain_way("the drain is recorded, but no new leader was seen: ", status);
+    } else if (!status->is_leader) {
+        cluster_explain_route("the drain is recorded, but no new leader was seen: ", status);
         code = CTL_REFUSED;
     } else {
         fprintf(stderr, "conductorctl: %s is drained, but no other member leads yet (see conductorctl doctor)\n", name);
@@ -85,7 +84,7 @@ int ctl_drain(const struct ctl_request *req)
     }
     if (code == CTL_OK)
         cluster_print_done(req);
-    cJSON_Delete(status);
+    ctl_status_free(status);
     return code;
 }
 

@@ -4,118 +4,114 @@
 
 #include <string.h>
 
-bool cluster_is_leaders(const cJSON *status)
-{
-    return judge_leader(status)[0] != '\0' && strcmp(judge_leader(status), field_text(status, "node")) == 0;
-}
-
 /* NULL if the node asked leads itself, or cannot reach a leader. */
-static cJSON *ask_leader(const struct ctl_request *req, cJSON *own)
+static struct node_status *ask_leader(const struct ctl_request *req, struct node_status *own)
 {
     struct call call = {.rpc = req->rpc,
-                        .member = judge_leader(own),
+                        .member = own->leader_id,
                         .method = "conductor_status",
                         .params = "[]",
                         .timeout_ms = CALL_TIMEOUT_SHORT_MS};
-    if (call.member[0] == '\0' || cluster_is_leaders(own) || !judge_passes_calls_on(own))
+    if (call.member[0] == '\0' || own->is_leader || !own->can_forward)
         return NULL;
     call_all(&call, 1);
-    if (cluster_is_leaders(call.result))
-        return call.result;
-    way_note_failure(own, &call);
-    cJSON_Delete(call.result);
+    struct node_status *leaders = ctl_status_take(call.result);
+    if (leaders->is_leader)
+        return leaders;
+    route_note_failure(own, &call);
+    ctl_status_free(leaders);
     return NULL;
 }
 
-cJSON *cluster_look(const struct ctl_request *req)
+struct node_status *cluster_look(const struct ctl_request *req)
 {
-    cJSON *own = NULL;
-    (void)ctl_call_within(NULL, req->rpc, "conductor_status", "[]", CALL_TIMEOUT_SHORT_MS, &own);
-    cJSON *leaders = ask_leader(req, own);
+    struct node_status *own = NULL;
+    (void)ctl_call_status(NULL, req->rpc, CALL_TIMEOUT_SHORT_MS, &own);
+    struct node_status *leaders = ask_leader(req, own);
     if (leaders == NULL)
         return own;
-    cJSON_Delete(own);
+    ctl_status_free(own);
     return leaders;
 }
 
-cJSON *cluster_wait(const struct ctl_request *req, cluster_goal_fn is_reached, const char *name, uint64_t timeout_ms)
+struct node_status *cluster_wait(const struct ctl_request *req, cluster_goal_fn is_reached, const char *name,
+                                 uint64_t timeout_ms)
 {
     const uint64_t begin_ms = clock_mono_ms();
     for (;;) {
         /* A look at a leader that hangs takes long, and ends with old news. So the last one begins after the time. */
         const bool is_last = clock_mono_ms() - begin_ms >= timeout_ms;
-        cJSON *status = cluster_look(req);
-        if ((status != NULL && is_reached(status, name)) || is_last)
+        struct node_status *status = cluster_look(req);
+        if ((status->has_answered && is_reached(status, name)) || is_last)
             return status;
-        cJSON_Delete(status);
+        ctl_status_free(status);
         ctl_pause_ms(CLUSTER_POLL_MS);
     }
 }
 
-bool cluster_is_settled(const cJSON *status, const char *unused)
+bool cluster_is_settled(const struct node_status *status, const char *unused)
 {
     (void)unused;
-    const enum way way = way_judge(status, NULL);
-    if (status != NULL && !judge_passes_calls_on(status))
+    const enum route route = route_check(status, NULL);
+    if (status->has_answered && !status->can_forward)
         return true;
-    return way == WAY_OPEN ? field_is(status, "leader_ready") : way != WAY_NO_LEADER;
+    return route == ROUTE_OPEN ? status->has_lease : route != ROUTE_NO_LEADER;
 }
 
-void cluster_explain_way(const char *lead_in, const cJSON *status)
+void cluster_explain_route(const char *lead_in, const struct node_status *status)
 {
-    char text[WAY_TEXT_SIZE];
-    way_explain(status, text);
+    char text[ROUTE_TEXT_SIZE];
+    route_explain(status, text);
     (void)fflush(stdout);
     fprintf(stderr, "conductorctl: %s%s\n", lead_in, text);
 }
 
-static int aim_at_leader(struct ctl_request *req, const cJSON *own)
+static int aim_at_leader(struct ctl_request *req, const struct node_status *own)
 {
-    if (way_judge(own, NULL) == WAY_OPEN)
+    if (route_check(own, NULL) == ROUTE_OPEN)
         return CTL_OK;
-    cJSON *status = cluster_wait(req, cluster_is_settled, NULL, CLUSTER_SETTLE_MS);
-    const bool is_open = way_judge(status, NULL) == WAY_OPEN;
+    struct node_status *status = cluster_wait(req, cluster_is_settled, NULL, CLUSTER_SETTLE_MS);
+    const bool is_open = route_check(status, NULL) == ROUTE_OPEN;
     if (!is_open) {
-        cluster_explain_way("refused: ", status);
-    } else if (strcmp(judge_leader(status), field_text(own, "node")) != 0) {
-        snprintf(req->leader, sizeof req->leader, "%s", judge_leader(status));
+        cluster_explain_route("refused: ", status);
+    } else if (strcmp(status->leader_id, own->node) != 0) {
+        snprintf(req->leader, sizeof req->leader, "%s", status->leader_id);
         req->node = req->leader;
     }
-    cJSON_Delete(status);
+    ctl_status_free(status);
     return is_open ? CTL_OK : CTL_REFUSED;
 }
 
 void ctl_hint_leader(const struct ctl_request *req)
 {
-    cJSON *status = NULL;
+    struct node_status *status = NULL;
     if (req->is_for_leader)
         status = cluster_look(req);
-    else if (ctl_ask(NULL, req, "conductor_status", "[]", &status) != CTL_OK)
+    else if (ctl_ask_status(NULL, req, CALL_TIMEOUT_LONG_MS, &status) != CTL_OK)
         return;
-    if (req->is_for_leader || cluster_is_leaders(status) || judge_leader(status)[0] == '\0')
-        cluster_explain_way("", status);
+    if (req->is_for_leader || status->is_leader || !status->has_leader)
+        cluster_explain_route("", status);
     else
         fprintf(stderr, "conductorctl: %s leads (consensus address %s): run this there, or add --rpc URL\n",
-                judge_leader(status), field_text(field_get(status, "leader"), "addr"));
-    cJSON_Delete(status);
+                status->leader_id, status->leader_addr);
+    ctl_status_free(status);
 }
 
-static int aim_at_node(struct ctl_request *req, const cJSON *own)
+static int aim_at_node(struct ctl_request *req, const struct node_status *own)
 {
-    const cJSON *member = member_find(own, req->node);
-    char why[JUDGE_WHY_SIZE];
-    if (strcmp(req->node, field_text(own, "node")) == 0) {
+    const struct member_status *member = member_find(own, req->node);
+    char why[PREFLIGHT_WHY_SIZE];
+    if (strcmp(req->node, own->node) == 0) {
         req->node = NULL;
-    } else if (member == NULL && cJSON_GetArraySize(field_get(own, "servers")) == 0) {
-        fprintf(stderr, "conductorctl: cannot reach %s: %s %s\n", req->node, field_text(own, "node"),
-                member_explain_no_leader(own));
+    } else if (!member->exists && own->member_count == 0) {
+        fprintf(stderr, "conductorctl: cannot reach %s: %s %s\n", req->node, own->node,
+                node_status_explain_no_leader(own));
         return CTL_UNREACHABLE;
-    } else if (member == NULL) {
+    } else if (!member->exists) {
         fprintf(stderr, "conductorctl: refused: %s is not a member (see conductorctl members)\n", req->node);
         return CTL_REFUSED;
-    } else if (req->run != ctl_wait_ready && judge_is_silent(own, member) &&
-               !judge_target(own, req->node, false, why)) {
-        fprintf(stderr, "conductorctl: cannot reach it: %s\n", why);
+    } else if (req->run != ctl_wait_ready && !preflight_target(own, req->node, false, why)) {
+        fprintf(stderr, "conductorctl: %s\n", why);
         return CTL_UNREACHABLE;
     }
     return CTL_OK;
@@ -123,18 +119,18 @@ static int aim_at_node(struct ctl_request *req, const cJSON *own)
 
 int ctl_aim(struct ctl_request *req)
 {
-    cJSON *own = NULL;
+    struct node_status *own = NULL;
     if (req->node == NULL && !req->is_for_leader)
         return CTL_OK;
     const bool can_wait = req->run == ctl_wait_ready;
-    int code = ctl_call(can_wait ? NULL : stderr, req->rpc, "conductor_status", "[]", &own);
+    int code = ctl_call_status(can_wait ? NULL : stderr, req->rpc, CALL_TIMEOUT_LONG_MS, &own);
     req->is_reached = code == CTL_OK;
     if (code == CTL_OK && req->is_for_leader)
         code = aim_at_leader(req, own);
-    else if (can_wait && cJSON_GetArraySize(field_get(own, "servers")) == 0) /* it may be starting */
+    else if (can_wait && own->member_count == 0) /* it may be starting */
         code = CTL_OK;
     else if (code == CTL_OK)
         code = aim_at_node(req, own);
-    cJSON_Delete(own);
+    ctl_status_free(own);
     return code;
 }

@@ -11,7 +11,7 @@
 static void ask_part(struct survey *s, const char *method, bool wants_leader)
 {
     for (unsigned i = 0; i < s->count; i++)
-        if ((strcmp(s->names[i], judge_leader(s->status)) == 0) == wants_leader)
+        if ((strcmp(s->names[i], s->status->leader_id) == 0) == wants_leader)
             survey_prepare(s, i, method, "[]", CALL_TIMEOUT_LONG_MS);
     survey_send(s);
 }
@@ -50,14 +50,15 @@ int ctl_pause(const struct ctl_request *req)
     if (code == CTL_OK && !req->is_all)
         cluster_print_done(req);
     else if (code == CTL_OK)
-        cluster_say(req, "a sequencer that runs goes on, without failover. To stop the chain: conductorctl halt");
+        cluster_say(req,
+                    "a sequencer that is running continues, without failover. To stop the chain: conductorctl halt");
     return code;
 }
 
-static bool has_no_halt(const cJSON *status, const char *unused)
+static bool has_no_halt(const struct node_status *status, const char *unused)
 {
     (void)unused;
-    return status != NULL && !cJSON_IsObject(field_get(status, "halt"));
+    return status->has_answered && status->halt.kind == HALT_NONE;
 }
 
 /* Asks all members until none knows of a halt, because until then each may count as paused. */
@@ -67,8 +68,11 @@ static void ask_until_told(struct survey *s)
     for (;;) {
         bool are_told = true;
         survey_ask_all(s, "conductor_status", "[]", CALL_TIMEOUT_SHORT_MS);
-        for (unsigned i = 0; i < s->count; i++)
-            are_told &= s->calls[i].result == NULL || has_no_halt(s->calls[i].result, NULL);
+        for (unsigned i = 0; i < s->count; i++) {
+            struct node_status own;
+            node_status_decode(s->calls[i].result, &own);
+            are_told &= own.halt.kind == HALT_NONE;
+        }
         if (are_told || clock_mono_ms() - begin_ms >= CLUSTER_SETTLE_MS)
             return;
         ctl_pause_ms(CLUSTER_POLL_MS / 5);
@@ -84,20 +88,21 @@ static int check_sequencers(const struct ctl_request *req)
         return CTL_OK; /* the halt has ended all the same */
     ask_until_told(&s);
     for (unsigned i = 0; i < s.count; i++) {
-        char why[JUDGE_WHY_SIZE];
-        const cJSON *member = member_find(s.status, s.names[i]), *own = s.calls[i].result;
-        const char *reason = own != NULL ? field_text(own, "ready_reason") : member_reason(member);
-        if (own == NULL && !judge_target(s.status, s.names[i], false, why))
+        const struct member_status *member = member_find(s.status, s.names[i]);
+        struct node_status own;
+        node_status_decode(s.calls[i].result, &own);
+        const enum ready_reason readiness = own.has_answered ? own.readiness : member->readiness;
+        if (!own.has_answered && !member->is_reachable)
             continue;
-        able += !judge_is_kept_back(member, reason) || field_is(own, "sequencer_active");
-        if (strcmp(reason, "paused") != 0)
+        able += !preflight_is_disabled(member, readiness) || own.sequencer_active == NODE_YES;
+        if (readiness != READY_PAUSED)
             continue;
         cluster_say(req, "%s stays paused. To end that: conductorctl resume --node %s", s.names[i], s.names[i]);
         paused++;
     }
     survey_end(&s);
     if (able == 0)
-        fprintf(stderr, "conductorctl: THE CHAIN STILL STANDS: no voter may sequence. %s\n",
+        fprintf(stderr, "conductorctl: THE CHAIN IS STILL STALLED: no voter may sequence. %s\n",
                 paused > 0 ? "Run conductorctl resume --all"
                            : "Undrain one, or restart one that is stopped or down (see conductorctl status)");
     return able > 0 ? CTL_OK : CTL_REFUSED;
@@ -124,24 +129,22 @@ static int ask_leader_to_end_halt(const struct ctl_request *req)
     }
 }
 
-static int end_halt(const struct ctl_request *req, const cJSON *before)
+static int end_halt(const struct ctl_request *req, const struct node_status *before)
 {
-    const cJSON *halt = field_get(before, "halt");
-    const bool is_by_pauses = strcmp(field_text(halt, "kind"), "paused") == 0;
+    const bool is_by_pauses = before->halt.kind == HALT_PAUSED;
     char text[CTL_HALT_SIZE];
-    cJSON *result = NULL;
     int code;
-    if (is_by_pauses && !cluster_is_leaders(before)) { /* the leader takes no call, but it hears of the resume */
-        result = cluster_wait(req, has_no_halt, NULL, CLUSTER_SETTLE_MS);
-        code = has_no_halt(result, NULL) ? CTL_OK : CTL_REFUSED;
+    if (is_by_pauses && !before->is_leader) { /* the leader takes no call, but it hears of the resume */
+        struct node_status *after = cluster_wait(req, has_no_halt, NULL, CLUSTER_SETTLE_MS);
+        code = has_no_halt(after, NULL) ? CTL_OK : CTL_REFUSED;
+        ctl_status_free(after);
     } else {
         code = ask_leader_to_end_halt(req);
     }
-    cJSON_Delete(result);
-    ctl_describe_halt(halt, text, sizeof text);
+    ctl_describe_halt(&before->halt, text, sizeof text);
     if (code != CTL_OK) {
         fprintf(stderr, "conductorctl: the halt was not seen to end: %s.%s See conductorctl status\n", text,
-                is_by_pauses ? " It ends when a leader hears of this resume." : "");
+                is_by_pauses ? " It ends when a leader learns of this resume." : "");
         return code;
     }
     cluster_say(req, "the halt has ended: %s", text);
@@ -149,20 +152,20 @@ static int end_halt(const struct ctl_request *req, const cJSON *before)
 }
 
 /* Pauses end first, so that the leader is active when the halt ends. */
-static int resume(const struct ctl_request *req, const cJSON *status)
+static int resume(const struct ctl_request *req, const struct node_status *status)
 {
-    char why[WAY_TEXT_SIZE];
-    const enum way way = way_judge(status, why);
-    const bool is_halted = cJSON_IsObject(field_get(status, "halt"));
-    const bool is_cut_off = way == WAY_NO_LEADER || way == WAY_OUTSIDE;
+    char why[ROUTE_TEXT_SIZE];
+    const enum route route = route_check(status, why);
+    const bool is_halted = status->halt.kind != HALT_NONE;
+    const bool is_cut_off = route == ROUTE_NO_LEADER || route == ROUTE_NOT_MEMBER;
     /* A resume that is noted now would end a halt by pauses later, when nobody expects it. */
     if (is_halted && is_cut_off) {
-        cluster_explain_way("the halt goes on, and nothing was changed: ", status);
+        cluster_explain_route("the chain stays halted, and nothing was changed: ", status);
         return CTL_REFUSED;
     }
     const int code = req->is_all ? switch_all(req, true) : switch_one(req);
     if (!is_halted) {
-        if (code == CTL_OK && is_cut_off && judge_passes_calls_on(status))
+        if (code == CTL_OK && is_cut_off && status->can_forward)
             fprintf(stderr,
                     "conductorctl: note: if the chain is halted, run this again on a member that knows a leader: %s\n",
                     why);
@@ -179,16 +182,16 @@ static int resume(const struct ctl_request *req, const cJSON *status)
 
 int ctl_resume(const struct ctl_request *req)
 {
-    cJSON *status = NULL;
-    int code = ctl_call(stderr, req->rpc, "conductor_status", "[]", &status);
+    struct node_status *status = NULL;
+    int code = ctl_call_status(stderr, req->rpc, CALL_TIMEOUT_LONG_MS, &status);
     if (code != CTL_OK)
         return code;
     /* Only a leader that has applied its log knows for sure whether there is a halt. */
-    cJSON *newer = cluster_wait(req, cluster_is_settled, NULL, ELECTION_MS);
-    code = resume(req, newer != NULL ? newer : status);
+    struct node_status *newer = cluster_wait(req, cluster_is_settled, NULL, ELECTION_MS);
+    code = resume(req, newer->has_answered ? newer : status);
     if (code == CTL_OK && !req->is_all)
         cluster_print_done(req);
-    cJSON_Delete(newer);
-    cJSON_Delete(status);
+    ctl_status_free(newer);
+    ctl_status_free(status);
     return code;
 }

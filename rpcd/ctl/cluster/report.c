@@ -18,20 +18,11 @@
 
 static void add_findings(cJSON *entry)
 {
-    const cJSON *status = field_get(entry, "status");
-    struct doctor_report *r = cJSON_IsObject(status) ? calloc(1, sizeof *r) : NULL;
-    if (r == NULL)
-        return;
-    doctor_judge_status(r, status);
-    cJSON *list = cJSON_AddArrayToObject(entry, "doctor");
-    for (unsigned i = 0; i < r->count && list != NULL; i++) {
-        cJSON *item = cJSON_CreateObject();
-        (void)cJSON_AddStringToObject(item, "severity", doctor_severity_name(r->findings[i].severity));
-        (void)cJSON_AddStringToObject(item, "check", r->findings[i].check);
-        (void)cJSON_AddStringToObject(item, "text", r->findings[i].text);
-        (void)cJSON_AddStringToObject(item, "fix", r->findings[i].fix);
-        (void)cJSON_AddItemToArray(list, item);
-    }
+    struct node_status decoded;
+    node_status_decode(field_get(entry, "status"), &decoded);
+    struct doctor_report *r = decoded.has_answered ? doctor_check_status(&decoded) : NULL;
+    if (r != NULL)
+        (void)cJSON_AddItemToObject(entry, "doctor", doctor_report_to_json(r));
     free(r);
 }
 
@@ -57,7 +48,7 @@ static cJSON *make_report(const struct ctl_request *req, struct survey *s)
     for (unsigned i = 0; i < s->count && members != NULL; i++) {
         cJSON *entry = cJSON_CreateObject();
         (void)cJSON_AddStringToObject(entry, "node", s->names[i]);
-        (void)cJSON_AddStringToObject(entry, "version", field_text(member_find(s->status, s->names[i]), "version"));
+        (void)cJSON_AddStringToObject(entry, "version", member_find(s->status, s->names[i])->version);
         (void)cJSON_AddItemToArray(members, entry);
     }
     collect(s, members, "conductor_status", "[]", NULL);

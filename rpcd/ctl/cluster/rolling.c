@@ -53,11 +53,11 @@ static struct ctl_request aim(const struct rolling *r, const char *name)
     return aimed;
 }
 
-static cJSON *ask_status(const struct rolling *r, const char *name)
+static struct node_status *ask_status(const struct rolling *r, const char *name)
 {
     const struct ctl_request aimed = aim(r, name);
-    cJSON *own = NULL;
-    (void)ctl_ask_within(NULL, &aimed, "conductor_status", "[]", CALL_TIMEOUT_SHORT_MS, &own);
+    struct node_status *own = NULL;
+    (void)ctl_ask_status(NULL, &aimed, CALL_TIMEOUT_SHORT_MS, &own);
     return own;
 }
 
@@ -72,12 +72,12 @@ static bool order(FILE *err, const struct rolling *r, const char *name, const ch
 
 /* Says what it waits for, but not twice in a row, nor for a wait that is over at once. */
 static void tell_wait(const struct rolling *r, const char *name, const char *why, uint64_t waited_ms,
-                      char told[JUDGE_WHY_SIZE])
+                      char told[PREFLIGHT_WHY_SIZE])
 {
     if (waited_ms < CLUSTER_SETTLE_MS || strcmp(why, told) == 0)
         return;
     cluster_say(r->req, "%s: waiting: %s", name, why);
-    snprintf(told, JUDGE_WHY_SIZE, "%s", why);
+    snprintf(told, PREFLIGHT_WHY_SIZE, "%s", why);
 }
 
 /* ---- the steps: each returns whether to go on ---- */
@@ -85,21 +85,19 @@ static void tell_wait(const struct rolling *r, const char *name, const char *why
 static bool wait_for_return(const struct rolling *r, const char *name, uint64_t incarnation)
 {
     const uint64_t begin_ms = clock_mono_ms();
-    char why[JUDGE_WHY_SIZE] = "", told[JUDGE_WHY_SIZE] = "";
+    char why[PREFLIGHT_WHY_SIZE] = "", told[PREFLIGHT_WHY_SIZE] = "";
     while (is_interrupted == 0) {
-        cJSON *own = ask_status(r, name);
-        const enum rolling_verdict verdict = rolling_judge_return(own, incarnation, why);
+        struct node_status *own = ask_status(r, name);
+        const enum rolling_verdict verdict = rolling_check_return(own, incarnation, why);
         const uint64_t waited_ms = clock_mono_ms() - begin_ms;
-        cJSON_Delete(own);
+        ctl_status_free(own);
         if (verdict == ROLLING_GOOD) {
             cluster_say(r->req, "%s: ready again after %.1f s", name, (double)waited_ms / 1e3);
             return true;
         }
         if (verdict == ROLLING_BAD || waited_ms >= r->timeout_ms) {
-            fprintf(stderr,
-                    "conductorctl: %s is not ready again after %" PRIu64 " s: %s. On that machine, see conductorctl "
-                    "node logs\n",
-                    name, waited_ms / 1000, why);
+            fprintf(stderr, "conductorctl: %s %s: %s. On that machine, see conductorctl node logs\n", name,
+                    verdict == ROLLING_BAD ? "failed to restart" : "did not become ready within --timeout", why);
             return false;
         }
         tell_wait(r, name, why, waited_ms, told);
@@ -110,11 +108,11 @@ static bool wait_for_return(const struct rolling *r, const char *name, uint64_t 
 
 static bool restart(struct rolling *r, struct rolling_member *m)
 {
-    cJSON *own = ask_status(r, m->name);
+    struct node_status *own = ask_status(r, m->name);
     const uint64_t incarnation = rolling_incarnation(own);
-    const bool runs = strcmp(field_text(member_find_op_node(own), "state"), "running") == 0;
-    const char *why = own == NULL ? "it does not answer" : "its op-node does not run";
-    cJSON_Delete(own);
+    const bool runs = own->op_node != NULL && own->op_node->state == LIFE_RUNNING;
+    const char *why = !own->has_answered ? "it does not answer" : "its op-node does not run";
+    ctl_status_free(own);
     if (!runs) { /* perhaps somebody has stopped it on purpose */
         fprintf(stderr, "conductorctl: %s: %s any more\n", m->name, why);
         m->state = ROLLING_SKIPPED;
@@ -132,24 +130,24 @@ static bool restart(struct rolling *r, struct rolling_member *m)
     return true;
 }
 
-static bool leads(const cJSON *status, const char *name)
+static bool leads(const struct node_status *status, const char *name)
 {
-    return cluster_is_leaders(status) && strcmp(judge_leader(status), name) == 0;
+    return status->is_leader && strcmp(status->leader_id, name) == 0;
 }
 
-static bool can_lead(const cJSON *status, const char *name)
+static bool can_lead(const struct node_status *status, const char *name)
 {
     return is_interrupted != 0 || leads(status, name) ||
-           (cluster_is_leaders(status) && judge_is_ready(status, member_find(status, name), NULL));
+           (status->is_leader && member_is_eligible(member_find(status, name)));
 }
 
-static bool transfer(FILE *err, const struct rolling *r, const cJSON *status, const char *name)
+static bool transfer(FILE *err, const struct rolling *r, const struct node_status *status, const char *name)
 {
-    char *params = cluster_make_params(name, field_text(member_find(status, name), "addr"), false);
-    const bool is_done = order(err, r, judge_leader(status), "conductor_transferLeaderToServer", params);
+    char *params = cluster_make_params(name, member_find(status, name)->addr, false);
+    const bool is_done = order(err, r, status->leader_id, "conductor_transferLeaderToServer", params);
     free(params);
     if (is_done)
-        cJSON_Delete(cluster_wait(r->req, leads, name, CLUSTER_SETTLE_MS));
+        ctl_status_free(cluster_wait(r->req, leads, name, CLUSTER_SETTLE_MS));
     return is_done;
 }
 
@@ -159,21 +157,24 @@ static void give_back(const struct rolling *r, const char *name)
     /* A leader that fails may be handing over by itself. */
     for (unsigned tries = 0; tries < TRANSFERS_MAX && !is_back && is_interrupted == 0; tries++) {
         ctl_pause_ms(tries * CLUSTER_SETTLE_MS / 4);
-        cJSON *status = cluster_wait(r->req, can_lead, name, GIVE_BACK_MS);
+        struct node_status *status = cluster_wait(r->req, can_lead, name, GIVE_BACK_MS);
         const bool is_able = can_lead(status, name) && is_interrupted == 0;
         is_back =
             leads(status, name) || (is_able && transfer(tries + 1 == TRANSFERS_MAX ? stderr : NULL, r, status, name));
-        cJSON_Delete(status);
+        ctl_status_free(status);
         if (!is_able)
             break;
     }
     if (is_back)
         cluster_say(r->req, "%s leads again; its op-node was not restarted", name);
     else
-        fprintf(stderr, "conductorctl: leadership did not go back. When it is ready: conductorctl transfer %s\n", name);
+        fprintf(stderr,
+                "conductorctl: leadership was not transferred back. When that node is ready, run: conductorctl "
+                "transfer %s\n",
+                name);
 }
 
-static bool prove(struct rolling *r, const struct rolling_step *step, const cJSON *before)
+static bool prove(struct rolling *r, const struct rolling_step *step, const struct node_status *before)
 {
     const char *name = r->plan.members[step->member].name;
     struct rolling_proof proof = {.leader = name,
@@ -181,16 +182,16 @@ static bool prove(struct rolling *r, const struct rolling_step *step, const cJSO
                                   .grace_ms = r->grace_ms,
                                   .stall_ms = STALL_MS};
     enum rolling_verdict verdict = ROLLING_NOT_YET;
-    char why[JUDGE_WHY_SIZE] = "";
+    char why[PREFLIGHT_WHY_SIZE] = "";
     const uint64_t begin_ms = clock_mono_ms();
     cluster_say(r->req, "%s: leads, and must %s for %" PRIu64 " s", name,
-                cJSON_IsObject(field_get(before, "halt")) ? "stay ready (the chain is halted)" : "commit blocks",
+                before->halt.kind != HALT_NONE ? "stay ready (the chain is halted)" : "commit blocks",
                 r->grace_ms / 1000);
     while (verdict == ROLLING_NOT_YET && is_interrupted == 0) {
         ctl_pause_ms(CLUSTER_POLL_MS);
-        cJSON *status = cluster_look(r->req);
-        verdict = rolling_judge_proof(&proof, status, clock_mono_ms() - begin_ms, why);
-        cJSON_Delete(status);
+        struct node_status *status = cluster_look(r->req);
+        verdict = rolling_check_proof(&proof, status, clock_mono_ms() - begin_ms, why);
+        ctl_status_free(status);
     }
     if (verdict == ROLLING_GOOD)
         r->plan.proven = name;
@@ -201,7 +202,7 @@ static bool prove(struct rolling *r, const struct rolling_step *step, const cJSO
     return verdict == ROLLING_GOOD;
 }
 
-static bool take_step(struct rolling *r, const struct rolling_step *step, const cJSON *status)
+static bool take_step(struct rolling *r, const struct rolling_step *step, const struct node_status *status)
 {
     struct rolling_member *m = &r->plan.members[step->member];
     if (step->action == ROLLING_RESTART)
@@ -209,10 +210,10 @@ static bool take_step(struct rolling *r, const struct rolling_step *step, const 
     if (step->action == ROLLING_PROVE)
         return prove(r, step, status);
     if (r->transfers++ == TRANSFERS_MAX) {
-        fprintf(stderr, "conductorctl: leadership does not stay away from %s\n", judge_leader(status));
+        fprintf(stderr, "conductorctl: leadership keeps returning to %s\n", status->leader_id);
         return false;
     }
-    cluster_say(r->req, "%s: handing leadership to %s", judge_leader(status), m->name);
+    cluster_say(r->req, "%s: transferring leadership to %s", status->leader_id, m->name);
     /* If it failed, leadership may have moved meanwhile: choose anew. */
     return !transfer(stderr, r, status, m->name) || prove(r, step, status);
 }
@@ -220,9 +221,9 @@ static bool take_step(struct rolling *r, const struct rolling_step *step, const 
 static void roll(struct rolling *r)
 {
     uint64_t since_ms = clock_mono_ms();
-    char told[JUDGE_WHY_SIZE] = "";
+    char told[PREFLIGHT_WHY_SIZE] = "";
     for (bool goes_on = true; goes_on && is_interrupted == 0;) {
-        cJSON *status = cluster_look(r->req);
+        struct node_status *status = cluster_look(r->req);
         const struct rolling_step step = rolling_choose(&r->plan, status);
         const uint64_t waited_ms = clock_mono_ms() - since_ms;
         if (step.action == ROLLING_FINISH || is_interrupted != 0) {
@@ -237,7 +238,7 @@ static void roll(struct rolling *r)
             tell_wait(r, r->plan.members[step.member].name, step.why, waited_ms, told);
             ctl_pause_ms(CLUSTER_POLL_MS);
         }
-        cJSON_Delete(status);
+        ctl_status_free(status);
     }
 }
 
@@ -256,12 +257,14 @@ static void sort_members(struct rolling *r)
     struct survey *s = &r->survey;
     survey_ask_all(s, "conductor_status", "[]", CALL_TIMEOUT_SHORT_MS);
     r->plan.count = s->count;
-    r->plan.first_leader = judge_leader(s->status);
+    r->plan.first_leader = s->status->leader_id;
     for (unsigned i = 0; i < s->count; i++) {
         struct rolling_member *m = &r->plan.members[i];
         *m = (struct rolling_member){.name = s->names[i], .state = ROLLING_SKIPPED};
-        if (s->calls[i].failure == CALL_FINE)
-            rolling_sort(m, s->calls[i].result);
+        struct node_status *own = survey_take_status(s, i);
+        if (own->has_answered)
+            rolling_sort(m, own);
+        ctl_status_free(own);
         if (s->calls[i].failure != CALL_FINE)
             cluster_say(r->req, "%s: not reached: %s", m->name, s->calls[i].problem);
         else if (m->state != ROLLING_PENDING)
@@ -271,12 +274,12 @@ static void sort_members(struct rolling *r)
 
 static int check_start(const struct rolling *r)
 {
-    char warning[256], why[JUDGE_WHY_SIZE];
-    cJSON *status = cluster_wait(r->req, cluster_is_settled, NULL, CLUSTER_SETTLE_MS);
+    char warning[256], why[PREFLIGHT_WHY_SIZE];
+    struct node_status *status = cluster_wait(r->req, cluster_is_settled, NULL, CLUSTER_SETTLE_MS);
     const struct rolling_step step = rolling_choose(&r->plan, status);
     int code = CTL_REFUSED;
-    if (!cluster_is_leaders(status))
-        cluster_explain_way("refused: ", status);
+    if (!status->is_leader)
+        cluster_explain_route("refused: ", status);
     else if (count_state(r, ROLLING_SKIPPED) > 0 && !r->req->is_forced)
         fprintf(stderr, "conductorctl: refused: not all members are ready. To restart the others only, add --force\n");
     else if (step.action == ROLLING_FINISH)
@@ -287,7 +290,7 @@ static int check_start(const struct rolling *r)
         fprintf(stderr, "conductorctl: refused: %s (see conductorctl status)\n", step.why);
     else
         code = CTL_OK;
-    cJSON_Delete(status);
+    ctl_status_free(status);
     if (code != CTL_OK)
         return code;
     snprintf(warning, sizeof warning,

@@ -6,93 +6,82 @@
 #include <stdio.h>
 #include <string.h>
 
-__attribute__((format(printf, 3, 4))) static enum rolling_verdict tell(enum rolling_verdict verdict,
-                                                                       char why[JUDGE_WHY_SIZE], const char *fmt, ...)
+__attribute__((format(printf, 3, 4))) static enum rolling_verdict
+tell(enum rolling_verdict verdict, char why[PREFLIGHT_WHY_SIZE], const char *fmt, ...)
 {
     va_list args;
     va_start(args, fmt);
-    vsnprintf(why, JUDGE_WHY_SIZE, fmt, args);
+    vsnprintf(why, PREFLIGHT_WHY_SIZE, fmt, args);
     va_end(args);
     return verdict;
 }
 
-static bool is(const cJSON *object, const char *key, const char *text)
-{
-    return strcmp(field_text(object, key), text) == 0;
-}
-
-static uint64_t read_head(const cJSON *status, const char *key)
-{
-    return field_number(field_get(status, key), "number");
-}
-
 /* ---- one member ---- */
 
-uint64_t rolling_incarnation(const cJSON *own)
+uint64_t rolling_incarnation(const struct node_status *own)
 {
-    return field_number(member_find_op_node(own), "incarnation");
+    return own->op_node != NULL ? own->op_node->incarnation : 0;
 }
 
 /* These are an operator's choice, and hide how op-node is. */
-static bool is_set_aside(const cJSON *own)
+static bool is_set_aside(const struct node_status *own)
 {
-    return is(own, "ready_reason", "paused") || is(own, "ready_reason", "drained") ||
-           is(own, "ready_reason", "stopped");
+    return own->readiness == READY_PAUSED || own->readiness == READY_DRAINED || own->readiness == READY_STOPPED;
 }
 
-static enum rolling_verdict judge_soundness(const cJSON *own, char why[JUDGE_WHY_SIZE])
+static enum rolling_verdict check_health(const struct node_status *own, char why[PREFLIGHT_WHY_SIZE])
 {
-    const char *text = field_text(own, "health_text"), *colon = text[0] != '\0' ? ": " : "";
-    if (is(own, "ready_reason", "ready") || is(own, "ready_reason", "held_down"))
+    const char *text = own->health_text, *colon = text[0] != '\0' ? ": " : "";
+    if (own->readiness == READY_OK || own->readiness == READY_HELD_DOWN)
         return ROLLING_GOOD;
     if (!is_set_aside(own))
-        return tell(ROLLING_NOT_YET, why, "not ready: %s%s%s", field_text(own, "ready_reason"), colon, text);
-    /* While the chain stands still, every head is old. */
-    if (!is(own, "health_reason", "ok") && !is(own, "health_reason", "unsafe_lag"))
-        return tell(ROLLING_NOT_YET, why, "not healthy: %s%s%s", field_text(own, "health_reason"), colon, text);
-    if (field_is(own, "el_syncing"))
+        return tell(ROLLING_NOT_YET, why, "not ready: %s%s%s", own->readiness_name, colon, text);
+    /* While the chain is stalled, every head is old. */
+    if (own->health != HEALTH_OK && own->health != HEALTH_UNSAFE_LAG)
+        return tell(ROLLING_NOT_YET, why, "not healthy: %s%s%s", own->health_name, colon, text);
+    if (own->el_syncing == NODE_YES)
         return tell(ROLLING_NOT_YET, why, "its execution client is syncing");
-    if (is(own, "health_reason", "unsafe_lag") &&
-        read_head(own, "node_head") + ROLLING_LAG_MAX_BLOCKS < read_head(own, "unsafe_head"))
+    if (own->health == HEALTH_UNSAFE_LAG && own->node_head.number + ROLLING_LAG_MAX_BLOCKS < own->consensus_head.number)
         return tell(ROLLING_NOT_YET, why, "its op-node is behind");
     return ROLLING_GOOD;
 }
 
-void rolling_sort(struct rolling_member *m, const cJSON *own)
+void rolling_sort(struct rolling_member *m, const struct node_status *own)
 {
-    const cJSON *op_node = member_find_op_node(own);
+    const struct status_process *op_node = own->op_node;
     /* A paused witness does not say that it is one, but it has no client. */
-    const bool is_witness = is(own, "ready_reason", "witness") ||
-                            (op_node == NULL && is_set_aside(own) && !cJSON_IsObject(field_get(own, "node_head")) &&
-                             !cJSON_IsObject(field_get(own, "client")));
+    const bool is_witness =
+        own->readiness == READY_WITNESS ||
+        (op_node == NULL && is_set_aside(own) && !own->node_head.is_known && own->client.kind == CLIENT_AUTO);
     m->state = ROLLING_SKIPPED;
-    m->is_ready = is(own, "ready_reason", "ready") || is(own, "ready_reason", "held_down");
+    m->is_ready = own->readiness == READY_OK || own->readiness == READY_HELD_DOWN;
     if (is_witness) {
         m->state = ROLLING_UNMANAGED;
         snprintf(m->why, sizeof m->why, "a witness has no op-node");
-    } else if (op_node != NULL && !is(op_node, "state", "running")) {
-        snprintf(m->why, sizeof m->why, "its op-node does not run (%.32s)", field_text(op_node, "state"));
-    } else if (judge_soundness(own, m->why) == ROLLING_GOOD) {
+    } else if (op_node != NULL && op_node->state != LIFE_RUNNING) {
+        snprintf(m->why, sizeof m->why, "its op-node does not run (%.32s)", op_node->state_name);
+    } else if (check_health(own, m->why) == ROLLING_GOOD) {
         m->state = op_node != NULL ? ROLLING_PENDING : ROLLING_UNMANAGED;
         snprintf(m->why, sizeof m->why, "%s", op_node != NULL ? "" : "its op-node is not managed: restart it yourself");
     }
 }
 
-enum rolling_verdict rolling_judge_return(const cJSON *own, uint64_t incarnation, char ret_why[JUDGE_WHY_SIZE])
+enum rolling_verdict rolling_check_return(const struct node_status *own, uint64_t incarnation,
+                                          char ret_why[PREFLIGHT_WHY_SIZE])
 {
-    const cJSON *op_node = member_find_op_node(own);
-    const uint64_t now = rolling_incarnation(own), head = read_head(own, "unsafe_head");
-    if (own == NULL)
+    const struct status_process *op_node = own->op_node;
+    const uint64_t now = rolling_incarnation(own), head = own->consensus_head.number;
+    if (!own->has_answered)
         return tell(ROLLING_NOT_YET, ret_why, "its conductor does not answer");
-    if (is(op_node, "state", "failed"))
+    if (op_node != NULL && op_node->state == LIFE_FAILED)
         return tell(ROLLING_BAD, ret_why, "its op-node cannot be started");
     if (now > incarnation + ROLLING_EXITS_MAX)
         return tell(ROLLING_BAD, ret_why, "its op-node keeps exiting");
-    if (now == incarnation || !is(op_node, "state", "running"))
+    if (now == incarnation || op_node == NULL || op_node->state != LIFE_RUNNING)
         return tell(ROLLING_NOT_YET, ret_why, "its new op-node does not run yet");
-    if (judge_soundness(own, ret_why) != ROLLING_GOOD)
+    if (check_health(own, ret_why) != ROLLING_GOOD)
         return ROLLING_NOT_YET;
-    if (!cJSON_IsObject(field_get(own, "node_head")) || read_head(own, "node_head") + ROLLING_LAG_MAX_BLOCKS < head)
+    if (!own->node_head.is_known || own->node_head.number + ROLLING_LAG_MAX_BLOCKS < head)
         return tell(ROLLING_NOT_YET, ret_why, "its op-node is not at the head yet");
     return ROLLING_GOOD;
 }
@@ -118,16 +107,16 @@ static unsigned find_pending(const struct rolling_plan *plan, const char *leader
 }
 
 /* A restarted voter before one that is not ours to restart, then the higher --raft.priority. */
-static unsigned find_heir(const struct rolling_plan *plan, const cJSON *status)
+static unsigned find_target(const struct rolling_plan *plan, const struct node_status *status)
 {
     unsigned best = plan->count;
     uint64_t best_rank = 0;
     for (unsigned i = 0; i < plan->count; i++) {
         const struct rolling_member *m = &plan->members[i];
-        const cJSON *member = member_find(status, m->name);
-        const uint64_t rank = (m->state == ROLLING_DONE ? UINT64_C(2) << 32 : UINT64_C(1) << 32) +
-                              (uint32_t)field_number(field_get(member, "record"), "priority");
-        if (m->state != ROLLING_PENDING && judge_is_ready(status, member, NULL) && rank > best_rank) {
+        const struct member_status *member = member_find(status, m->name);
+        const uint64_t rank =
+            (m->state == ROLLING_DONE ? UINT64_C(2) << 32 : UINT64_C(1) << 32) + (uint32_t)member->priority;
+        if (m->state != ROLLING_PENDING && member_is_eligible(member) && rank > best_rank) {
             best = i;
             best_rank = rank;
         }
@@ -144,17 +133,18 @@ static unsigned find_unproven(const struct rolling_plan *plan, const char *leade
 }
 
 /* Then nobody is ready, and nobody has to be. */
-static bool sleeps(const cJSON *status)
+static bool sleeps(const struct node_status *status)
 {
-    return is(field_get(status, "halt"), "kind", "paused") && judge_find_sequencer(status) == NULL;
+    return status->halt.kind == HALT_PAUSED && node_status_find_sequencer(status) == NULL;
 }
 
-bool rolling_can_finish(const struct rolling_plan *plan, const cJSON *status, char ret_why[JUDGE_WHY_SIZE])
+bool rolling_can_finish(const struct rolling_plan *plan, const struct node_status *status,
+                        char ret_why[PREFLIGHT_WHY_SIZE])
 {
     const struct rolling_member *last = NULL;
     unsigned ready = 0;
     for (const struct rolling_member *m = plan->members; m < plan->members + plan->count; m++) {
-        if (!m->is_ready || !member_is_voter(member_find(status, m->name)))
+        if (!m->is_ready || !member_find(status, m->name)->is_voter)
             continue;
         last = m;
         ready++;
@@ -162,22 +152,22 @@ bool rolling_can_finish(const struct rolling_plan *plan, const cJSON *status, ch
     if (sleeps(status) || ready > 1 || (last != NULL && last->state != ROLLING_PENDING))
         return true;
     if (last == NULL)
-        snprintf(ret_why, JUDGE_WHY_SIZE,
+        snprintf(ret_why, PREFLIGHT_WHY_SIZE,
                  "no voter is ready to sequence (see conductorctl status). %s restart each "
                  "op-node with conductorctl node restart --node NAME",
-                 cJSON_IsObject(field_get(status, "halt")) ? "A halt is in force, so" : "Resume or undrain two, or");
+                 status->halt.kind != HALT_NONE ? "A halt is in force, so" : "Resume or undrain two, or");
     else
         snprintf(
-            ret_why, JUDGE_WHY_SIZE,
-            "no voter but %.128s is ready to sequence. If the chain may stand meanwhile, restart each op-node with "
+            ret_why, PREFLIGHT_WHY_SIZE,
+            "no voter but %.128s is ready to sequence. If the chain may stall meanwhile, restart each op-node with "
             "conductorctl node restart --node NAME",
             last->name);
     return false;
 }
 
-struct rolling_step rolling_choose(const struct rolling_plan *plan, const cJSON *status)
+struct rolling_step rolling_choose(const struct rolling_plan *plan, const struct node_status *status)
 {
-    const char *leader = judge_leader(status);
+    const char *leader = status->leader_id;
     unsigned pending = 0;
     const unsigned next = find_pending(plan, leader, &pending);
     struct rolling_step step = {.action = ROLLING_WAIT, .member = next, .untouched = next};
@@ -186,16 +176,16 @@ struct rolling_step rolling_choose(const struct rolling_plan *plan, const cJSON 
         return step;
     }
     const char *name = plan->members[next].name;
-    const unsigned heir = find_heir(plan, status), unproven = find_unproven(plan, leader);
+    const unsigned target = find_target(plan, status), unproven = find_unproven(plan, leader);
     const bool is_leader = strcmp(name, leader) == 0;
     const bool is_asleep = sleeps(status);
-    if (leader[0] == '\0' || !is(status, "node", leader)) {
-        snprintf(step.why, sizeof step.why, "no leader is reached");
-    } else if (!is_asleep && (!judge_has_other_ready(status, name) || (is_leader && heir == plan->count))) {
+    if (!status->is_leader) {
+        snprintf(step.why, sizeof step.why, "no leader is reachable");
+    } else if (!is_asleep && (!preflight_has_other_eligible(status, name) || (is_leader && target == plan->count))) {
         snprintf(step.why, sizeof step.why, "no other voter is ready to sequence while %.128s restarts", name);
     } else if (!is_asleep && is_leader) {
         step.action = ROLLING_TRANSFER;
-        step.member = heir;
+        step.member = target;
     } else if (!is_asleep && pending == 1 && unproven < plan->count) {
         step.action = ROLLING_PROVE;
         step.member = unproven;
@@ -208,41 +198,41 @@ struct rolling_step rolling_choose(const struct rolling_plan *plan, const cJSON 
 /* ---- the grace period ---- */
 
 /* The new version may accept its own mistakes. So the op-node that was not restarted must take its blocks, too. */
-static enum rolling_verdict ask_untouched(const struct rolling_proof *p, const cJSON *status, uint64_t now_ms,
-                                          char why[JUDGE_WHY_SIZE])
+static enum rolling_verdict ask_untouched(const struct rolling_proof *p, const struct node_status *status,
+                                          uint64_t now_ms, char why[PREFLIGHT_WHY_SIZE])
 {
-    const cJSON *member = member_find(status, p->untouched);
-    if (strcmp(member_reason(member), "refuses_block") == 0)
+    const struct member_status *member = member_find(status, p->untouched);
+    if (member->readiness == READY_REFUSES)
         return tell(ROLLING_BAD, why, "%s, whose op-node was not restarted, refuses a block", p->untouched);
-    const uint64_t head = read_head(field_get(member, "record"), "unsafe_head");
-    if (head >= p->goal || member == NULL)
+    const uint64_t head = member->unsafe_head.number;
+    if (head >= p->goal || !member->exists)
         return ROLLING_GOOD;
     if (now_ms < p->grace_ms + p->stall_ms)
         return ROLLING_NOT_YET;
     return tell(ROLLING_BAD, why, "%s, whose op-node was not restarted, does not follow it", p->untouched);
 }
 
-enum rolling_verdict rolling_judge_proof(struct rolling_proof *p, const cJSON *status, uint64_t now_ms,
-                                         char ret_why[JUDGE_WHY_SIZE])
+enum rolling_verdict rolling_check_proof(struct rolling_proof *p, const struct node_status *status, uint64_t now_ms,
+                                         char ret_why[PREFLIGHT_WHY_SIZE])
 {
-    const char *leader = judge_leader(status);
-    const bool is_seen = strcmp(leader, p->leader) == 0 && is(status, "node", leader);
+    const char *leader = status->leader_id;
+    const bool is_seen = strcmp(leader, p->leader) == 0 && status->is_leader;
     if (is_seen && p->term == 0) {
-        p->term = field_number(status, "term");
+        p->term = status->term;
         p->incarnation = rolling_incarnation(status);
-        p->head = read_head(status, "unsafe_head");
+        p->head = status->consensus_head.number;
     }
-    if (leader[0] != '\0' && strcmp(leader, p->leader) != 0 && is(status, "node", leader))
+    if (leader[0] != '\0' && strcmp(leader, p->leader) != 0 && status->is_leader)
         return tell(ROLLING_BAD, ret_why, "it has lost leadership to %s", leader);
-    if (is_seen && field_number(status, "term") != p->term)
+    if (is_seen && status->term != p->term)
         return tell(ROLLING_BAD, ret_why, "it had lost leadership meanwhile");
     if (is_seen && rolling_incarnation(status) != p->incarnation)
         return tell(ROLLING_BAD, ret_why, "its op-node has exited");
-    const bool is_halted = cJSON_IsObject(field_get(status, "halt"));
-    const bool does_well = is_seen && (is_halted ? judge_soundness(status, ret_why) == ROLLING_GOOD
-                                                 : read_head(status, "unsafe_head") > p->head);
+    const bool is_halted = status->halt.kind != HALT_NONE;
+    const bool does_well = is_seen && (is_halted ? check_health(status, ret_why) == ROLLING_GOOD
+                                                 : status->consensus_head.number > p->head);
     if (does_well) {
-        p->head = read_head(status, "unsafe_head");
+        p->head = status->consensus_head.number;
         p->progress_ms = now_ms;
     }
     if (does_well && !is_halted && (p->goal == 0 || now_ms < p->grace_ms))

@@ -2,7 +2,7 @@
 #ifndef OC_RPCD_CTL_CLUSTER_ROLLING_PLAN_H
 #define OC_RPCD_CTL_CLUSTER_ROLLING_PLAN_H
 
-#include "rpcd/ctl/judge.h"
+#include "rpcd/ctl/preflight.h"
 #include "shared/proto/chain_facts.h"
 
 /* An op-node that has exited this often by itself will not come back. */
@@ -21,8 +21,8 @@ enum rolling_state {
 struct rolling_member {
     const char *name;
     enum rolling_state state;
-    bool is_ready;            /* by its own word, before the start */
-    char why[JUDGE_WHY_SIZE]; /* of the last two states */
+    bool is_ready;                /* by its own word, before the start */
+    char why[PREFLIGHT_WHY_SIZE]; /* of the last two states */
 };
 
 struct rolling_plan {
@@ -44,23 +44,24 @@ struct rolling_step {
     enum rolling_action action;
     unsigned member;
     unsigned untouched; /* of a transfer or a proof: who leads again if it fails */
-    char why[JUDGE_WHY_SIZE];
+    char why[PREFLIGHT_WHY_SIZE];
 };
 
 enum rolling_verdict { ROLLING_GOOD, ROLLING_NOT_YET, ROLLING_BAD };
 
 /* Sets the state of a member from its own status. */
-void rolling_sort(struct rolling_member *m, const cJSON *own);
+void rolling_sort(struct rolling_member *m, const struct node_status *own);
 /* Whether another voter could sequence during each restart. If not, ret_why gets the cause and the next step. */
-bool rolling_can_finish(const struct rolling_plan *plan, const cJSON *status, char ret_why[JUDGE_WHY_SIZE]);
+bool rolling_can_finish(const struct rolling_plan *plan, const struct node_status *status,
+                        char ret_why[PREFLIGHT_WHY_SIZE]);
 /* `status` is that of the leader, if there is one. */
-struct rolling_step rolling_choose(const struct rolling_plan *plan, const cJSON *status);
+struct rolling_step rolling_choose(const struct rolling_plan *plan, const struct node_status *status);
 
 /* Counts the processes of the managed op-node. 0: there is none. */
-uint64_t rolling_incarnation(const cJSON *own);
-/* Whether a member has a newer op-node than `incarnation`, which is checked and at the head. own: NULL if it does not
- * answer. */
-enum rolling_verdict rolling_judge_return(const cJSON *own, uint64_t incarnation, char ret_why[JUDGE_WHY_SIZE]);
+uint64_t rolling_incarnation(const struct node_status *own);
+/* Whether a member has a newer op-node than `incarnation`, which is checked and at the head.  */
+enum rolling_verdict rolling_check_return(const struct node_status *own, uint64_t incarnation,
+                                          char ret_why[PREFLIGHT_WHY_SIZE]);
 
 /* The grace period of a new leader. */
 struct rolling_proof {
@@ -73,7 +74,7 @@ struct rolling_proof {
 };
 
 /* now_ms counts from the start of the grace period. */
-enum rolling_verdict rolling_judge_proof(struct rolling_proof *p, const cJSON *status, uint64_t now_ms,
-                                         char ret_why[JUDGE_WHY_SIZE]);
+enum rolling_verdict rolling_check_proof(struct rolling_proof *p, const struct node_status *status, uint64_t now_ms,
+                                         char ret_why[PREFLIGHT_WHY_SIZE]);
 
 #endif

@@ -13,21 +13,17 @@ static void add_node(struct survey *s, const char *rpc, const char *name, bool i
 
 int survey_begin(FILE *err, const struct ctl_request *req, struct survey *ret)
 {
-    const cJSON *member;
     memset(ret, 0, sizeof *ret);
-    const int code = ctl_call(err, req->rpc, "conductor_status", "[]", &ret->status);
+    const int code = ctl_call_status(err, req->rpc, CALL_TIMEOUT_LONG_MS, &ret->status);
     if (code != CTL_OK)
         return code;
-    const char *self = field_text(ret->status, "node");
-    if (member_find(ret->status, self) == NULL)
+    const char *self = ret->status->node;
+    if (!member_find(ret->status, self)->exists)
         add_node(ret, req->rpc, self, true);
-    cJSON_ArrayForEach(member, field_get(ret->status, "servers"))
-    {
-        if (ret->count == CLUSTER_NODES_MAX)
-            break;
-        add_node(ret, req->rpc, field_text(member, "id"), member_is_self(ret->status, member));
+    FOR_EACH_MEMBER (member, ret->status) {
+        add_node(ret, req->rpc, member->id, member->is_self);
         struct call *call = &ret->calls[ret->count - 1];
-        if (judge_is_silent(ret->status, member) && !judge_target(ret->status, call->member, false, call->problem))
+        if (!preflight_target(ret->status, member->id, false, call->problem))
             call->failure = CALL_NOT_REACHED;
     }
     return CTL_OK;
@@ -59,6 +55,13 @@ void survey_ask_all(struct survey *s, const char *method, const char *params, lo
     survey_send(s);
 }
 
+struct node_status *survey_take_status(struct survey *s, unsigned node)
+{
+    cJSON *json = s->calls[node].result;
+    s->calls[node].result = NULL;
+    return ctl_status_take(json);
+}
+
 int survey_explain(const struct survey *s, const char *command)
 {
     unsigned failed = 0;
@@ -71,9 +74,9 @@ int survey_explain(const struct survey *s, const char *command)
                 call->failure == CALL_REFUSED ? "" : "not reached: ", call->problem);
         failed++;
     }
-    if (member_is_consensus_down(s->status)) {
+    if (s->status->is_consensus_down) {
         fprintf(stderr, "conductorctl: %s reached no other member: %s %s\n", command, s->names[s->self],
-                member_explain_no_leader(s->status));
+                node_status_explain_no_leader(s->status));
         return CTL_REFUSED;
     }
     if (failed > 0)
@@ -101,5 +104,5 @@ void survey_end(struct survey *s)
 {
     for (unsigned i = 0; i < s->count; i++)
         cJSON_Delete(s->calls[i].result);
-    cJSON_Delete(s->status);
+    ctl_status_free(s->status);
 }

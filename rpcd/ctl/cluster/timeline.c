@@ -31,7 +31,7 @@ static struct reader *find_reader(struct timeline *t, const struct survey *s, co
     for (struct reader *r = t->readers + CLUSTER_NODES_MAX; r-- > t->readers;) {
         if (strcmp(r->name, name) == 0)
             return r;
-        if (member_find(s->status, r->name) == NULL && strcmp(r->name, s->names[s->self]) != 0 &&
+        if (!member_find(s->status, r->name)->exists && strcmp(r->name, s->names[s->self]) != 0 &&
             (r->name[0] == '\0' || spare->name[0] != '\0'))
             spare = r;
     }
@@ -40,18 +40,14 @@ static struct reader *find_reader(struct timeline *t, const struct survey *s, co
     return spare;
 }
 
-static void warn_of_clocks(const cJSON *status)
+static void warn_of_clocks(const struct node_status *status)
 {
-    const cJSON *member;
-    cJSON_ArrayForEach(member, field_get(status, "servers"))
-    {
-        const int64_t ahead_ms = judge_clock_ahead_ms(status, member);
-        if (imaxabs(ahead_ms) > JUDGE_CLOCK_MAX_MS)
+    FOR_EACH_MEMBER (member, status) {
+        const int64_t ahead_ms = member_clock_ahead_ms(status, member);
+        if (imaxabs(ahead_ms) >= MEMBER_CLOCK_SKEW_MS)
             fprintf(stderr,
-                    "conductorctl: the clock of %s is %.1f s %s that of %s, so its events may stand in the wrong "
-                    "place\n",
-                    field_text(member, "id"), (double)imaxabs(ahead_ms) / 1e3, ahead_ms > 0 ? "ahead of" : "behind",
-                    field_text(status, "node"));
+                    "conductorctl: the clock of %s is %.1f s %s that of %s, so its events may be out of order\n",
+                    member->id, (double)imaxabs(ahead_ms) / 1e3, ahead_ms > 0 ? "ahead of" : "behind", status->node);
     }
 }
 
@@ -59,7 +55,7 @@ static void print_events(const struct timeline *t, const struct survey *s, const
 {
     const cJSON *event;
     uint64_t left = (uint64_t)cJSON_GetArraySize(events);
-    const int width = member_column_width(s->status, "id", 1);
+    const int width = ctl_column_width(s->status, false, 1);
     cJSON_ArrayForEach(event, events)
     {
         if (left-- > limit)
@@ -129,7 +125,7 @@ int ctl_timeline(const struct ctl_request *req)
     int code = survey_begin(stderr, req, &s);
     if (code != CTL_OK)
         return code;
-    if (!judge_passes_calls_on(s.status)) {
+    if (!s.status->can_forward) {
         fprintf(stderr, "conductorctl: %s runs an earlier release, so these are only its own events\n",
                 s.names[s.self]);
         survey_end(&s);

@@ -3,7 +3,7 @@
 
 #include "rpcd/ctl/conductorctl.h"
 #include "rpcd/ctl/doctor/bench_disk.h"
-#include "rpcd/fields/member.h"
+#include "rpcd/fields/json_field.h"
 #include "shared/base/hide.h"
 #include "shared/proto/message_bodies.h"
 
@@ -16,18 +16,7 @@
 
 static void print_json(const struct doctor_report *r)
 {
-    const struct doctor_finding *next = doctor_next_step(r);
-    cJSON *list = cJSON_CreateArray();
-    for (unsigned i = 0; i < r->count; i++) {
-        cJSON *item = cJSON_CreateObject();
-        (void)cJSON_AddStringToObject(item, "severity", doctor_severity_name(r->findings[i].severity));
-        (void)cJSON_AddStringToObject(item, "check", r->findings[i].check);
-        (void)cJSON_AddStringToObject(item, "text", r->findings[i].text);
-        (void)cJSON_AddStringToObject(item, "fix", r->findings[i].fix);
-        (void)cJSON_AddStringToObject(item, "advice", r->findings[i].advice);
-        (void)cJSON_AddBoolToObject(item, "next_step", &r->findings[i] == next);
-        (void)cJSON_AddItemToArray(list, item);
-    }
+    cJSON *list = doctor_report_to_json(r);
     ctl_print_json_line(list);
     cJSON_Delete(list);
 }
@@ -43,6 +32,8 @@ static void print_text(const struct doctor_report *r)
             printf("%-8s fix: %s\n", "", f->fix);
         if (f->advice[0] != '\0')
             printf("%-8s advice: %s\n", "", f->advice);
+        if (f->severity != DOCTOR_OK)
+            printf("%-8s runbook: %s\n", "", f->runbook);
     }
     const struct doctor_finding *next = doctor_next_step(r);
     if (next != NULL && counts[DOCTOR_ERROR] + counts[DOCTOR_WARNING] > 1)
@@ -51,71 +42,58 @@ static void print_text(const struct doctor_report *r)
            counts[DOCTOR_WARNING], counts[DOCTOR_WARNING] == 1 ? "" : "s");
 }
 
-/* Calls a method without parameters on a member, through the node that was asked. Returns NULL and a reason if there is
- * no result. */
-static cJSON *ask_member(const struct ctl_request *req, const char *name, const char *method, char *ret_problem,
-                         size_t size)
+/* Calls a method without parameters on a member, through the node that was asked. */
+static struct call ask_member(const struct ctl_request *req, const char *name, const char *method)
 {
-    cJSON *result = NULL, *params = cJSON_CreateStringArray((const char *const[]){name, method}, 2);
-    char *text = cJSON_PrintUnformatted(params), *said = NULL;
-    size_t len;
-    FILE *err = open_memstream(&said, &len);
-    if (text != NULL)
-        (void)ctl_call_within(err, req->rpc, "conductor_onMember", text, CALL_TIMEOUT_MS, &result);
-    if (err != NULL)
-        (void)fclose(err);
-    const char *why = said != NULL ? said : "out of memory";
-    for (const char *const *prefix = (const char *const[]){"conductorctl: ", "refused: ", NULL}; *prefix; prefix++)
-        why += strncmp(why, *prefix, strlen(*prefix)) == 0 ? strlen(*prefix) : 0;
-    snprintf(ret_problem, size, "%.*s", (int)strcspn(why, "\n"), why);
-    free(said);
-    free(text);
-    cJSON_Delete(params);
-    return result;
+    struct call call = {
+        .rpc = req->rpc, .member = name, .method = method, .params = "[]", .timeout_ms = CALL_TIMEOUT_MS};
+    call_all(&call, 1);
+    return call;
 }
 
-/* Each word is the name of a member, or a URL. */
-static void check_peers(struct doctor_report *r, const struct ctl_request *req, const cJSON *status)
+/* `word` is the name of a member, or a URL. */
+static void check_peer(struct doctor_report *r, const struct ctl_request *req, const struct node_status *status,
+                       const char *word)
 {
-    for (unsigned i = 0; i < req->word_count; i++) {
-        const char *word = req->words[i];
-        const cJSON *member = member_find(status, word);
-        cJSON *peer = NULL;
-        char problem[TEXT_SIZE];
-        if (member != NULL && member_is_self(status, member))
-            continue;
-        if (member != NULL)
-            peer = ask_member(req, word, "conductor_status", problem, sizeof problem);
-        else
-            (void)ctl_call_within(stderr, word, "conductor_status", "[]", CALL_TIMEOUT_MS, &peer);
-        if (member != NULL && peer == NULL)
-            doctor_add(r, DOCTOR_ERROR, "rpc", "run conductorctl doctor on that machine, or give the URL of its RPC",
-                       "%s could not be asked: %s", word, problem);
-        else
-            doctor_judge_peer(r, status, SHOWN(SECRET_IN_URL, word), peer);
-        cJSON_Delete(peer);
+    const struct member_status *member = member_find(status, word);
+    struct node_status *peer = NULL;
+    if (member->is_self)
+        return;
+    if (member->exists) {
+        const struct call call = ask_member(req, word, "conductor_status");
+        if (call.failure != CALL_FINE) {
+            doctor_add(r, DOCTOR_ERROR, FINDING_RPC_UNREACHABLE,
+                       "run conductorctl doctor on that machine, or give the URL of its RPC",
+                       "%s could not be asked: %s", word, call_cause(&call));
+            return;
+        }
+        peer = ctl_status_take(call.result);
+    } else {
+        (void)ctl_call_status(stderr, word, CALL_TIMEOUT_MS, &peer);
     }
+    doctor_check_peer(r, status, SHOWN(SECRET_IN_URL, word), peer);
+    ctl_status_free(peer);
 }
 
-static void check_settings(struct doctor_report *r, const struct ctl_request *req, const cJSON *status)
+static void check_settings(struct doctor_report *r, const struct ctl_request *req, const struct node_status *status)
 {
     struct doctor_settings members[CLUSTER_SERVERS_MAX] = {0};
     unsigned count = 0;
-    const cJSON *server;
-    cJSON_ArrayForEach(server, field_get(status, "servers"))
-    {
-        if (count == CLUSTER_SERVERS_MAX)
-            break;
+    FOR_EACH_MEMBER (member, status) {
         struct doctor_settings *m = &members[count++];
-        m->name = field_text(server, "id");
-        if (field_get(status, "halt") == NULL)
+        m->name = member->id;
+        if (!status->can_forward) {
             snprintf(m->problem, sizeof m->problem, "the node that was asked runs an earlier release");
-        else if (!doctor_is_in_contact(status, server)) /* the call would only run into its deadline */
-            snprintf(m->problem, sizeof m->problem, "no contact");
-        else
-            m->answer = ask_member(req, m->name, "conductor_settings", m->problem, sizeof m->problem);
+        } else if (!member->is_current && !member->is_self) { /* the call would only time out */
+            snprintf(m->problem, sizeof m->problem, member->is_reachable ? "not reporting" : "unreachable");
+        } else {
+            const struct call call = ask_member(req, m->name, "conductor_settings");
+            m->answer = call.result;
+            m->reason = call.reason;
+            snprintf(m->problem, sizeof m->problem, "%s", call_cause(&call));
+        }
     }
-    doctor_judge_settings(r, members, count);
+    doctor_check_settings(r, members, count);
     for (unsigned i = 0; i < count; i++)
         cJSON_Delete(members[i].answer);
 }
@@ -131,19 +109,19 @@ static uint64_t find_block_time_ms(const struct ctl_request *req)
     return ms != 0 ? ms : BENCH_BLOCK_TIME_DEFAULT_MS;
 }
 
-static void check_disk(struct doctor_report *r, const struct ctl_request *req, const cJSON *status)
+static void check_disk(struct doctor_report *r, const struct ctl_request *req, const struct node_status *status)
 {
     struct bench_result bench;
-    const struct pace pace = {
-        .block_ms = find_block_time_ms(req),
-        .election_ms = bench_election_ms(req->heartbeat_timeout, field_number(status, "election_timeout_ms"))};
+    const struct pace pace = {.block_ms = find_block_time_ms(req),
+                              .election_ms = bench_election_ms(req->heartbeat_timeout, status->election_timeout_ms)};
     int rc = bench_measure(req->dir, BENCH_BLOCK_BYTES, &bench);
     if (rc != 0)
-        doctor_add(r, DOCTOR_ERROR, "disk", "name a directory on the disk of the Raft log that this user can write to",
+        doctor_add(r, DOCTOR_ERROR, FINDING_DISK_UNWRITABLE,
+                   "name a directory on the disk of the Raft log that this user can write to",
                    "cannot write to %.200s: %s", req->dir, strerror(-rc));
     else
-        doctor_add(r, bench_judge(&bench, &pace), "disk",
-                   "give --raft.storage.dir a local disk of its own, with power-loss protection",
+        doctor_add(r, bench_judge(&bench, &pace), FINDING_SLOW_DISK,
+                   "put --raft.storage.dir on a dedicated local disk with power-loss protection",
                    "writing 128 KiB to %.100s takes %.2f ms (median) and %.2f ms (99th percentile), with a block every "
                    "%" PRIu64 " ms and an election timeout of %" PRIu64 " ms",
                    req->dir, (double)bench.p50_us / 1e3, (double)bench.p99_us / 1e3, pace.block_ms, pace.election_ms);
@@ -156,14 +134,19 @@ int doctor_exit_code(enum doctor_severity worst)
 
 int ctl_doctor(const struct ctl_request *req)
 {
-    struct doctor_report *r = calloc(1, sizeof *r);
-    cJSON *status = NULL;
-    int code = ctl_call_within(stderr, req->rpc, "conductor_status", "[]", CALL_TIMEOUT_MS, &status);
-    if (r == NULL || code != CTL_OK)
+    struct node_status *status = NULL;
+    int code = ctl_call_status(stderr, req->rpc, CALL_TIMEOUT_MS, &status);
+    if (code != CTL_OK)
+        return code;
+    struct doctor_report *r = doctor_check_status(status);
+    if (r == NULL) {
+        fprintf(stderr, "conductorctl: out of memory\n");
+        code = CTL_REFUSED;
         goto out;
-    doctor_judge_status(r, status);
+    }
     check_settings(r, req, status);
-    check_peers(r, req, status);
+    for (unsigned i = 0; i < req->word_count; i++)
+        check_peer(r, req, status, req->words[i]);
     if (req->dir != NULL)
         check_disk(r, req, status);
     if (req->is_json)
@@ -172,7 +155,7 @@ int ctl_doctor(const struct ctl_request *req)
         print_text(r);
     code = doctor_exit_code(doctor_worst(r));
 out:
-    cJSON_Delete(status);
+    ctl_status_free(status);
     free(r);
     return code;
 }

@@ -4,32 +4,25 @@
  * Where a difference does harm, another check finds the harm. */
 #include "rpcd/ctl/doctor/doctor.h"
 #include "rpcd/fields/json_field.h"
+#include "rpcd/report/phrase.h"
 
-#include <stdarg.h>
-#include <stdio.h>
 #include <string.h>
 
 #define SHARE_SECRET                                                                                                   \
-    "unless you mean it, put the same secret into the file of --rpc.jwt-secret on all members, and run conductorctl "  \
+    "unless this is intended, put the same secret into the file of --rpc.jwt-secret on all members, and run "          \
+    "conductorctl "                                                                                                    \
     "reload on each. Until then, halt, transfer and the other commands for the leader may work only on the leader"
 
 /* Cut when it is full. */
 struct sentence {
-    char text[sizeof((struct doctor_finding *)NULL)->text];
+    char text[DOCTOR_TEXT_SIZE];
 };
 
-__attribute__((format(printf, 2, 3))) static void append(struct sentence *s, const char *format, ...)
-{
-    const size_t len = strlen(s->text);
-    va_list args;
-    va_start(args, format);
-    vsnprintf(s->text + len, sizeof s->text - len, format, args);
-    va_end(args);
-}
+#define APPEND(s, ...) phrase_add((s)->text, sizeof(s)->text, __VA_ARGS__)
 
 static void append_name(struct sentence *s, const char *name)
 {
-    append(s, "%s%s", s->text[0] != '\0' ? ", " : "", name);
+    phrase_list(s->text, sizeof s->text, ", ", name);
 }
 
 /* NULL: the member was not asked, or its release lacks that setting. */
@@ -56,12 +49,12 @@ static unsigned find_first(const struct doctor_settings *members, unsigned count
 }
 
 /* Returns whether they differ. */
-static bool judge_setting(struct doctor_report *r, const struct doctor_settings *members, unsigned count,
+static bool check_setting(struct doctor_report *r, const struct doctor_settings *members, unsigned count,
                           const char *name)
 {
     struct sentence s = {""};
     unsigned values = 0;
-    append(&s, "the members differ in %s%.64s:", name[0] == '-' ? "" : "--", name);
+    APPEND(&s, "the members differ in %s%.64s:", name[0] == '-' ? "" : "--", name);
     for (unsigned i = 0; i < count; i++) {
         const char *value = find_value(&members[i], name);
         struct sentence names = {""};
@@ -72,13 +65,13 @@ static bool judge_setting(struct doctor_report *r, const struct doctor_settings 
             if (other != NULL && strcmp(other, value) == 0)
                 append_name(&names, members[k].name);
         }
-        append(&s, "%s %.100s on %s", values++ > 0 ? ";" : "", value[0] != '\0' ? value : "not set", names.text);
+        APPEND(&s, "%s %.100s on %s", values++ > 0 ? ";" : "", value[0] != '\0' ? value : "not set", names.text);
     }
     if (values > 1)
-        doctor_advise(r, "settings",
-                      "unless you mean it, give all members the same value, and run conductorctl reload. It says "
+        doctor_advise(r, FINDING_SETTINGS_DIFFER,
+                      "unless this is intended, give all members the same value, and run conductorctl reload. It says "
                       "whether a restart is needed",
-                      s.text);
+                      "%s", s.text);
     return values > 1;
 }
 
@@ -102,23 +95,23 @@ static bool share_secret(const struct doctor_settings *a, const struct doctor_se
 }
 
 /* One pair is enough to send the operator to the files. */
-static void judge_strangers(struct doctor_report *r, const struct doctor_settings *members, unsigned count)
+static void check_secret_pairs(struct doctor_report *r, const struct doctor_settings *members, unsigned count)
 {
     for (const struct doctor_settings *a = members; a < members + count; a++) {
-        struct sentence strangers = {""}, s = {""};
+        struct sentence mismatched = {""}, s = {""};
         for (const struct doctor_settings *b = a + 1; b < members + count; b++)
             if (cJSON_GetArraySize(secrets_of(a)) > 0 && cJSON_GetArraySize(secrets_of(b)) > 0 && !share_secret(a, b))
-                append_name(&strangers, b->name);
-        if (strangers.text[0] == '\0')
+                append_name(&mismatched, b->name);
+        if (mismatched.text[0] == '\0')
             continue;
-        append(&s, "%s shares no token secret with %s. No command passes between them, not even halt", a->name,
-               strangers.text);
-        doctor_advise(r, "secret", SHARE_SECRET, s.text);
+        APPEND(&s, "%s shares no token secret with %s. No command is forwarded between them, not even halt", a->name,
+               mismatched.text);
+        doctor_advise(r, FINDING_SECRET_MISMATCH, SHARE_SECRET, "%s", s.text);
         return;
     }
 }
 
-static void judge_secrets(struct doctor_report *r, const struct doctor_settings *members, unsigned count)
+static void check_secrets(struct doctor_report *r, const struct doctor_settings *members, unsigned count)
 {
     struct sentence open = {""}, two = {""}, s = {""};
     bool has_tokens = false;
@@ -130,37 +123,36 @@ static void judge_secrets(struct doctor_report *r, const struct doctor_settings 
         else if (secrets > 1)
             append_name(&two, m->name);
     }
-    judge_strangers(r, members, count);
+    check_secret_pairs(r, members, count);
     if (has_tokens && open.text[0] != '\0') {
-        append(&s, "some members ask for a token, but these do not: %s", open.text);
-        doctor_advise(
-            r, "secret",
-            "set --rpc.jwt-secret there, too. Until then, commands by name do not pass from them to the others",
-            s.text);
+        APPEND(&s, "some members ask for a token, but these do not: %s", open.text);
+        doctor_advise(r, FINDING_SECRET_MISMATCH,
+                      "set --rpc.jwt-secret there, too. Until then, they cannot forward commands to the others", "%s",
+                      s.text);
     }
     if (two.text[0] != '\0') {
         s.text[0] = '\0';
-        append(&s, "two token secrets are still accepted by %s", two.text);
-        doctor_advise(r, "secret",
+        APPEND(&s, "two token secrets are still accepted by %s", two.text);
+        doctor_advise(r, FINDING_SECRET_ROTATION_PENDING,
                       "when all clients have new tokens, remove the old secret from the file of --rpc.jwt-secret, and "
                       "run conductorctl reload",
-                      s.text);
+                      "%s", s.text);
     }
 }
 
 /* Reports the members that have the same problem once, at the first of them. */
-static void judge_unasked(struct doctor_report *r, const struct doctor_settings *members, unsigned count, unsigned at)
+static void check_unasked(struct doctor_report *r, const struct doctor_settings *members, unsigned count, unsigned at)
 {
     struct sentence names = {""}, s = {""};
     if (members[at].answer != NULL)
         return;
-    if (strstr(members[at].problem, "--rpc.jwt-secret") != NULL) { /* it has refused the call for that reason */
-        append(&s,
+    if (members[at].reason == REASON_SECRET_MISMATCH) {
+        APPEND(&s,
                "%s shares no token secret with this caller, so no command reaches it from here, not even halt, and its "
                "settings were "
                "not compared",
                members[at].name);
-        doctor_advise(r, "secret", SHARE_SECRET, s.text);
+        doctor_advise(r, FINDING_SECRET_MISMATCH, SHARE_SECRET, "%s", s.text);
         return;
     }
     for (unsigned i = 0; i < count; i++) {
@@ -170,12 +162,12 @@ static void judge_unasked(struct doctor_report *r, const struct doctor_settings 
             return;
         append_name(&names, members[i].name);
     }
-    append(&s, "the settings of %s were not compared: %s", names.text, members[at].problem);
-    doctor_advise(r, "settings", "run conductorctl doctor again when all members are in contact and have this release",
-                  s.text);
+    APPEND(&s, "the settings of %s were not compared: %s", names.text, members[at].problem);
+    doctor_advise(r, FINDING_SETTINGS_UNCHECKED,
+                  "run conductorctl doctor again when all members are reachable and run this release", "%s", s.text);
 }
 
-void doctor_judge_settings(struct doctor_report *r, const struct doctor_settings *members, unsigned count)
+void doctor_check_settings(struct doctor_report *r, const struct doctor_settings *members, unsigned count)
 {
     unsigned answered = 0, differing = 0;
     for (unsigned i = 0; i < count; i++) {
@@ -185,12 +177,12 @@ void doctor_judge_settings(struct doctor_report *r, const struct doctor_settings
         {
             const char *name = field_text(setting, "name");
             if (field_is(setting, "should_match") && find_first(members, count, name, NULL) == i)
-                differing += judge_setting(r, members, count, name);
+                differing += check_setting(r, members, count, name);
         }
-        judge_unasked(r, members, count, i);
+        check_unasked(r, members, count, i);
     }
     if (answered > 1 && differing == 0)
-        doctor_add(r, DOCTOR_OK, "settings", "", "%u of %u members were asked, and agree in the settings that matter",
-                   answered, count);
-    judge_secrets(r, members, count);
+        doctor_pass(r, FINDING_SETTINGS_DIFFER, "%u of %u members were asked, and agree in the settings that matter",
+                    answered, count);
+    check_secrets(r, members, count);
 }

@@ -1,4 +1,5 @@
 /* conductorctl discarded: prints the quarantined payloads of one node. */
+#include "rpcd/ctl/call.h"
 #include "rpcd/ctl/conductorctl.h"
 #include "rpcd/fields/json_field.h"
 
@@ -7,12 +8,12 @@
 #define RANGE_BLOCKS_MAX (UINT64_C(1) << 18) /* the block index holds no more */
 
 /* Consensus remembers only the newest discarded hashes, so this follows the parent hashes. */
-static int print_range(const struct ctl_request *req, const cJSON *range)
+static int print_range(const struct ctl_request *req, const struct status_range *range)
 {
-    const uint64_t first = field_number(range, "first"), last = field_number(range, "last");
+    const uint64_t first = range->first, last = range->last;
     uint64_t printed = 0;
     char hash[72], params[128];
-    snprintf(hash, sizeof hash, "%s", field_text(range, "last_hash"));
+    snprintf(hash, sizeof hash, "%s", range->last_hash);
     for (uint64_t number = last; number >= first && last - number < RANGE_BLOCKS_MAX; number--) {
         cJSON *envelope = NULL;
         if (hash[0] != '\0')
@@ -37,16 +38,12 @@ static int print_range(const struct ctl_request *req, const cJSON *range)
 
 int ctl_discarded(const struct ctl_request *req)
 {
-    cJSON *status = NULL;
-    int code = ctl_ask(stderr, req, "conductor_status", "[]", &status);
-    const cJSON *ranges = field_get(status, "discarded"), *range;
-    if (code == CTL_OK && cJSON_GetArraySize(ranges) == 0)
+    struct node_status *status = NULL;
+    int code = ctl_ask_status(stderr, req, CALL_TIMEOUT_LONG_MS, &status);
+    if (code == CTL_OK && status->discarded_count == 0)
         fprintf(stderr, "this node knows of no discarded blocks\n");
-    cJSON_ArrayForEach(range, ranges)
-    {
-        if (code == CTL_OK)
-            code = print_range(req, range);
-    }
-    cJSON_Delete(status);
+    for (unsigned i = 0; i < status->discarded_count && code == CTL_OK; i++)
+        code = print_range(req, &status->discarded[i]);
+    ctl_status_free(status);
     return code;
 }

@@ -1,4 +1,5 @@
 /* conductorctl flashblocks: shows the state of the relay, or what its clients receive. */
+#include "rpcd/ctl/call.h"
 #include "rpcd/ctl/conductorctl.h"
 #include "rpcd/fields/json_field.h"
 #include "shared/base/clock.h"
@@ -102,51 +103,48 @@ static int follow_given_urls(const struct ctl_request *req)
 }
 
 /* A relay that listens on all addresses is where its conductor's RPC is. */
-static void find_url(const struct ctl_request *req, const cJSON *relay, char ret[URL_SIZE])
+static void find_url(const struct ctl_request *req, const struct status_flashblocks *relay, char ret[URL_SIZE])
 {
     const struct url_server rpc = url_find_server(req->rpc);
-    const char *host = field_text(relay, "addr");
+    const char *host = relay->addr;
     if (strcmp(host, "::") == 0 || strcmp(host, "0.0.0.0") == 0)
         host = rpc.host[0] != '\0' ? rpc.host : "127.0.0.1";
     snprintf(ret, URL_SIZE, strchr(host, ':') != NULL ? "ws://[%s]:%" PRIu64 "/ws" : "ws://%s:%" PRIu64 "/ws", host,
-             field_number(relay, "port"));
+             relay->port);
 }
 
-static void print_relay(const cJSON *relay, const char *url)
+static void print_relay(const struct status_flashblocks *relay, const char *url)
 {
-    printf("%-10s %s\n", "state", field_text(relay, "text"));
-    printf("%-10s %s, quiet for %.1f s\n", "source", field_text(relay, "source"),
-           (double)field_number(relay, "silence_ms") / 1e3);
-    printf("%-10s %" PRIu64 " at %s, %" PRIu64 " dropped as too slow\n", "clients", field_number(relay, "clients"), url,
-           field_number(relay, "slow_clients"));
-    printf("%-10s %" PRIu64 " forwarded, %" PRIu64 " discarded as follower\n", "messages",
-           field_number(relay, "forwarded"), field_number(relay, "discarded"));
+    printf("%-10s %s\n", "state", relay->text);
+    printf("%-10s %s, quiet for %.1f s\n", "source", relay->source, (double)relay->silence_ms / 1e3);
+    printf("%-10s %" PRIu64 " at %s, %" PRIu64 " dropped as too slow\n", "clients", relay->clients, url,
+           relay->slow_clients);
+    printf("%-10s %" PRIu64 " forwarded, %" PRIu64 " discarded as follower\n", "messages", relay->forwarded,
+           relay->discarded);
 }
 
 int ctl_flashblocks(const struct ctl_request *req)
 {
     char url[URL_SIZE];
-    cJSON *status = NULL;
+    struct node_status *status = NULL;
     if (req->word_count > 0)
         return follow_given_urls(req);
-    int code = ctl_call(stderr, req->rpc, "conductor_status", "[]", &status);
+    int code = ctl_call_status(stderr, req->rpc, CALL_TIMEOUT_LONG_MS, &status);
     if (code != CTL_OK)
         return code;
-    const cJSON *relay = field_get(status, "flashblocks");
+    const struct status_flashblocks *relay = &status->flashblocks;
     find_url(req, relay, url);
-    if (!cJSON_IsObject(relay)) {
-        fprintf(stderr, "conductorctl: %s relays no flashblocks: start it with --rollupboost.ws-url\n",
-                field_text(status, "node"));
+    if (!relay->is_configured) {
+        fprintf(stderr, "conductorctl: %s relays no flashblocks: start it with --rollupboost.ws-url\n", status->node);
         code = CTL_REFUSED;
     } else if (req->is_follow) {
-        fprintf(stderr, "conductorctl: %s sends flashblocks only while it leads. Now: %s\n", field_text(status, "node"),
-                field_text(relay, "text"));
+        fprintf(stderr, "conductorctl: %s sends flashblocks only while it leads. Now: %s\n", status->node, relay->text);
         code = follow((char *[]){url}, 1, req->is_json);
     } else if (req->is_json) {
-        ctl_print(req, relay);
+        ctl_print(req, field_get(status->json, "flashblocks"));
     } else {
         print_relay(relay, url);
     }
-    cJSON_Delete(status);
+    ctl_status_free(status);
     return code;
 }

@@ -62,11 +62,12 @@ static void a_founder_needs_an_empty_majority_and_no_cluster(void **state)
         uint64_t founder_id;
     } cases[] = {{"a00--", A}, {"000--", B}, {"-0b--", B}, {"-0---", 0}, {"-0-00", 0}, {"x0x--", 0},
                  {"a0?--", 0}, {"a0t--", 0}, {"a01--", 0}, {"a0~--", 0}, {"a0a-T", 0}, {"a0a?-", 0}};
-    char why[TEXT_SIZE];
+    struct reason why;
     (void)state;
     for (size_t i = 0; i < COUNT(cases); i++)
-        if (founding_choose(view_of_b(cases[i].seen), why) != cases[i].founder_id)
-            fail_msg("%s: %s", cases[i].seen, why);
+        if (founding_choose(view_of_b(cases[i].seen), &why) != cases[i].founder_id ||
+            why.code != reason_from_text(REASON_OF_MEMBERSHIP, why.text))
+            fail_msg("%s: %s", cases[i].seen, why.text);
 }
 
 static void a_majority_waits_a_moment_for_the_rest(void **state)

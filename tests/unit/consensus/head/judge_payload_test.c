@@ -200,7 +200,7 @@ static void a_block_on_lost_ones_is_no_mere_gap(void **state)
     struct judge_input in = question(105, 1, 1);
     give_up_104(REWIND_L1_REORG);
     assert_int_equal(ask(&in).rc, OC_ECONFLICT);
-    assert_non_null(strstr(ask(&in).text, "given up"));
+    assert_non_null(strstr(ask(&in).text, "discarded"));
     in = question(105, 2, 2);
     assert_int_equal(ask(&in).rc, OC_EGAP);
 }

@@ -183,7 +183,7 @@ static void test_l1_takes_blocks_away(void **state)
     (void)state;
     struct block lost = lose_an_epoch(0, 60);
     expect_commit(0, &lost, OC_ECONFLICT); /* an old request that was long under way */
-    assert_non_null(strstr(cluster.nodes[0].commit.text, "was given up"));
+    assert_non_null(strstr(cluster.nodes[0].commit.text, "was discarded"));
     struct page_consensus page = node_page(&cluster, 2);
     assert_int_equal(page.rewinds_total, 1);
     assert_int_equal(page.rewound_blocks_total, 2);
@@ -221,7 +221,7 @@ static void test_adopt_head(void **state)
     tell(&tip, &next, &next);
     assert_int_equal(node_adopt_head(&cluster, 0, &tip.id, false), OC_ECONFLICT);
     printf("back: %s\n", n->member.text);
-    assert_non_null(strstr(n->member.text, ": 3 acknowledged blocks would be given up"));
+    assert_non_null(strstr(n->member.text, ": 3 acknowledged blocks would be discarded"));
     assert_non_null(strstr(n->member.text, "--force"));
     cluster_wait_head(&cluster, 1, &next.id, LEADER_MS);
     assert_int_equal(node_adopt_head(&cluster, 0, &tip.id, true), 0);
@@ -281,7 +281,7 @@ static void test_lost_blocks_stay_away(void **state)
     for (unsigned i = 0; i < 3; i++)
         assert_int_equal(cluster.nodes[i].head_events, before[i]);
     expect_commit(leader, &lost, OC_ECONFLICT);
-    assert_non_null(strstr(cluster.nodes[leader].commit.text, "was given up"));
+    assert_non_null(strstr(cluster.nodes[leader].commit.text, "was discarded"));
     commit_on(leader, 71, 0);
     block_free(&lost);
 }

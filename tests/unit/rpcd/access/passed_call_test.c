@@ -10,7 +10,7 @@
 #define NOW_MS UINT64_C(1800000000000)
 #define CALL "{\"jsonrpc\":\"2.0\",\"id\":1,\"method\":\"conductor_pause\"}"
 
-static const struct passed_call PAUSE = {"b", ACCESS_ALL, "a \"b\"", NOW_MS, 7, {CALL, sizeof CALL - 1}};
+static const struct passed_call PAUSE = {"b", ACCESS_ALL, "a \"b\"", NOW_MS, 7, {CALL, sizeof CALL - 1}, false};
 static uint8_t data[CALL_REQUEST_MAX_BYTES];
 
 /* Each letter is a secret. */

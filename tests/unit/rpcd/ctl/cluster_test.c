@@ -10,7 +10,7 @@
 #include "rpcd/ctl/cluster/merge_events.h"
 #include "rpcd/ctl/cluster/rolling_plan.h"
 #include "rpcd/ctl/conductorctl.h"
-#include "rpcd/ctl/way_to_leader.h"
+#include "rpcd/ctl/leader_route.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -62,40 +62,41 @@ static void targets_of_a_transfer(void **state)
         {IS("b", "paused"), "b is not ready: paused", NULL},
         {IS("b", "unhealthy"), "unhealthy", NULL},
         {SERVER("b", "'drained':true,", "10", "'ready_reason':'ready'"), "b is drained", NULL},
-        {SERVER("b", "", "10", "'ready_reason':'ready','age_ms':5000"), "does not report", NULL},
-        {"{'id':'b','suffrage':0,'contact_age_ms':5,'record':null}", "does not report", NULL},
-        {SILENT("b"), "silent for 9 s", "silent for 9 s"},
-        {"{'id':'b','suffrage':0,'contact_age_ms':null}", "never heard", "never heard"},
+        {SERVER("b", "", "10", "'ready_reason':'ready','age_ms':5000"), "not reporting", NULL},
+        {"{'id':'b','suffrage':0,'contact_age_ms':5,'record':null}", "not reporting", NULL},
+        {SILENT("b"), "unreachable for 9 s", "unreachable for 9 s"},
+        {"{'id':'b','suffrage':0,'contact_age_ms':null}", "never seen", "never seen"},
         {SERVER("b", "'connected':false,", "10", "'ready_reason':'ready'"), "not connected", "not connected"},
         {READY("x"), "not a member", "not a member"},
     };
     (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
-        char text[512], why[JUDGE_WHY_SIZE] = "";
+        char text[512], why[PREFLIGHT_WHY_SIZE] = "";
         snprintf(text, sizeof text, "{" LED_BY("a") ",'servers':[" READY("a") ",%s]}", rows[i].b);
-        cJSON *status = parse(text);
-        assert_int_equal(judge_target(status, "b", true, why), rows[i].by_name == NULL);
+        struct node_status *status = ctl_status_take(parse(text));
+        assert_int_equal(preflight_target(status, "b", true, why), rows[i].by_name == NULL);
         assert_has(i, why, rows[i].by_name);
-        assert_int_equal(judge_target(status, "b", false, why), rows[i].with_address == NULL);
+        assert_int_equal(preflight_target(status, "b", false, why), rows[i].with_address == NULL);
         assert_has(i, why, rows[i].with_address);
-        cJSON_Delete(status);
+        ctl_status_free(status);
     }
 }
 
 static void who_else_is_ready_and_who_sequences(void **state)
 {
-    cJSON *status = parse(
-        CLUSTER(LED_BY("a"), READY("a"), SILENT("b"), SERVER("c", "'suffrage':1,", "10", "'ready_reason':'ready'")));
+    struct node_status *status = ctl_status_take(parse(
+        CLUSTER(LED_BY("a"), READY("a"), SILENT("b"), SERVER("c", "'suffrage':1,", "10", "'ready_reason':'ready'"))));
     (void)state;
-    assert_false(judge_has_other_ready(status, "a"));
-    assert_true(judge_has_other_ready(status, "b"));
-    assert_null(judge_find_sequencer(status)); /* what b said is old */
-    assert_string_equal(judge_find_lost_sequencer(status), "b");
-    cJSON_Delete(status);
-    status = parse(CLUSTER(LED_BY("a"), READY("a"), READY("b"), SERVER("c", "", "10", "'sequencing':true")));
-    assert_string_equal(judge_find_sequencer(status), "c");
-    assert_null(judge_find_lost_sequencer(status));
-    cJSON_Delete(status);
+    assert_false(preflight_has_other_eligible(status, "a"));
+    assert_true(preflight_has_other_eligible(status, "b"));
+    assert_null(node_status_find_sequencer(status)); /* what b said is old */
+    assert_string_equal(preflight_find_lost_sequencer(status), "b");
+    ctl_status_free(status);
+    status = ctl_status_take(
+        parse(CLUSTER(LED_BY("a"), READY("a"), READY("b"), SERVER("c", "", "10", "'sequencing':true"))));
+    assert_string_equal(node_status_find_sequencer(status), "c");
+    assert_null(preflight_find_lost_sequencer(status));
+    ctl_status_free(status);
 }
 
 #define RUNS LED_BY("a") ",'sequencer_active':true,'unsafe_head':{'number':7}"
@@ -120,12 +121,12 @@ static void a_transfer_without_a_name(void **state)
     };
     (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
-        char why[JUDGE_WHY_SIZE] = "";
-        cJSON *status = parse(rows[i][0]);
-        if (judge_transfer(status, why) != (rows[i][1] == NULL))
+        char why[PREFLIGHT_WHY_SIZE] = "";
+        struct node_status *status = ctl_status_take(parse(rows[i][0]));
+        if (preflight_transfer(status, why) != (rows[i][1] == NULL))
             fail_msg("row %zu: %s", i, why);
         assert_has(i, why, rows[i][1]);
-        cJSON_Delete(status);
+        ctl_status_free(status);
     }
 }
 
@@ -136,53 +137,55 @@ static void why_the_leader_is_not_reached(void **state)
     static const struct {
         const char *status, *problem, *cause, *step;
         enum call_failure failure;
-        enum way way;
+        enum route route;
     } rows[] = {
-        {ALL_READY(LED_BY("a") ",'leader_ready':true"), NULL, "a leads now", "try again", CALL_FINE, WAY_OPEN},
-        {ALL_READY(LED_BY("a")), NULL, "no majority", "Start those", CALL_FINE, WAY_OPEN},
-        {ALL_READY(FOLLOWS("")), NULL, "needs a majority", "start the voters", CALL_FINE, WAY_NO_LEADER},
-        {"{'node':'b','role':'unknown'}", NULL, "process is down", "another member", CALL_FINE, WAY_NO_LEADER},
-        {NULL, NULL, "does not answer", "another member", CALL_FINE, WAY_NO_LEADER},
-        {"{'node':'b','servers':[]}", NULL, "not in a cluster", "on a member", CALL_FINE, WAY_OUTSIDE},
+        {ALL_READY(LED_BY("a") ",'leader_ready':true"), NULL, "a leads now", "try again", CALL_FINE, ROUTE_OPEN},
+        {ALL_READY(LED_BY("a")), NULL, "no quorum", "Start the voters", CALL_FINE, ROUTE_OPEN},
+        {ALL_READY(FOLLOWS("")), NULL, "needs a quorum", "start the voters", CALL_FINE, ROUTE_NO_LEADER},
+        {"{'node':'b','role':'unknown'}", NULL, "process is down", "another member", CALL_FINE, ROUTE_NO_LEADER},
+        {NULL, NULL, "does not answer", "another member", CALL_FINE, ROUTE_NO_LEADER},
+        {"{'node':'b','servers':[]}", NULL, "not in a cluster", "on a member", CALL_FINE, ROUTE_NOT_MEMBER},
         {ALL_READY(LED_BY("a") ",'outside':'it was removed'"), NULL, "a is not a member", "on a member", CALL_FINE,
-         WAY_OUTSIDE},
+         ROUTE_NOT_MEMBER},
         {ALL_READY(FOLLOWS("a")), "a is not connected", "leader: a is not connected", "another member",
-         CALL_NOT_REACHED, WAY_NO_LEADER},
+         CALL_NOT_REACHED, ROUTE_NO_LEADER},
         {ALL_READY(FOLLOWS("a")), "refused: a does not have the secret", "leader: a does not have the secret",
-         "run this there", CALL_REFUSED, WAY_REFUSED},
+         "run this there", CALL_REFUSED, ROUTE_REJECTED},
         {ALL_READY(FOLLOWS("a")), "a runs an earlier release", "the leader runs an earlier", "run this there",
-         CALL_NOT_REACHED, WAY_EARLIER},
-        {ALL_READY("'node':'b','leader':{'id':'a'}"), NULL, "b is not the leader", "a leads", CALL_FINE, WAY_EARLIER},
+         CALL_NOT_REACHED, ROUTE_UNSUPPORTED},
+        {ALL_READY("'node':'b','leader':{'id':'a'}"), NULL, "b is not the leader", "a leads", CALL_FINE,
+         ROUTE_UNSUPPORTED},
     };
     (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
-        char text[WAY_TEXT_SIZE];
-        cJSON *status = parse(rows[i].status);
+        char text[ROUTE_TEXT_SIZE];
+        struct node_status *status = ctl_status_take(parse(rows[i].status));
         struct call call = {.failure = rows[i].failure};
         if (rows[i].problem != NULL) {
             snprintf(call.problem, sizeof call.problem, "%s", rows[i].problem);
-            way_note_failure(status, &call);
+            call.reason = reason_from_text(REASON_OF_ERROR, call.problem);
+            route_note_failure(status, &call);
         }
-        way_explain(status, text);
-        if (way_judge(status, NULL) != rows[i].way)
+        route_explain(status, text);
+        if (route_check(status, NULL) != rows[i].route)
             fail_msg("row %zu: %s", i, text);
         assert_has(i, text, rows[i].cause);
         assert_has(i, text, rows[i].step);
-        cJSON_Delete(status);
+        ctl_status_free(status);
     }
 }
 
 static void status_says_what_a_halt_means(void **state)
 {
     static const char *const rows[][3] = {
-        {ALL_PAUSED(LED_BY("a") ",'halt':{'kind':'paused'}"), "To go on: conductorctl resume --all", "WARNING"},
+        {ALL_PAUSED(LED_BY("a") ",'halt':{'kind':'paused'}"), "To end the halt: conductorctl resume --all", "WARNING"},
         {ALL_PAUSED(RUNS ",'halt':{'kind':'paused'}"), "a BUILDS BLOCKS", "IS HALTED"},
         {ALL_READY(RUNS ",'halt':{'kind':'ordered'}"), "a still sequences", "--all"},
         {ALL_READY(FOLLOWS("") ",'outside':'it was removed'"), "this node is not a member", "WARNING"},
     };
     (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
-        cJSON *status = parse(rows[i][0]);
+        struct node_status *status = ctl_status_take(parse(rows[i][0]));
         char *text = NULL;
         size_t len;
         FILE *out = open_memstream(&text, &len);
@@ -191,7 +194,7 @@ static void status_says_what_a_halt_means(void **state)
         assert_has(i, text, rows[i][1]);
         assert_null(strstr(text, rows[i][2]));
         free(text);
-        cJSON_Delete(status);
+        ctl_status_free(status);
     }
 }
 
@@ -216,18 +219,18 @@ static void a_rolling_restart_that_cannot_finish(void **state)
     (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
         struct rolling_plan plan = {.count = 3, .first_leader = "a"};
-        char why[JUDGE_WHY_SIZE] = "";
+        char why[PREFLIGHT_WHY_SIZE] = "";
         for (unsigned k = 0; k < 3; k++) {
-            cJSON *own = parse(rows[i].own[k]);
+            struct node_status *own = ctl_status_take(parse(rows[i].own[k]));
             plan.members[k].name = names[k];
             rolling_sort(&plan.members[k], own);
-            cJSON_Delete(own);
+            ctl_status_free(own);
         }
-        cJSON *status = parse(rows[i].status);
+        struct node_status *status = ctl_status_take(parse(rows[i].status));
         if (rolling_can_finish(&plan, status, why) != (rows[i].why == NULL))
             fail_msg("row %zu: %s", i, why);
         assert_has(i, why, rows[i].why);
-        cJSON_Delete(status);
+        ctl_status_free(status);
     }
 }
 
@@ -246,9 +249,9 @@ static void a_removal_is_seen(void **state)
     };
     (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
-        cJSON *status = parse(rows[i].status);
-        assert_int_equal(judge_is_removed(status, rows[i].name), rows[i].is_removed);
-        cJSON_Delete(status);
+        struct node_status *status = ctl_status_take(parse(rows[i].status));
+        assert_int_equal(confirmed_removed(status, rows[i].name), rows[i].is_removed);
+        ctl_status_free(status);
     }
 }
 
@@ -268,28 +271,29 @@ static void other_changes_of_members_are_seen(void **state)
     };
     (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
-        cJSON *status = parse(rows[i].status);
-        assert_int_equal(judge_is_voter(status, rows[i].name), rows[i].is_voter);
-        assert_int_equal(judge_is_standby(status, rows[i].name), rows[i].is_standby);
-        cJSON_Delete(status);
+        struct node_status *status = ctl_status_take(parse(rows[i].status));
+        assert_int_equal(confirmed_voter(status, rows[i].name), rows[i].is_voter);
+        assert_int_equal(confirmed_nonvoter(status, rows[i].name), rows[i].is_standby);
+        ctl_status_free(status);
     }
 }
 
 static void clocks_are_compared_at_one_moment(void **state)
 {
-    cJSON *status = parse(CLUSTER(LED_BY("a"), SERVER("a", "", "100", "'wall_ms':50000"),
-                                  SERVER("b", "", "300", "'wall_ms':47800"), SERVER("c", "", "9000", "'wall_ms':1")));
+    struct node_status *status = ctl_status_take(
+        parse(CLUSTER(LED_BY("a"), SERVER("a", "", "100", "'wall_ms':50000"), SERVER("b", "", "300", "'wall_ms':47800"),
+                      SERVER("c", "", "9000", "'wall_ms':1"))));
     (void)state;
-    assert_true(judge_clock_ahead_ms(status, member_find(status, "b")) == -2000);
-    assert_true(judge_clock_ahead_ms(status, member_find(status, "c")) == 0);
-    cJSON_Delete(status);
+    assert_true(member_clock_ahead_ms(status, member_find(status, "b")) == -2000);
+    assert_true(member_clock_ahead_ms(status, member_find(status, "c")) == 0);
+    ctl_status_free(status);
 }
 
 static void status_shows_orders(void **state)
 {
-    cJSON *status = parse(CLUSTER(
+    struct node_status *status = ctl_status_take(parse(CLUSTER(
         LED_BY("a") ",'halt':{'kind':'ordered','reason':'exploit\\u001b','by':'alice','wall_ms':1},'drained':['b']",
-        READY("a"), SERVER("b", "'drained':true,", "10", "'ready_reason':'paused'"), READY("c")));
+        READY("a"), SERVER("b", "'drained':true,", "10", "'ready_reason':'paused'"), READY("c"))));
     char *text = NULL;
     size_t len;
     FILE *out = open_memstream(&text, &len);
@@ -300,7 +304,7 @@ static void status_shows_orders(void **state)
     assert_has(0, text, "b is drained");
     assert_has(0, text, "paused, drained");
     free(text);
-    cJSON_Delete(status);
+    ctl_status_free(status);
 }
 
 static void events_are_merged_by_time(void **state)
@@ -359,12 +363,12 @@ static void members_are_sorted_before_the_start(void **state)
     (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
         struct rolling_member m = {0};
-        cJSON *own = parse(rows[i].own);
+        struct node_status *own = ctl_status_take(parse(rows[i].own));
         rolling_sort(&m, own);
         if (m.state != rows[i].state)
             fail_msg("row %zu: state %d: %s", i, (int)m.state, m.why);
         assert_has(i, m.why, rows[i].why);
-        cJSON_Delete(own);
+        ctl_status_free(own);
     }
 }
 
@@ -391,12 +395,12 @@ static void an_op_node_is_back(void **state)
     };
     (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
-        char why[JUDGE_WHY_SIZE] = "";
-        cJSON *own = parse(rows[i].own);
-        if (rolling_judge_return(own, 1, why) != rows[i].verdict)
+        char why[PREFLIGHT_WHY_SIZE] = "";
+        struct node_status *own = ctl_status_take(parse(rows[i].own));
+        if (rolling_check_return(own, 1, why) != rows[i].verdict)
             fail_msg("row %zu: %s", i, why);
         assert_has(i, why, rows[i].why);
-        cJSON_Delete(own);
+        ctl_status_free(own);
     }
 }
 
@@ -445,13 +449,13 @@ static void the_next_step(void **state)
         for (unsigned k = 0; k < 3; k++)
             plan.members[k] = (struct rolling_member){
                 .name = names[k], .state = (enum rolling_state)(strchr(letters, rows[i].states[k]) - letters)};
-        cJSON *status = parse(rows[i].status);
+        struct node_status *status = ctl_status_take(parse(rows[i].status));
         const struct rolling_step step = rolling_choose(&plan, status);
         if (step.action != rows[i].action || step.member != rows[i].member)
             fail_msg("row %zu: action %d, member %u: %s", i, (int)step.action, step.member, step.why);
         if (step.action == ROLLING_TRANSFER || step.action == ROLLING_PROVE)
             assert_int_equal(step.untouched, 0);
-        cJSON_Delete(status);
+        ctl_status_free(status);
     }
 }
 
@@ -488,14 +492,15 @@ static void the_grace_period(void **state)
     (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
         struct rolling_proof proof = {.leader = "b", .untouched = "a", .grace_ms = 5000, .stall_ms = 8000};
-        char why[JUDGE_WHY_SIZE] = "";
-        cJSON *first = parse(AT("70", "")), *status = parse(rows[i].status);
-        assert_int_equal(rolling_judge_proof(&proof, first, 0, why), ROLLING_NOT_YET);
-        if (rolling_judge_proof(&proof, status, rows[i].now_ms, why) != rows[i].verdict)
+        char why[PREFLIGHT_WHY_SIZE] = "";
+        struct node_status *first = ctl_status_take(parse(AT("70", ""))),
+                           *status = ctl_status_take(parse(rows[i].status));
+        assert_int_equal(rolling_check_proof(&proof, first, 0, why), ROLLING_NOT_YET);
+        if (rolling_check_proof(&proof, status, rows[i].now_ms, why) != rows[i].verdict)
             fail_msg("row %zu: %s", i, why);
         assert_has(i, why, rows[i].why);
-        cJSON_Delete(first);
-        cJSON_Delete(status);
+        ctl_status_free(first);
+        ctl_status_free(status);
     }
 }
 

@@ -22,7 +22,8 @@
 #define WELL                                                                                                           \
     "\"node\":\"a\",\"version\":\"v1\",\"cluster_id\":\"c1\",\"membership_version\":3,\"health_reason\":\"ok\","       \
     "\"health_text\":\"\",\"ready_reason\":\"ready\",\"conductor_enabled\":true,\"sequencer_active\":true,"            \
-    "\"role\":\"leader\",\"leader\":{\"id\":\"a\"},\"children\":[{\"name\":\"op-node\",\"state\":\"running\","         \
+    "\"role\":\"leader\",\"leader_ready\":true,\"leader\":{\"id\":\"a\"},\"children\":[{\"name\":\"op-node\","         \
+    "\"state\":\"running\","                                                                                           \
     "\"restarts\":0}]"
 /* What rpcd answers while consensus is down. */
 #define NO_CONSENSUS                                                                                                   \
@@ -68,7 +69,7 @@ static void before_something_dangerous(void **state)
         {"{" WELL THREE "}", {"remove", "b"}, true, {"b loses its vote and leaves"}},
         {one_ready, {"demote", "b"}, true, {"b loses its vote.", "1 voter remains"}},
         {one_ready, {"remove", "s"}, false, {NULL}}, /* it has no vote */
-        {one_dead, {"remove", "b"}, true, {"2 voters remain, but these are silent: c. NO BLOCK CAN BE COMMITTED"}},
+        {one_dead, {"remove", "b"}, true, {"2 voters remain, but these are unreachable: c. NO BLOCK CAN BE COMMITTED"}},
         {one_dead, {"remove", "c"}, true, {"2 voters remain. The chain stops if one more fails"}},
         {one_dead, {"stop"}, true, {"Sequencing continues on b.", "It keeps its vote"}},
         {"{" NO_CONSENSUS "}", {"stop"}, true, {"unknown who takes over"}},
@@ -93,7 +94,7 @@ static void before_something_dangerous(void **state)
         int argc = 1;
         for (; argc < 5 && rows[i].words[argc - 1] != NULL; argc++)
             argv[argc] = (char *)(uintptr_t)rows[i].words[argc - 1];
-        cJSON *status = parse(rows[i].status);
+        struct node_status *status = ctl_status_take(parse(rows[i].status));
         assert_int_equal(ctl_parse(argc, argv, "http://x", &req), CTL_OK);
         assert_true(req.is_dangerous);
         assert_int_equal(ctl_describe_impact(&req, status, text, sizeof text), rows[i].is_asked);
@@ -104,7 +105,7 @@ static void before_something_dangerous(void **state)
         char tiny[16];
         (void)ctl_describe_impact(&req, status, tiny, sizeof tiny);
         assert_true(strlen(tiny) < sizeof tiny);
-        cJSON_Delete(status);
+        ctl_status_free(status);
         free(req.params);
     }
 }
@@ -128,11 +129,11 @@ static void a_higher_head_of_a_fork(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         const struct ctl_request req = {.words = {(char *)(uintptr_t)rows[i].number, (char *)(uintptr_t)rows[i].hash}};
-        cJSON *status = parse(rows[i].status);
-        const char *why = ctl_judge_head(&req, status, rows[i].at_wanted, rows[i].at_head);
+        struct node_status *status = ctl_status_take(parse(rows[i].status));
+        const char *why = ctl_check_ancestry(&req, status, rows[i].at_wanted, rows[i].at_head);
         if ((why == NULL) != (rows[i].says == NULL) || (why != NULL && strstr(why, rows[i].says) == NULL))
             fail_msg("row %zu: %s", i, why != NULL ? why : "no objection");
-        cJSON_Delete(status);
+        ctl_status_free(status);
     }
 }
 
@@ -157,16 +158,16 @@ static void doctor_finds(void **state)
         {"{" WELL ",\"unsafe_head\":{\"number\":65}" THREE "}", "quorum", DOCTOR_OK, "survives the loss of 1"},
         {"{" WELL ",\"servers\":[" MEMBER("a", "0", "1", "ready", "true", "7", "1") "," MEMBER(
              "b", "0", "9000", "ready", "false", "7", "1") "," MEMBER("c", "0", "1", "ready", "false", "7", "1") "]}",
-         "quorum", DOCTOR_WARNING, "only 2 of 3 voters are in contact"},
+         "quorum", DOCTOR_WARNING, "only 2 of 3 voters are reachable"},
         {"{" WELL ",\"servers\":[" MEMBER("a", "0", "1", "ready", "true", "7",
                                           "1") "," MEMBER("b", "0", "9000", "ready", "false", "7", "1") "]}",
          "quorum", DOCTOR_ERROR, "no block can be committed"},
         {"{" WELL ",\"servers\":[" MEMBER("a", "0", "1", "ready", "true", "7",
                                           "1") "," MEMBER("b", "0", "9000", "ready", "false", "7", "1") "]}",
-         "contact", DOCTOR_ERROR, "silent for 9 s"},
+         "contact", DOCTOR_ERROR, "unreachable for 9 s"},
         {"{" WELL ",\"servers\":[" MEMBER("a", "0", "1", "ready", "true", "7", "1") "," MEMBER("b", "0", "1", "ready",
                                                                                                "false", "7", "1") "]}",
-         "quorum", DOCTOR_WARNING, "2 voters: the chain stops if one fails"},
+         "quorum", DOCTOR_WARNING, "2 voters: the chain stalls if one fails"},
         {"{" WELL ",\"servers\":[" MEMBER("a", "0", "1", "ready", "true", "7", "1") "," MEMBER(
              "b", "0", "1", "lagging", "false", "7", "1") "," MEMBER("c", "0", "1", "paused", "false", "7", "1") "]}",
          "successor", DOCTOR_WARNING, "no other voter is ready"},
@@ -190,10 +191,11 @@ static void doctor_finds(void **state)
         {"{" WELL ",\"l1_lag_s\":181" THREE "}", "l1", DOCTOR_WARNING, "181 s old"},
         {"{" WELL ",\"servers\":[{\"id\":\"b\",\"forked\":true}]}", "branch", DOCTOR_ERROR,
          "b is on another branch of the chain than the leader, a"},
-        {"{" WELL ",\"servers\":[{\"id\":\"a\",\"forked\":true}]}", "branch", DOCTOR_ERROR, "the leader, a, has left"},
+        {"{" WELL ",\"servers\":[{\"id\":\"a\",\"forked\":true}]}", "branch", DOCTOR_ERROR,
+         "a leads, but its op-node is on another branch"},
         {"{" WELL ",\"refused_block\":{\"number\":7,\"hash\":\"0xab\"},\"servers\":[{\"id\":\"a\",\"suffrage\":0},"
          "{\"id\":\"b\",\"record\":{\"ready_reason\":\"refuses_block\"}}]}",
-         "refused-block", DOCTOR_ERROR, "most op-nodes refuse block 7 (0xab), and nobody can take over: b"},
+         "refused-block", DOCTOR_ERROR, "most op-nodes reject block 7 (0xab), so they cannot take over: b"},
         {"{" WELL ",\"refused_block\":null,\"majority_head\":{\"number\":7},\"unsafe_head\":{\"number\":99}" THREE "}",
          "lost-blocks", DOCTOR_ERROR, "no op-node has the blocks from 8 to 99"},
         {"{" WELL ",\"recovery\":{\"state\":\"catching_up\",\"head\":{\"number\":7},\"current_l1\":20,\"target_l1\":90,"
@@ -205,20 +207,20 @@ static void doctor_finds(void **state)
          "\"record\":{\"age_ms\":1,\"ready_reason\":\"ready\"}}]}",
          "version", DOCTOR_WARNING, "b runs v2, this node v1"},
         {"{" WELL ",\"servers\":[{\"id\":\"b\",\"suffrage\":0,\"contact_age_ms\":1}]}", "contact", DOCTOR_ERROR,
-         "no report yet"},
+         "not reporting"},
         {"{" WELL ",\"servers\":[{\"id\":\"b\",\"suffrage\":0,\"contact_age_ms\":null}]}", "contact", DOCTOR_ERROR,
-         "never heard from"},
+         "never seen"},
         {"{" WELL ",\"servers\":[]}", "cluster", DOCTOR_ERROR, "not in a cluster"},
         {"{" NO_CONSENSUS "}", "cluster", DOCTOR_ERROR, "its consensus process is down"},
         {"{\"node\":\"a\",\"leader\":{\"id\":\"\"}" THREE "}", "leader", DOCTOR_ERROR, "no leader"},
         {"{\"node\":\"a\",\"leader\":{\"id\":\"\"},\"lost_index\":77,\"servers\":[{\"id\":\"a\",\"suffrage\":0},"
          "{\"id\":\"b\",\"suffrage\":0,\"awaited\":true},{\"id\":\"c\",\"suffrage\":0,\"awaited\":true}]}",
          "lost-end", DOCTOR_ERROR,
-         "up to entry 77. Until it has heard from these nodes, it votes only for a log that has them: b, c"},
+         "up to entry 77. It votes only for a candidate that has those entries until it reaches these nodes: b, c"},
         {"{\"node\":\"b\",\"health_reason\":\"ok\",\"role\":\"follower\",\"sequencer_active\":true" THREE "}",
-         "two-sequencers", DOCTOR_ERROR, "does not lead"},
+         "two-sequencers", DOCTOR_ERROR, "is not the leader"},
         {"{" WELL ",\"unsafe_head\":{\"number\":64}" THREE "}", "uncommitted", DOCTOR_ERROR,
-         "a sequences without the cluster: its op-node is at block 70, the cluster at 64"},
+         "a sequences without the cluster: its op-node is at block 70, but the consensus head is 64"},
         {"{\"health_reason\":\"ok\",\"conductor_enabled\":false}", "conductor-enabled", DOCTOR_ERROR, "without its"},
         {"{\"health_reason\":\"node_unreachable\",\"health_text\":\"boom\"}", "op-node", DOCTOR_ERROR, "boom"},
         {"{\"health_reason\":\"peers\",\"health_text\":\"1 peer\"}", "health", DOCTOR_ERROR, "1 peer"},
@@ -230,7 +232,7 @@ static void doctor_finds(void **state)
          "gave up leadership"},
         {"{\"health_reason\":\"ok\",\"overridden\":true}", "overridden", DOCTOR_ERROR, "override"},
         {"{\"children\":[{\"name\":\"healthd\",\"state\":\"backoff\",\"restarts\":1}]}", "process", DOCTOR_ERROR,
-         "healthd is backoff"},
+         "healthd has exited and will be restarted after a backoff"},
         {"{\"children\":[{\"name\":\"op-node\",\"state\":\"down\"}]}", "process", DOCTOR_ERROR, "op-node is down"},
         {"{\"children\":[{\"name\":\"healthd\",\"state\":\"running\",\"restarts\":9}]}", "process", DOCTOR_WARNING,
          "restarted 9 times"},
@@ -238,24 +240,24 @@ static void doctor_finds(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct doctor_report *r = calloc(1, sizeof *r);
-        cJSON *status = parse(rows[i].status);
-        doctor_judge_node(r, status);
-        doctor_judge_cluster(r, status);
-        doctor_judge_l1(r, status);
+        struct node_status *status = ctl_status_take(parse(rows[i].status));
+        doctor_check_node(r, status);
+        doctor_check_cluster(r, status);
+        doctor_check_l1(r, status);
         const struct doctor_finding *f = find(r, rows[i].check, rows[i].severity);
         if (f == NULL)
             fail_msg("row %zu: no such finding: %s", i, rows[i].check);
         else if (strstr(f->text, rows[i].text) == NULL || (f->severity != DOCTOR_OK) != (f->fix[0] != '\0'))
             fail_msg("row %zu: %s; fix: %s", i, f->text, f->fix);
         assert_int_equal(doctor_worst(r) == DOCTOR_OK, i == 0);
-        cJSON_Delete(status);
+        ctl_status_free(status);
         free(r);
     }
 }
 
 /* ---- what others wrote ---- */
 
-#define HOSTILE "\\u001b]0;x\\u0007\\u009b31m\\u007f\\n2026-01-01 forged"
+#define HOSTILE "\\u001b]0;x\\u0007\\u009b31m\\u007f\\u202e\\u2066\\n2026-01-01 forged"
 
 static char *read_all(FILE *f)
 {
@@ -287,6 +289,7 @@ static char *print(const struct ctl_request *req, const cJSON *result)
 
 static void assert_harmless(const char *text)
 {
+    assert_null(strchr(text, 0xe2)); /* the first byte of both bidirectional controls */
     for (const unsigned char *c = (const unsigned char *)text; *c != '\0'; c++)
         if ((*c < 0x20 && *c != '\n' && *c != '\t') || *c == 0x7f || (*c == 0xc2 && c[1] >= 0x80 && c[1] <= 0x9f))
             fail_msg("a control character, 0x%02x, goes to the terminal: %s", *c, text);
@@ -308,6 +311,8 @@ static void a_terminal_is_not_commanded(void **state)
         char *text = print(&requests[i], result);
         assert_harmless(text);
         assert_null(strstr(text, "\n2026-01-01 forged"));
+        if (strcmp(requests[i].command, "call") == 0)
+            assert_non_null(strstr(text, "\\u009b31m\\u007f\\u202e\\u2066"));
         free(text);
         cJSON_Delete(result);
     }

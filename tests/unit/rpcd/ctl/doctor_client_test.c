@@ -1,4 +1,5 @@
 /* What doctor says about the client. Each case goes from the pages through conductor_status. */
+#include "rpcd/ctl/conductorctl.h"
 #include "rpcd/ctl/doctor/doctor.h"
 #include "rpcd/status/status.h"
 #include "shared/clients/client_kinds.h"
@@ -34,11 +35,11 @@ static void look(const struct client_report *client, bool is_managed, uint64_t l
                                     share(&s, roles[2], &consensus, sizeof consensus)};
     status_put_json(&s, &json);
     char *text = text_finish(&json, &len);
-    cJSON *status = cJSON_ParseWithLength(text, len);
-    assert_non_null(status);
+    struct node_status *status = ctl_status_take(cJSON_ParseWithLength(text, len));
+    assert_true(status->has_answered);
     report.count = 0;
-    doctor_judge_client(&report, status);
-    cJSON_Delete(status);
+    doctor_check_client(&report, status);
+    ctl_status_free(status);
     free(text);
     for (size_t i = 0; i < 3; i++) {
         page_close(s.pages[roles[i]]);
@@ -67,7 +68,7 @@ static void test_each_kind_says_what_cannot_hold(void **state)
     } rows[] = {
         {CLIENT_OP_NODE, false, DOCTOR_OK, "the client is op-node", NULL},
         {CLIENT_UNKNOWN, true, DOCTOR_OK, "not known", "--node.kind"},
-        {CLIENT_KONA, false, DOCTOR_WARNING, "acknowledged blocks can be replaced", "-- COMMAND"},
+        {CLIENT_KONA, false, DOCTOR_WARNING, "committed blocks can be reorged", "-- COMMAND"},
         {CLIENT_KONA, true, DOCTOR_OK, "kona-node: it gossips", "docs/clients.md"},
         {CLIENT_BASE, false, DOCTOR_WARNING, "can drop out", "-- COMMAND"},
         {CLIENT_BASE, true, DOCTOR_OK, "base-consensus: after a refused commit", "docs/clients.md"},
@@ -112,9 +113,9 @@ static void test_each_trouble_has_a_way_out(void **state)
         enum doctor_severity severity;
         const char *text, *remedy;
     } rows[] = {
-        {TROUBLE_WEDGED, false, false, DOCTOR_ERROR, "refused block", "restart op-node"},
-        {TROUBLE_WEDGED, true, false, DOCTOR_ERROR, "refused block", "conductorctl node restart"},
-        {TROUBLE_STUCK, false, false, DOCTOR_ERROR, "does not take it", "restart op-node"},
+        {TROUBLE_WEDGED, false, false, DOCTOR_ERROR, "rejected or failing block", "restart op-node"},
+        {TROUBLE_WEDGED, true, false, DOCTOR_ERROR, "rejected or failing block", "conductorctl node restart"},
+        {TROUBLE_STUCK, false, false, DOCTOR_ERROR, "does not import it", "restart op-node"},
         {TROUBLE_NO_HEAD, false, false, DOCTOR_ERROR, "no head", "--syncmode=consensus-layer"},
         {TROUBLE_TOO_LARGE, false, false, DOCTOR_ERROR, "block 71,", "--engine.jwt-secret"},
         {TROUBLE_TOO_LARGE, false, false, DOCTOR_ERROR, "2900000 bytes", "and restart them"},

@@ -1,4 +1,5 @@
 /* doctor and bench-disk judge a disk against the election timeout. */
+#include "rpcd/ctl/conductorctl.h"
 #include "rpcd/ctl/doctor/bench_disk.h"
 #include "tests/unit/shared/testing.h"
 
@@ -21,13 +22,14 @@ static void test_members(void **state)
         snprintf(
             json, sizeof json,
             "{\"node\":\"a\",\"election_timeout_ms\":%u,\"disk_ms\":%u,\"servers\":[{\"id\":\"a\",\"record\":null},"
-            "{\"id\":\"b\",\"record\":{\"disk_ms\":%u,\"age_ms\":%u}},{\"id\":\"c\",\"record\":null}]}",
+            "{\"id\":\"b\",\"contact_age_ms\":1,\"record\":{\"disk_ms\":%u,\"age_ms\":%u}},{\"id\":\"c\",\"record\":"
+            "null}]}",
             cases[i].election_ms, cases[i].own_ms, cases[i].other_ms, cases[i].other_age_ms);
-        cJSON *status = cJSON_Parse(json);
-        assert_non_null(status);
+        struct node_status *status = ctl_status_take(cJSON_Parse(json));
+        assert_true(status->has_answered);
         report.count = 0;
-        doctor_judge_disks(&report, status);
-        cJSON_Delete(status);
+        doctor_check_disks(&report, status);
+        ctl_status_free(status);
         assert_int_equal(report.count, cases[i].finding != NULL);
         if (cases[i].finding == NULL)
             continue;

@@ -1,9 +1,9 @@
 /* What doctor makes of the members' facts. Each case goes from the page of consensus through conductor_status. */
 #include "rpcd/ctl/conductorctl.h"
 #include "rpcd/ctl/doctor/doctor.h"
+#include "rpcd/findings/verdict.h"
 #include "rpcd/metrics/node_metrics.h"
 #include "rpcd/status/status.h"
-#include "rpcd/status_page/summary_line.h"
 #include "tests/unit/shared/testing.h"
 
 #include <stdio.h>
@@ -15,6 +15,7 @@
 static struct page_consensus page;
 static struct page_server *const a = &page.servers[0], *const b = &page.servers[1], *const c = &page.servers[2];
 static struct doctor_report report;
+static struct verdict verdict;
 static char *metrics, *printed;
 
 /* Three sequencers with endpoints, as "a" sees them. */
@@ -32,6 +33,7 @@ static int make_cluster(void **state)
     for (unsigned i = 0; i < 3; i++) {
         page.servers[i].id[0] = (char)('a' + i);
         page.servers[i].level = 3;
+        page.servers[i].is_connected = 1;
         page.servers[i].record.facts = (struct chain_facts){.chain = page.chain,
                                                             .node_id = 1 + i,
                                                             .endpoint_state = L1_ENDPOINT_ANSWERS,
@@ -73,16 +75,17 @@ static void look(void)
     metrics_put_pages(&s, &cpu, &numbers);
     metrics = finish(&numbers);
     char *text = finish(&json);
-    cJSON *status = cJSON_Parse(text);
-    assert_non_null(status);
+    struct node_status *status = ctl_status_take(cJSON_Parse(text));
+    assert_true(status->has_answered);
     report.count = 0;
-    doctor_judge_evidence(&report, status);
-    doctor_judge_recovery(&report, status);
-    doctor_judge_kept_blocks(&report, status);
+    doctor_check_evidence(&report, status);
+    doctor_check_recovery(&report, status);
+    doctor_check_retention(&report, status);
+    verdict_summarize(status, &report, &verdict);
     FILE *out = open_memstream(&printed, &len);
     ctl_print_status(out, status);
     fclose(out);
-    cJSON_Delete(status);
+    ctl_status_free(status);
     free(text);
     page_close(s.pages[ROLE_CONSENSUS]);
     page_free(shared);
@@ -114,7 +117,7 @@ static void a_sound_cluster_has_no_finding(void **state)
     (void)state;
     expect_findings(0);
     expect_part(printed, "10 on L1 1, genesis 0xab00");
-    expect_part(printed, "70, 7.0 of 8 MB\n");
+    expect_part(printed, "70 payloads, 7.0 of 8 MB\n");
     expect_part(printed, "b: answers, at block 500\n");
     expect_part(metrics, "\nop_conductor_l1_endpoint{state=\"answers\"} 1\n");
     expect_part(metrics, "\nop_conductor_l1_endpoint{state=\"silent\"} 0\n");
@@ -216,40 +219,39 @@ static void a_reached_cap_is_named(void **state)
 
 static void an_unproven_reorg_gets_its_check_and_its_command(void **state)
 {
-    struct verdict v;
     (void)state;
     page.recovery = (struct recovery_advice){.state = RECOVERY_UNPROVEN, .head = {80, {0x77}}};
-    expect_one("unproven", DOCTOR_ERROR, "went back to block 80");
+    expect_one("unproven", DOCTOR_ERROR, "rewound to block 80");
     assert_null(strstr(report.findings[0].fix, "adopt-head")); /* there is no origin to check */
     expect_part(metrics, "\nop_conductor_unproven_reorg 1\n");
     page.recovery.origin = (struct block_id){498, {0xee}};
     look();
     expect_part(report.findings[0].fix, "block 498 (0x1f2). If its hash is 0xee" ZEROS ",");
     expect_part(report.findings[0].fix, "conductorctl adopt-head 80 0x77" ZEROS " --force --dry-run");
-    summary_judge(&page, NULL, &v);
-    assert_int_equal(v.level, VERDICT_BAD);
-    expect_part(v.text, "whether L1 has reorganised");
+    assert_int_equal(verdict.level, VERDICT_BAD);
+    expect_part(verdict.text, "no quorum can confirm an L1 reorg");
 }
 
 static void a_known_cause_gets_no_advice_for_another(void **state)
 {
-    cJSON *status = cJSON_Parse("{\"node\":\"a\",\"role\":\"leader\",\"term\":1,\"leader\":{\"id\":\"a\"},\"unsafe_"
-                                "head\":{\"number\":14},\"servers\":["
-                                "{\"id\":\"a\",\"record\":{\"sequencing\":true,\"ready_reason\":\"other_branch\","
-                                "\"unsafe_head\":{\"number\":24}}},"
-                                "{\"id\":\"b\",\"forked\":true,\"record\":{\"ready_reason\":\"other_chain\"}}]}");
+    struct node_status *status = ctl_status_take(
+        cJSON_Parse("{\"node\":\"a\",\"role\":\"leader\",\"leader_ready\":true,\"leader\":{\"id\":\"a\"},\"unsafe_"
+                    "head\":{\"number\":14},\"servers\":["
+                    "{\"id\":\"a\",\"record\":{\"sequencing\":true,\"ready_reason\":\"other_branch\","
+                    "\"unsafe_head\":{\"number\":24}}},"
+                    "{\"id\":\"b\",\"forked\":true,\"record\":{\"ready_reason\":\"other_chain\"}}]}"));
     bool has_leader = false;
     (void)state;
     report.count = 0;
-    doctor_judge_cluster(&report, status);
-    doctor_judge_l1(&report, status);
+    doctor_check_cluster(&report, status);
+    doctor_check_l1(&report, status);
     for (unsigned i = 0; i < report.count; i++) {
         has_leader |= strcmp(report.findings[i].check, "leader") == 0 && report.findings[i].severity == DOCTOR_OK;
         assert_string_not_equal(report.findings[i].check, "uncommitted");
         assert_string_not_equal(report.findings[i].check, "branch");
     }
     assert_true(has_leader);
-    cJSON_Delete(status);
+    ctl_status_free(status);
 }
 
 #define CASE(name) cmocka_unit_test_setup_teardown(name, make_cluster, free_texts)

@@ -1,10 +1,11 @@
 /* What doctor says of halts, drains, nodes outside the cluster and settings, and which finding it puts first. */
+#include "rpcd/ctl/conductorctl.h"
 #include "rpcd/ctl/doctor/doctor.h"
-#include "rpcd/fields/json_field.h"
-#include "shared/proto/outside_text.h"
+#include "shared/proto/reason_codes.h"
 #include "tests/unit/shared/testing.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 /* The JSON in this file has ' for ". */
@@ -45,12 +46,16 @@ static void expect_part(const char *text, const char *part)
 /* problems: the checks of all findings that are not "ok". next: a part of "TEXT; FIX" of the next step. */
 static void expect(const char *json, const char *problems, const char *next)
 {
-    cJSON *status = parse(json);
+    struct node_status *status = ctl_status_take(parse(json));
     char found[2048] = "";
     report.count = 0;
-    doctor_judge_status(&report, status);
-    const bool may_be_halted = cJSON_IsObject(field_get(status, "halt")) || field_text(status, "outside")[0] != '\0';
-    cJSON_Delete(status);
+    struct doctor_report *all = doctor_check_status(status);
+    assert_non_null(all);
+    for (; all != NULL && report.count < all->count; report.count++)
+        report.findings[report.count] = all->findings[report.count];
+    free(all);
+    const bool may_be_halted = status->halt.kind != HALT_NONE || status->outside_reason != REASON_NONE;
+    ctl_status_free(status);
     for (const struct doctor_finding *f = report.findings; f < report.findings + report.count; f++) {
         assert_true(strlen(f->fix) < sizeof f->fix - 1); /* it is not cut */
         if (may_be_halted && strstr(f->fix, "resume") != NULL && strstr(f->text, "halt") == NULL)
@@ -70,7 +75,7 @@ static void a_halt_is_named_and_nobody_is_blamed(void **state)
     (void)state;
     expect("{" WELL "'halt':null," SERVERS(READY("a"), SEQUENCING("b", "ready"), READY("c")) "}", "", "");
     expect("{" OLD HALT "'waits_for':'halt'," SERVERS(READY("a"), READY("b"), FAILING("c", "'safe_lag'")) "}", "halt",
-           "halted since 2023-11-14 22:13:20 UTC, by ann: an?exploit; when the chain may go on, run conductorctl "
+           "halted since 2023-11-14 22:13:20 UTC, by ann: an?exploit; when the chain may continue, run conductorctl "
            "resume");
     assert_int_equal(doctor_worst(&report), DOCTOR_WARNING);
     expect("{" OLD PAUSE SERVERS(PAUSED("a"), PAUSED("b"), PAUSED("c")) "}", "halt", "resume --all");
@@ -85,7 +90,7 @@ static void a_halt_hides_no_other_fault(void **state)
            "not healthy (peers)");
     expect("{" OLD HALT SERVERS(READY("a"), FAILING("b", "'peers'"), PAUSED("c")) "}", "halt successor ready ready",
            "an?exploit");
-    expect("{" OLD HALT SERVERS(READY("a"), READY("b"), SILENT("c")) "}", "halt quorum contact", "silent for 9 s");
+    expect("{" OLD HALT SERVERS(READY("a"), READY("b"), SILENT("c")) "}", "halt quorum contact", "unreachable for 9 s");
     expect("{" OLD HALT "'paused':true," SERVERS(PAUSED("a"), READY("b"), READY("c")) "}", "halt paused", "an?exploit");
     for (const struct doctor_finding *f = report.findings; f < report.findings + report.count; f++)
         if (strcmp(f->check, "paused") == 0)
@@ -102,10 +107,10 @@ static void drained_members_are_named(void **state)
     (void)state;
     expect("{" WELL SERVERS(READY("a"), SEQUENCING("b", "ready"), DRAINED("c")) "}", "drained", "undrain c");
     expect("{" WELL SERVERS(DRAINED("a"), SEQUENCING("b", "ready"), DRAINED("c")) "}", "drained drained",
-           "nobody can take over");
+           "No failover target is left");
     assert_int_equal(doctor_worst(&report), DOCTOR_WARNING);
     expect("{" OLD SERVERS(DRAINED("a"), DRAINED("b"), VOTER("c", "", "'ready_reason':'witness'")) "}",
-           "drained drained", "the chain stands still");
+           "drained drained", "the chain is stalled");
     assert_int_equal(doctor_worst(&report), DOCTOR_ERROR);
     expect("{" WELL SERVERS(DRAINED("a"), VOTER("b", ",'drained':true", "'ready_reason':'drained','sequencing':true"),
                             DRAINED("c")) "}",
@@ -119,7 +124,7 @@ static void what_holds_the_chain_is_the_next_step(void **state)
     expect("{" WELL
            "'waits_for':'op_node'," SERVERS(DRAINED("a"), VOTER("b", "", "'ready_reason':'witness'"), SILENT("c")) "}",
            "drained waits quorum successor contact",
-           "stands still; when its maintenance is over, run conductorctl undrain a");
+           "is stalled; when its maintenance is over, run conductorctl undrain a");
     expect("{'node':'a','health_reason':'ok'," SERVERS(DRAINED("a"), SILENT("b"), SILENT("c")) "}",
            "drained leader quorum successor contact contact", "1 of 3 voters");
     expect("{" OLD SERVERS(PAUSED("a"), PAUSED("b"), PAUSED("c")) "}",
@@ -127,7 +132,7 @@ static void what_holds_the_chain_is_the_next_step(void **state)
     expect("{" WELL SERVERS(READY("a"), SEQUENCING("b", "ready"), PAUSED("c")) "}", "ready", "resume --node c");
     expect("{" WELL "'level':4,'highest_level':4," SERVERS(READY("a"), SEQUENCING("b", "ready"),
                                                            VOTER("c", ",'level':2", "'ready_reason':'ready'")) "}",
-           "level", "c announces only level 2, but the cluster uses level 4");
+           "level", "c supports only feature level 2, but the cluster already uses level 4");
 }
 
 static void the_cause_comes_first(void **state)
@@ -137,6 +142,41 @@ static void the_cause_comes_first(void **state)
            "health leader quorum successor contact contact", "1 of 3 voters");
     expect("{" OLD "'waits_for':'safe_head'," SERVERS(READY("a"), SEQUENCING("b", "ready"), READY("c")) "}",
            "health waits", "op-batcher");
+}
+
+#define AGED(id, fitness)                                                                                              \
+    VOTER(id, "", "'ready_reason':'unhealthy','fitness':{" fitness "'ability':'full','failing':['unsafe_lag']}")
+#define CATCHES_UP(a, leader)                                                                                          \
+    "{" FOLLOWS "'health_reason':'unsafe_lag'," SERVERS(AGED("a", a), AGED("b", leader), AGED("c", "")) "}"
+
+static void catching_up_is_no_error_unless_it_makes_no_progress(void **state)
+{
+    static const char *const faults[] = {
+        CATCHES_UP("", "'is_behind':true,"),
+        CATCHES_UP("", "'ability':'tried',"),
+        CATCHES_UP("", "'failing':['unsafe_lag','safe_lag'],"),
+    };
+    (void)state;
+    expect(CATCHES_UP("'is_behind':true,", ""), "health", "the chain is catching up");
+    assert_int_equal(doctor_worst(&report), DOCTOR_WARNING);
+    for (size_t i = 0; i < sizeof faults / sizeof faults[0]; i++)
+        expect(faults[i], "health successor ready ready", "not healthy (unsafe_lag)");
+    expect(CATCHES_UP("'failing':['unsafe_lag','peers'],", ""), "health", "not healthy (peers)");
+    /* The leader has caught up, but this node has not. */
+    expect(CATCHES_UP("'is_behind':true,", "'failing':[],"), "health successor ready", "not healthy (unsafe_lag)");
+}
+
+#define FORKED(discarded)                                                                                              \
+    "{" WELL "'discarded':[" discarded                                                                                 \
+    "]," SERVERS(READY("a"), SEQUENCING("b", "ready"),                                                                 \
+                 VOTER("c", ",'forked':true", "'ready_reason':'other_branch','unsafe_head':{'number':64}")) "}"
+
+static void a_fork_is_not_blamed_on_l1(void **state)
+{
+    (void)state;
+    expect(FORKED("{'first':40,'last':64}"), "ready branch", "blocks 40 to 64, which the cluster has discarded");
+    assert_null(strstr(doctor_next_step(&report)->fix, "L1"));
+    expect(FORKED("{'first':4,'last':6}"), "ready branch", "invalid blocks or an L1 reorg");
 }
 
 static void each_wait_outside_has_its_step(void **state)
@@ -151,7 +191,7 @@ static void each_wait_outside_has_its_step(void **state)
         {OUTSIDE_NO_AGREEMENT, "NAME.joined"},
         {OUTSIDE_NOT_ADDED, "restart this conductor"},
         {OUTSIDE_CATCHES_UP, "it gets its vote"},
-        {OUTSIDE_REMOVED, "to take it back"},
+        {OUTSIDE_REMOVED, "to add it again"},
         {"they belong to different clusters", "move its storage directory away"},
         {"they cannot share a cluster", "the same release"},
         {"something new", "look at conductorctl status"},
@@ -172,12 +212,12 @@ static void each_wait_outside_has_its_step(void **state)
 static const char *compare(const char *a, const char *b, const char *c)
 {
     static char lines[4096];
-    struct doctor_settings members[] = {{"a", a != NULL ? parse(a) : NULL, "no contact"},
-                                        {"b", b != NULL ? parse(b) : NULL, "no contact"},
-                                        {"c", c != NULL ? parse(c) : NULL, "no contact"}};
+    struct doctor_settings members[] = {{"a", a != NULL ? parse(a) : NULL, "unreachable", REASON_NONE},
+                                        {"b", b != NULL ? parse(b) : NULL, "unreachable", REASON_NONE},
+                                        {"c", c != NULL ? parse(c) : NULL, "unreachable", REASON_NONE}};
     report.count = 0;
     lines[0] = '\0';
-    doctor_judge_settings(&report, members, 3);
+    doctor_check_settings(&report, members, 3);
     for (unsigned i = 0; i < 3; i++)
         cJSON_Delete(members[i].answer);
     assert_int_equal(doctor_worst(&report), DOCTOR_OK);
@@ -195,7 +235,7 @@ static void differing_settings_are_advice(void **state)
                         "3 of 3 members were asked, and agree in the settings that matter\n");
     assert_string_equal(compare(one, ANSWER(SETTING("x", "", "true"), ""), one),
                         "the members differ in --x: 1 on a, c; not set on b\n");
-    assert_string_equal(compare(NULL, one, NULL), "the settings of a, c were not compared: no contact\n");
+    assert_string_equal(compare(NULL, one, NULL), "the settings of a, c were not compared: unreachable\n");
     expect_part(compare("7", "{'settings':[7,{'should_match':true}],'secret_fingerprints':7}", one), "agree");
 }
 
@@ -206,7 +246,7 @@ static void secrets_are_compared(void **state)
     assert_null(strstr(compare(old, old, old), "secret"));
     expect_part(compare(old, both, both), "matter\ntwo token secrets are still accepted by b, c\n");
     expect_part(compare(both, old, next),
-                "b shares no token secret with c. No command passes between them, not even halt");
+                "b shares no token secret with c. No command is forwarded between them, not even halt");
     expect_part(compare(old, ANSWER("", ""), NULL), "these do not: b\n");
 }
 
@@ -217,6 +257,8 @@ int main(void)
         cmocka_unit_test(a_halt_hides_no_other_fault),
         cmocka_unit_test(drained_members_are_named),
         cmocka_unit_test(what_holds_the_chain_is_the_next_step),
+        cmocka_unit_test(catching_up_is_no_error_unless_it_makes_no_progress),
+        cmocka_unit_test(a_fork_is_not_blamed_on_l1),
         cmocka_unit_test(the_cause_comes_first),
         cmocka_unit_test(each_wait_outside_has_its_step),
         cmocka_unit_test(differing_settings_are_advice),

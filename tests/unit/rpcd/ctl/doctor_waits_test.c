@@ -1,9 +1,9 @@
 /* What people see of a node that waits, and of the ranking. Each case goes from the pages through conductor_status. */
 #include "rpcd/ctl/conductorctl.h"
 #include "rpcd/ctl/doctor/doctor.h"
+#include "rpcd/findings/verdict.h"
 #include "rpcd/metrics/node_metrics.h"
 #include "rpcd/status/status.h"
-#include "rpcd/status_page/summary_line.h"
 #include "shared/proto/wait_reason.h"
 #include "tests/unit/shared/testing.h"
 
@@ -25,11 +25,16 @@ static char *json, *metrics, *printed;
 static int make_cluster(void **state)
 {
     (void)state;
-    page = (struct page_consensus){.state = RAFT_ROLE_LEADER, .leader_ready = 1, .server_count = 3, .leader_id = "a"};
+    page = (struct page_consensus){
+        .state = RAFT_ROLE_LEADER, .leader_ready = 1, .lease_end_ms = UINT64_MAX, .server_count = 3, .leader_id = "a"};
     own = (struct page_supervisor){0};
-    health = (struct page_health){.last = {.node_reachable = 1, .unsafe_head = {90, {1}}, .safe_head = {50, {2}}}};
+    for (unsigned i = 0; i < CHILD_COUNT; i++)
+        own.children[i].state = LIFE_RUNNING;
+    health = (struct page_health){
+        .last = {.node_reachable = 1, .conductor_enabled = NODE_YES, .unsafe_head = {90, {1}}, .safe_head = {50, {2}}}};
     for (unsigned i = 0; i < 3; i++) {
         page.servers[i].id[0] = (char)('a' + i);
+        page.servers[i].is_connected = 1;
         page.servers[i].record.fitness = (struct fitness){.ability = ABILITY_FULL, .l1_timestamp = L1_TIME_S};
     }
     a->record.sequencing = 1;
@@ -75,18 +80,18 @@ static void look(void)
     json = finish(&answer);
     metrics_put_pages(&s, &(struct metrics_cpu){0}, &numbers);
     metrics = finish(&numbers);
-    summary_judge(&page, &own, &verdict);
-    cJSON *status = cJSON_Parse(json);
-    assert_non_null(status);
+    struct node_status *status = ctl_status_take(cJSON_Parse(json));
+    assert_true(status->has_answered);
     report.count = 0;
-    doctor_judge_orders(&report, status);
-    doctor_judge_node(&report, status);
-    doctor_judge_cluster(&report, status);
-    doctor_judge_l1(&report, status);
+    doctor_check_halt(&report, status);
+    doctor_check_node(&report, status);
+    doctor_check_cluster(&report, status);
+    doctor_check_l1(&report, status);
+    verdict_summarize(status, &report, &verdict);
     FILE *out = open_memstream(&printed, &len);
     ctl_print_status(out, status);
     fclose(out);
-    cJSON_Delete(status);
+    ctl_status_free(status);
     for (unsigned owner = 0; owner <= ROLE_RELAY; owner++)
         page_close(s.pages[owner]);
 }
@@ -172,11 +177,11 @@ static void test_a_standstill_is_explained(void **state)
     page.commits_failed_total = 7;
     a->record.fitness.ability = ABILITY_TRIED;
     b->record.fitness.ability = ABILITY_UNTOLD;
-    c->record_age_ms = DOCTOR_RECORD_MAX_MS + 1;
+    c->record_age_ms = LIMIT_CONTACT_MS + 1;
     expect_part(expect("waits")->fix, "--sequencer.max-safe-lag, give the conductor that flag too");
     expect_part(expect("waits")->text,
                 "40 blocks behind. Health: unsafe_lag. Failed commits: 7. Ability of the voters: "
-                "a tried, b unknown, c silent");
+                "a tried, b unknown, c not reporting");
     page.server_count = CLUSTER_SERVERS_MAX;
     for (unsigned i = 1; i < CLUSTER_SERVERS_MAX; i++)
         memset(page.servers[i].id, 'x', sizeof page.servers[i].id - 1);
@@ -194,13 +199,14 @@ static void test_a_new_cluster_gets_one_advice_about_a_rival(void **state)
 
 static void test_a_reason_of_a_later_release(void **state)
 {
-    cJSON *status = cJSON_Parse("{\"waits_for\":\"new\",\"waits_for_text\":\"some\\u001bthing\"}");
+    struct node_status *status =
+        ctl_status_take(cJSON_Parse("{\"waits_for\":\"new\",\"waits_for_text\":\"some\\u001bthing\"}"));
     (void)state;
     report.count = 0;
-    doctor_judge_waits(&report, status);
+    doctor_check_waits(&report, status);
     assert_int_equal(report.count, 1);
     assert_string_equal(report.findings[0].text, "this node waits for some?thing");
-    cJSON_Delete(status);
+    ctl_status_free(status);
 }
 
 static void test_a_follower_sees_that_the_leader_does_not_sequence(void **state)
@@ -251,7 +257,7 @@ static void test_a_member_that_is_behind_on_l1(void **state)
     c->record.reason = READY_OTHER_CHAIN;
     assert_null(find("l1-behind"));
     c->record.reason = READY_OK;
-    b->record_age_ms = DOCTOR_RECORD_MAX_MS + 1;
+    b->record_age_ms = LIMIT_CONTACT_MS + 1;
     assert_null(find("l1-behind"));
     b->record_age_ms = b->record.fitness.l1_timestamp = 0; /* as of a witness */
     assert_null(find("l1-behind"));

@@ -6,7 +6,8 @@
 
 #include <cmocka.h>
 
-#include "rpcd/status_page/summary_line.h"
+#include "rpcd/findings/verdict.h"
+#include "rpcd/status/status.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -28,8 +29,77 @@ static void make_cluster(struct page_consensus *c)
         snprintf(c->servers[i].id, sizeof c->servers[i].id, "%s", names[i]);
         snprintf(c->servers[i].addr, sizeof c->servers[i].addr, "10.0.0.%u:50050", i + 1);
         c->servers[i].record.unsafe_head.number = 99;
+        c->servers[i].is_connected = 1;
     }
     c->servers[0].record.sequencing = 1;
+}
+
+static cJSON *json;
+static struct node_status decoded;
+
+static void share(struct status *s, enum proc_role owner, const void *body, size_t bytes)
+{
+    struct page_writer *shared = page_create(owner, 1, bytes);
+    assert_int_equal(status_set_page(s, &(struct msg_page){.owner_role = owner, .incarnation = 1}, page_fd(shared)), 0);
+    page_publish(shared, body, UINT64_MAX / 2); /* so that it never gets stale */
+    page_free(shared);
+}
+
+/* Goes from the pages through conductor_status and the findings. */
+static void summarize(const struct page_consensus *c, const struct page_supervisor *supervisor, struct verdict *ret)
+{
+    static const struct config_common config = {.server_id = "a"};
+    static const struct page_health health = {.last.conductor_enabled = NODE_YES,
+                                              .last.client = {.kind = CLIENT_OP_NODE, .has_engine = 1}};
+    struct page_supervisor running = *supervisor;
+    struct status s = {.config = &config};
+    struct text out = {0};
+    for (unsigned i = 0; i < CHILD_COUNT; i++)
+        running.children[i].state = LIFE_RUNNING;
+    if (c != NULL)
+        share(&s, ROLE_CONSENSUS, c, sizeof *c);
+    share(&s, ROLE_SUPERVISOR, &running, sizeof running);
+    share(&s, ROLE_HEALTHD, &health, sizeof health);
+    status_put_json(&s, &out);
+    cJSON_Delete(json);
+    json = cJSON_ParseWithLength(out.at, out.len);
+    node_status_decode(json, &decoded);
+    struct doctor_report *report = doctor_check_status(&decoded);
+    verdict_summarize(&decoded, report, ret);
+    assert_true(ret->level != VERDICT_GOOD || doctor_worst(report) == DOCTOR_OK);
+    assert_true(ret->level != VERDICT_BAD || doctor_worst(report) == DOCTOR_ERROR);
+    free(report);
+    free(out.at);
+    for (unsigned owner = 0; owner <= ROLE_RELAY; owner++)
+        page_close(s.pages[owner]);
+}
+
+/* Every optional object is present, so that every key that the decoder reads must exist with the right type. */
+static void test_the_decoder_reads_only_keys_that_exist(void **state)
+{
+    struct page_consensus c;
+    struct verdict v;
+    (void)state;
+    make_cluster(&c);
+    c.halt.kind = HALT_ORDERED;
+    c.chain = c.servers[0].record.facts.chain = (struct chain_id){1, 10, {0xab}};
+    c.recovery.state = RECOVERY_STUCK;
+    c.quarantines[0].index = 1;
+    c.servers[0].record.fitness.ability = ABILITY_FULL;
+    c.outside_reason = REASON_REMOVED;
+    snprintf(c.outside, sizeof c.outside, "a sentence that nobody matches");
+    summarize(&c, &(struct page_supervisor){.relay_port = 1}, &v);
+    assert_true(decoded.flashblocks.is_configured && decoded.halt.kind == HALT_ORDERED && decoded.chain.is_known);
+    assert_true(decoded.recovery.state == RECOVERY_STUCK && decoded.discarded_count == 1);
+    assert_true(decoded.client.kind == CLIENT_OP_NODE && decoded.self->ability == ABILITY_FULL);
+    assert_int_equal(decoded.outside_reason, REASON_REMOVED);
+    if (decoded.missing_key != NULL || decoded.invalid_key != NULL)
+        fail_msg("%s", decoded.missing_key != NULL ? decoded.missing_key : decoded.invalid_key);
+    cJSON_DeleteItemFromObject(json, "term");
+    assert_true(cJSON_ReplaceItemInObject(json, "paused", cJSON_CreateString("true")));
+    node_status_decode(json, &decoded);
+    assert_string_equal(decoded.missing_key, "term");
+    assert_string_equal(decoded.invalid_key, "paused");
 }
 
 #define LOST UINT64_MAX
@@ -53,14 +123,14 @@ static void test_verdict(void **state)
     } rows[] = {
         {"a leads and sequences; 2 others could take over.", VERDICT_GOOD, {0}},
         {"1 other could take over, but not c (paused).", VERDICT_WARN, {.reason_c = READY_PAUSED}},
-        {"1 other could take over, but not b (no contact).", VERDICT_WARN, {.contact_b = LOST}},
+        {"1 other could take over, but not b (unreachable).", VERDICT_WARN, {.contact_b = LOST}},
         {"no other node could take over: b (lagging), c (unhealthy).",
          VERDICT_WARN,
          {.reason_b = READY_LAGGING, .reason_c = READY_UNHEALTHY}},
-        {"This node hears only 1 of 3 voters", VERDICT_BAD, {.contact_b = LOST, .contact_c = 2001}},
+        {"No quorum: this node reaches 1 of 3 voters", VERDICT_BAD, {.contact_b = LOST, .contact_c = 2001}},
         {"2 others could take over.", VERDICT_GOOD, {.contact_c = 2000}},
         {"1 other could take over.", VERDICT_GOOD, {.reason_c = READY_WITNESS}},
-        {"1 other could take over.", VERDICT_GOOD, {.standby_b = true, .contact_b = LOST}},
+        {"1 other could take over.", VERDICT_WARN, {.standby_b = true, .contact_b = LOST}},
         {"it is the only voter", VERDICT_WARN, {.servers = 1}},
         {"its sequencer is not running (ready)", VERDICT_WARN, {.idle_leader = true}},
         {"d leads, but its sequencer is not running (not a member)", VERDICT_WARN, {.leader = "d"}},
@@ -72,13 +142,13 @@ static void test_verdict(void **state)
         {"a leads and sequences, but no other",
          VERDICT_WARN,
          {.halt = HALT_PAUSED, .reason_b = READY_PAUSED, .reason_c = READY_PAUSED}},
-        {"hears only 1 of 3", VERDICT_BAD, {.halt = HALT_ORDERED, .contact_b = LOST, .contact_c = LOST}},
+        {"reaches 1 of 3", VERDICT_BAD, {.halt = HALT_ORDERED, .contact_b = LOST, .contact_c = LOST}},
         {"1 other could take over, but not c (drained).", VERDICT_WARN, {.drained_c = true}},
         {"This node knows no leader", VERDICT_BAD, {.leader = ""}},
-        {"being handed over", VERDICT_WARN, {.transferring = true}},
-        {"consensus process does not answer", VERDICT_BAD, {.no_consensus = true}},
+        {"transfer is in progress", VERDICT_WARN, {.transferring = true}},
+        {"consensus process is down", VERDICT_BAD, {.no_consensus = true}},
         {"not in a cluster yet", VERDICT_BAD, {.no_cluster = true, .leader = ""}},
-        {"overridden here", VERDICT_WARN, {.overridden = 1}},
+        {"override is on", VERDICT_WARN, {.overridden = 1}},
         {"stopped by an operator", VERDICT_WARN, {.stopped = 1, .no_consensus = true}},
     };
     (void)state;
@@ -92,8 +162,8 @@ static void test_verdict(void **state)
         c.halt.kind = rows[i].in.halt;
         c.servers[2].is_drained = rows[i].in.drained_c;
         c.transferring = rows[i].in.transferring;
-        if (rows[i].in.leader_head != 0)
-            c.servers[0].record.unsafe_head.number = rows[i].in.leader_head;
+        for (unsigned k = 0; k < 3 && rows[i].in.leader_head != 0; k++)
+            c.servers[k].record.unsafe_head.number = rows[i].in.leader_head;
         c.servers[0].record.sequencing = !rows[i].in.idle_leader;
         c.servers[0].record.reason = rows[i].in.reason_a;
         c.servers[1].record.reason = rows[i].in.reason_b;
@@ -103,7 +173,7 @@ static void test_verdict(void **state)
         c.servers[1].suffrage = rows[i].in.standby_b ? SUFFRAGE_NONVOTER : SUFFRAGE_VOTER;
         if (rows[i].in.servers != 0 || rows[i].in.no_cluster)
             c.server_count = rows[i].in.servers;
-        summary_judge(rows[i].in.no_consensus ? NULL : &c, &s, &v);
+        summarize(rows[i].in.no_consensus ? NULL : &c, &s, &v);
         if (v.level != rows[i].level || strstr(v.text, rows[i].says) == NULL)
             fail_msg("%s: %s\n  expected %s: %s", verdict_level_name(v.level), v.text,
                      verdict_level_name(rows[i].level), rows[i].says);
@@ -113,13 +183,13 @@ static void test_verdict(void **state)
 static void expect_state(const struct page_consensus *c, const char *state, enum verdict_level level)
 {
     struct verdict v;
-    summary_judge(c, NULL, &v);
-    assert_string_equal(summary_member_state(c, &c->servers[0]), state);
+    summarize(c, &(struct page_supervisor){0}, &v);
+    assert_string_equal(verdict_of_member(&decoded, &decoded.members[0]).text, state);
     assert_int_equal(v.level, level);
 }
 
 /* The node's own report says "ready" all the time. */
-static void test_each_moment_of_a_lost_majority(void **state)
+static void test_each_moment_of_a_lost_quorum(void **state)
 {
     struct page_consensus c;
     (void)state;
@@ -129,13 +199,13 @@ static void test_each_moment_of_a_lost_majority(void **state)
     c.transferring = 1;
     expect_state(&c, "ready", VERDICT_WARN);
     c.transferring = 0;
-    expect_state(&c, "no majority", VERDICT_BAD);
+    expect_state(&c, "no quorum", VERDICT_BAD);
     c.state = RAFT_ROLE_FOLLOWER;
     c.leader_id[0] = '\0';
     expect_state(&c, "no leader", VERDICT_BAD);
-    c.servers[1].contact_age_ms = c.servers[2].contact_age_ms = VERDICT_CONTACT_MS + 1;
-    expect_state(&c, "no majority", VERDICT_BAD);
-    assert_string_equal(summary_member_state(&c, &c.servers[1]), "no contact");
+    c.servers[1].contact_age_ms = c.servers[2].contact_age_ms = LIMIT_CONTACT_MS + 1;
+    expect_state(&c, "no quorum", VERDICT_BAD);
+    assert_string_equal(verdict_of_member(&decoded, &decoded.members[1]).text, "unreachable");
 }
 
 /* The longest names everywhere must be cut, not overrun. */
@@ -149,10 +219,11 @@ static void test_verdict_of_long_names(void **state)
     for (unsigned i = 0; i < CLUSTER_SERVERS_MAX; i++) {
         memset(c.servers[i].id, 'x', sizeof c.servers[i].id - 1);
         c.servers[i].record.reason = READY_CONDUCTOR_DISABLED;
+        c.servers[i].is_connected = 1;
     }
     memcpy(c.leader_id, c.servers[0].id, sizeof c.leader_id);
     c.leader_id[0] = 'y';
-    summary_judge(&c, NULL, &v);
+    summarize(&c, &(struct page_supervisor){0}, &v);
     assert_true(strlen(v.text) < sizeof v.text && v.level == VERDICT_WARN);
 }
 
@@ -176,10 +247,10 @@ static void test_history(void **state)
     for (uint64_t i = 1; i <= COMMIT_HISTORY_MAX + 3; i++)
         commit_history_add(&h, 1000 + i, i, 2 * i, i % 2 == 0);
     commit_history_put_json(&h, NULL, &out);
-    char *json = finish(&out);
-    assert_int_equal(strncmp(json, begins, sizeof begins - 1), 0);
-    assert_string_equal(json + strlen(json) - (sizeof ends - 1), ends);
-    free(json);
+    char *text = finish(&out);
+    assert_int_equal(strncmp(text, begins, sizeof begins - 1), 0);
+    assert_string_equal(text + strlen(text) - (sizeof ends - 1), ends);
+    free(text);
 }
 
 int main(void)
@@ -187,7 +258,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_verdict),
         cmocka_unit_test(test_verdict_of_long_names),
-        cmocka_unit_test(test_each_moment_of_a_lost_majority),
+        cmocka_unit_test(test_each_moment_of_a_lost_quorum),
+        cmocka_unit_test(test_the_decoder_reads_only_keys_that_exist),
         cmocka_unit_test(test_history),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,72 @@
+/* Fetches a node's status and decodes it. */
+#include "rpcd/ctl/conductorctl.h"
+
+#include <stdlib.h>
+
+struct owned_status {
+    struct node_status status; /* first, so that both have the same address */
+    cJSON *json;
+};
+
+/* Shared by all failed calls, so that they leave nothing to free. */
+static struct node_status no_answer;
+
+static struct node_status *take(cJSON *json, void (*decode)(const cJSON *, struct node_status *))
+{
+    static bool has_warned;
+    if (json == NULL) {
+        decode(NULL, &no_answer);
+        return &no_answer;
+    }
+    struct owned_status *owned = malloc(sizeof *owned);
+    if (owned == NULL) {
+        fprintf(stderr, "conductorctl: out of memory\n");
+        exit(CTL_REFUSED);
+    }
+    owned->json = json;
+    decode(json, &owned->status);
+    /* Not an error, because one odd field must not prevent a halt. */
+    if (owned->status.invalid_key != NULL && !has_warned) {
+        fprintf(stderr, "conductorctl: warning: the status field \"%s\" has an unexpected type and is ignored\n",
+                owned->status.invalid_key);
+        has_warned = true;
+    }
+    return &owned->status;
+}
+
+struct node_status *ctl_status_take(cJSON *json)
+{
+    return take(json, node_status_decode);
+}
+
+void ctl_status_free(struct node_status *status)
+{
+    if (status == NULL || status == &no_answer)
+        return;
+    cJSON_Delete(((struct owned_status *)status)->json);
+    free(status);
+}
+
+int ctl_call_status(FILE *err, const char *rpc, long timeout_ms, struct node_status **ret)
+{
+    cJSON *json = NULL;
+    const int code = ctl_call_within(err, rpc, "conductor_status", "[]", timeout_ms, &json);
+    *ret = ctl_status_take(json);
+    return code;
+}
+
+int ctl_ask_status(FILE *err, const struct ctl_request *req, long timeout_ms, struct node_status **ret)
+{
+    cJSON *json = NULL;
+    const int code = ctl_ask_within(err, req, "conductor_status", "[]", timeout_ms, &json);
+    *ret = ctl_status_take(json);
+    return code;
+}
+
+int ctl_ask_membership(FILE *err, const struct ctl_request *req, long timeout_ms, struct node_status **ret)
+{
+    cJSON *json = NULL;
+    const int code = ctl_ask_within(err, req, "conductor_clusterMembership", "[]", timeout_ms, &json);
+    *ret = take(json, node_status_decode_membership);
+    return code;
+}

@@ -1,0 +1,106 @@
+#include "rpcd/ctl/preflight.h"
+
+#include <stdio.h>
+#include <string.h>
+
+bool preflight_target(const struct node_status *status, const char *name, bool needs_ready,
+                      char ret_why[PREFLIGHT_WHY_SIZE])
+{
+    const struct member_status *m = member_find(status, name);
+    char absence[MEMBER_ABSENCE_SIZE];
+    if (needs_ready ? member_is_eligible(m) : m->is_reachable)
+        return true;
+    member_describe_absence(m, absence);
+    if (!m->exists)
+        snprintf(ret_why, PREFLIGHT_WHY_SIZE, "%.128s is not a member", name);
+    else if (!m->is_current)
+        snprintf(ret_why, PREFLIGHT_WHY_SIZE, "%.128s is %s", name, absence);
+    else if (!m->is_voter)
+        snprintf(ret_why, PREFLIGHT_WHY_SIZE, "%.128s has no vote", name);
+    else if (m->is_drained)
+        snprintf(ret_why, PREFLIGHT_WHY_SIZE, "%.128s is drained", name);
+    else
+        snprintf(ret_why, PREFLIGHT_WHY_SIZE, "%.128s is not ready: %.64s", name, m->readiness_name);
+    return false;
+}
+
+bool preflight_has_other_eligible(const struct node_status *status, const char *name)
+{
+    FOR_EACH_MEMBER (m, status)
+        if (strcmp(m->id, name) != 0 && member_is_eligible(m))
+            return true;
+    return false;
+}
+
+/* Such a member would transfer leadership again at once. */
+static bool declines_leadership(const struct member_status *m, enum ready_reason readiness)
+{
+    return m->is_drained || readiness == READY_STOPPED || readiness == READY_WITNESS;
+}
+
+bool preflight_is_disabled(const struct member_status *m, enum ready_reason readiness)
+{
+    return !m->is_voter || declines_leadership(m, readiness) || readiness == READY_PAUSED;
+}
+
+/* A sequencer that does not commit its blocks here, as before a migration, continues whoever leads. */
+static bool depends_on_leader(const struct node_status *status)
+{
+    return status->sequencer_active == NODE_YES && status->conductor_enabled != NODE_NO &&
+           status->consensus_head.is_known && status->halt.kind != HALT_ORDERED;
+}
+
+bool preflight_transfer(const struct node_status *status, char ret_why[PREFLIGHT_WHY_SIZE])
+{
+    unsigned can_lead = 0, can_sequence = 0;
+    FOR_EACH_MEMBER (m, status) {
+        if (m->is_self || !m->is_voter || !m->is_reachable || declines_leadership(m, m->readiness))
+            continue;
+        can_lead++;
+        /* Other faults may be transient, or leave it able to build blocks. */
+        can_sequence += m->readiness != READY_PAUSED && m->readiness != READY_NODE_DOWN &&
+                        m->readiness != READY_CONDUCTOR_DISABLED && m->readiness != READY_OTHER_CHAIN;
+    }
+    if (status->voters == 1 && status->self->is_voter)
+        snprintf(ret_why, PREFLIGHT_WHY_SIZE, "%.128s is the only voter. Add one with conductorctl add-voter",
+                 status->leader_id);
+    else if (can_lead == 0)
+        snprintf(
+            ret_why, PREFLIGHT_WHY_SIZE,
+            "no other voter can lead: each is unreachable, stopped, drained or a witness (see conductorctl status)");
+    else if (can_sequence == 0 && depends_on_leader(status))
+        snprintf(ret_why, PREFLIGHT_WHY_SIZE,
+                 "the chain would stop: the other voters are paused or cannot sequence (see conductorctl status). %s. "
+                 "To transfer anyway, add --force",
+                 status->halt.kind != HALT_NONE ? "A halt is in force" : "Resume or repair one");
+    else
+        return true;
+    return false;
+}
+
+bool confirmed_removed(const struct node_status *status, const char *name)
+{
+    if (strcmp(status->node, name) == 0)
+        return status->outside_reason == REASON_REMOVED;
+    return status->is_leader && !member_find(status, name)->exists;
+}
+
+/* A new leader without a lease may show a change that no quorum has stored yet. */
+bool confirmed_voter(const struct node_status *status, const char *name)
+{
+    return status->is_leader && status->has_lease && member_find(status, name)->is_voter;
+}
+
+bool confirmed_nonvoter(const struct node_status *status, const char *name)
+{
+    const struct member_status *m = member_find(status, name);
+    return status->is_leader && status->has_lease && m->exists && !m->is_voter;
+}
+
+const char *preflight_find_lost_sequencer(const struct node_status *status)
+{
+    FOR_EACH_MEMBER (m, status)
+        if (!m->is_current && m->is_sequencing)
+            return m->id;
+    return NULL;
+}

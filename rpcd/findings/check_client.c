@@ -1,0 +1,130 @@
+/* Checks the kind of consensus client, and what keeps it from accepting blocks. */
+#include "rpcd/findings/findings.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+/* A byte of a transaction costs at least this much gas since Isthmus, and is two characters in JSON. */
+#define GAS_PER_BYTE 10
+#define SET_ENGINE "set --engine.rpc and --engine.jwt-secret on the conductors"
+
+static void check_kind(struct doctor_report *r, const struct node_status *s)
+{
+    const struct client *client = client_of(s->client.kind);
+    if (s->client.kind == CLIENT_UNKNOWN)
+        doctor_advise(r, FINDING_CLIENT_LIMITED, "if it is listed in docs/clients.md, name it with --node.kind",
+                      "the kind of client is not known, so the conductor cannot work around its quirks");
+    else if (*client->caveat == '\0')
+        doctor_pass(r, FINDING_CLIENT_LIMITED, "the client is %s", client->name);
+    else if (!s->client.is_managed)
+        doctor_add(r, DOCTOR_WARNING, FINDING_CLIENT_LIMITED,
+                   "let the conductor manage it (`op-conductor … -- COMMAND`), so that it is restarted in time",
+                   "the client is %s: %s. As a result, %s", client->name, client->caveat,
+                   client_has(s->client.kind, HABIT_GOSSIPS_REFUSED)
+                       ? "committed blocks can be reorged"
+                       : "this node can drop out until you restart the client");
+    else
+        doctor_advise(r, FINDING_CLIENT_LIMITED,
+                      "the conductor restarts it in that case. docs/clients.md says which guarantees hold",
+                      "the client is %s: %s", client->name, client->caveat);
+}
+
+/* This is only advice, because most chains have such a gas limit, and scripts expect exit code 0 from a healthy
+ * cluster. */
+static void check_block_size(struct doctor_report *r, const struct node_status *s)
+{
+    const uint64_t max_bytes = client_of(s->client.kind)->request_max_bytes / 2, gas_limit = s->client.gas_limit;
+    if (!s->client.has_engine && (gas_limit == 0 || gas_limit / GAS_PER_BYTE >= max_bytes))
+        doctor_advise(r, FINDING_BLOCK_TOO_LARGE,
+                      gas_limit != 0 ? SET_ENGINE : "if the gas limit allows such blocks, " SET_ENGINE,
+                      "op-node's RPC rejects blocks of more than %.1f MB. If the leader fails between committing and "
+                      "gossiping one, the chain stalls until an operator acts",
+                      (double)max_bytes / 1e6);
+}
+
+/* The block is retained, so discarding it is a last resort, and pointless while another op-node has it. */
+static void report_too_large(struct doctor_report *r, const struct node_status *s)
+{
+    char fix[DOCTOR_FIX_SIZE];
+    snprintf(fix, sizeof fix, "%s%s",
+             s->client.has_engine ? "the conductor's log says why --engine.rpc rejects it"
+                                  : SET_ENGINE ", and restart them",
+             s->recovery.state != RECOVERY_NONE ? ". If that is impossible, conductorctl adopt-head majority --force "
+                                                  "--dry-run shows the cost of discarding the block"
+                                                : "");
+    doctor_add(r, DOCTOR_ERROR, FINDING_BLOCK_TOO_LARGE, fix,
+               "op-node lacks block %" PRIu64 ", which is too large for its RPC: %" PRIu64 " bytes",
+               s->client.block.number, s->client.block_bytes);
+}
+
+static void check_trouble(struct doctor_report *r, const struct node_status *s)
+{
+    const char *restart =
+        s->client.is_managed
+            ? "the conductor restarts it automatically. If the conductor is paused, run conductorctl node restart"
+            : "restart op-node";
+    switch (s->client.trouble) {
+    case TROUBLE_TOO_LARGE:
+        report_too_large(r, s);
+        break;
+    case TROUBLE_WEDGED:
+        doctor_add(r, DOCTOR_ERROR, FINDING_CLIENT_STUCK, restart,
+                   "op-node keeps retrying a rejected or failing block, and builds no other");
+        break;
+    case TROUBLE_STUCK:
+        doctor_add(r, DOCTOR_ERROR, FINDING_CLIENT_STUCK, restart,
+                   "op-node has received the next block, but does not import it");
+        break;
+    case TROUBLE_GAP:
+        doctor_add(r, DOCTOR_ERROR, FINDING_CLIENT_STUCK,
+                   "unless the execution client is syncing, peer it with the others, or " SET_ENGINE
+                   ". Alternatively, start op-node once with " CLIENT_SYNC_OWN_HEAD_ARGUMENT,
+                   "the execution client lacks the blocks below op-node's head, and op-node does not forward them");
+        break;
+    case TROUBLE_UNAWARE:
+        doctor_add(r, DOCTOR_WARNING, FINDING_BLOCK_TOO_LARGE,
+                   s->client.is_managed ? restart : "wait for the next L1 block, then restart op-node",
+                   "the execution client has imported the large block %" PRIu64 ", but op-node has not seen it yet",
+                   s->client.block.number);
+        break;
+    case TROUBLE_NO_HEAD:
+        doctor_add(r, DOCTOR_ERROR, FINDING_CLIENT_STUCK,
+                   "if it runs with --" CLIENT_SYNC_FLAG "=" CLIENT_SYNC_NEEDS_BLOCK
+                   ", start it once with " CLIENT_SYNC_OWN_HEAD_ARGUMENT ". Otherwise its log says what it waits for",
+                   "op-node has no head, and the conductor has no block to replay to it");
+        break;
+    default:
+        break;
+    }
+}
+
+/* For a client that does not notice when an L1 reorg orphans its blocks. */
+static void check_orphaned_blocks(struct doctor_report *r, const struct node_status *s)
+{
+    const char *name = client_of(s->client.kind)->name;
+    char fix[DOCTOR_FIX_SIZE];
+    if (s->self->l1.state == L1_ENDPOINT_NONE)
+        doctor_add(r, DOCTOR_WARNING, FINDING_CLIENT_LIMITED, "set --l1.rpc on every conductor",
+                   "%s does not detect L1 reorgs, and this conductor cannot ask L1 either", name);
+    if (!s->last_good.is_known)
+        return;
+    snprintf(fix, sizeof fix,
+             "the leader rewinds its client automatically. If this persists, stop the clients, back up their execution "
+             "clients' data, and rewind those to block %" PRIu64 ": see docs/clients.md",
+             s->last_good.number);
+    doctor_add(r, DOCTOR_ERROR, FINDING_CLIENT_ON_ORPHANED_BLOCKS, fix,
+               "an L1 reorg has orphaned the blocks above %" PRIu64 ". %s is still on them, so it must not sequence",
+               s->last_good.number, name);
+}
+
+void doctor_check_client(struct doctor_report *r, const struct node_status *s)
+{
+    if (s->client.kind == CLIENT_AUTO)
+        return;
+    check_kind(r, s);
+    check_trouble(r, s);
+    if (client_has(s->client.kind, HABIT_RESET_HARMS))
+        check_orphaned_blocks(r, s);
+    if (s->client.trouble == TROUBLE_NONE)
+        check_block_size(r, s);
+}

@@ -1,0 +1,140 @@
+/* Checks the leader, the quorum and the Raft log, as one node sees them. */
+#include "rpcd/findings/expected.h"
+#include "rpcd/findings/findings.h"
+#include "rpcd/report/phrase.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#define CHECK_QUORUM "check that a quorum of the voters is running, and that they can reach each other"
+
+static void check_quorum(struct doctor_report *r, const struct node_status *s)
+{
+    const unsigned voters = s->voters, reachable = s->reachable_voters;
+    if (reachable < s->quorum)
+        doctor_add(
+            r, DOCTOR_ERROR, FINDING_QUORUM_LOST,
+            "start the missing voters, or repair the network between them. The chain then continues by itself. If they "
+            "are running, run conductorctl members on one of them: this node may be partitioned, or may have been "
+            "removed while it was down. If the chain cannot wait, or their disks are lost, see emergencies.md",
+            "no quorum: this node reaches %u of %u voters and needs %u, so no block can be committed here", reachable,
+            voters, s->quorum);
+    else if (reachable == s->quorum && reachable < voters)
+        doctor_add(r, DOCTOR_WARNING, FINDING_QUORUM_AT_RISK, "start the missing voter, or replace it",
+                   "only %u of %u voters are reachable: one more failure loses the quorum", reachable, voters);
+    else if (voters < 3)
+        doctor_add(r, DOCTOR_WARNING, FINDING_VOTER_COUNT,
+                   "add voters with conductorctl add-voter: a cluster of three survives the loss of one",
+                   "the cluster has %u voter%s: the chain stalls if one fails", voters, voters == 1 ? "" : "s");
+    else
+        doctor_pass(r, FINDING_QUORUM_LOST, "%u of %u voters are reachable, and the quorum survives the loss of %u",
+                    reachable, voters, reachable - s->quorum);
+    if (voters > 2 && voters % 2 == 0)
+        doctor_add(r, DOCTOR_WARNING, FINDING_VOTER_COUNT,
+                   "add or demote one voter: an even number tolerates no more failures than one voter fewer",
+                   "the number of voters is even: %u", voters);
+}
+
+static void check_failover_targets(struct doctor_report *r, const struct node_status *s)
+{
+    unsigned ready = 0;
+    FOR_EACH_MEMBER (m, s)
+        ready += m->is_voter && m->is_current && expected_ready(s, m);
+    if (s->voters > 1 && ready < 2)
+        doctor_add(r, ready == 0 ? DOCTOR_ERROR : DOCTOR_WARNING, FINDING_NO_FAILOVER_TARGET,
+                   "run conductorctl doctor NAME for the members that are not ready",
+                   ready == 0 ? "no voter is ready to sequence"
+                              : "there is no failover target: no other voter is ready to take over");
+}
+
+/* A halt, a leader that is not ready, and this node's own wait have their own findings. */
+static void check_leader(struct doctor_report *r, const struct node_status *s)
+{
+    char fix[DOCTOR_FIX_SIZE];
+    snprintf(fix, sizeof fix, "if this persists, conductorctl doctor %.128s says what it waits for", s->leader_id);
+    if (!s->has_leader)
+        doctor_add(r, DOCTOR_ERROR, FINDING_NO_LEADER, CHECK_QUORUM,
+                   "this node knows no leader, so it cannot commit blocks");
+    else if (s->is_leader && !s->has_lease && !s->is_transferring) /* long before the others count as unreachable */
+        doctor_add(r, DOCTOR_ERROR, FINDING_LEADER_UNCONFIRMED, "if this persists, " CHECK_QUORUM,
+                   "no quorum confirms that this node is the leader, so it cannot commit blocks");
+    else if (!s->is_leader && !expected_no_blocks(s) && s->leader->readiness == READY_OK && !s->leader->is_sequencing)
+        doctor_add(r, DOCTOR_WARNING, FINDING_LEADER_IDLE, fix, "%s leads, but does not sequence", s->leader_id);
+    else
+        doctor_pass(r, FINDING_NO_LEADER, "%s leads", s->leader_id);
+}
+
+/* After admin_overrideLeader, op-node commits no blocks until it is restarted. An op-node on another branch is also
+ * ahead of the consensus head, but it builds nothing. */
+static void check_commits(struct doctor_report *r, const struct node_status *s)
+{
+    const struct member_status *leader = s->leader;
+    if (leader->is_sequencing && leader->readiness != READY_OTHER_BRANCH && s->consensus_head.is_known &&
+        leader->unsafe_head.number > s->consensus_head.number + DOCTOR_LAG_BLOCKS)
+        doctor_add(r, DOCTOR_ERROR, FINDING_UNCOMMITTED_BLOCKS,
+                   s->halt.kind != HALT_NONE ? "restart op-node there with --sequencer.stopped: it ignores the halt"
+                                             : "restart op-node there with --sequencer.stopped. Wait until the other "
+                                               "op-nodes have its head, then run conductorctl resume --all",
+                   "%s sequences without the cluster: its op-node is at block %" PRIu64
+                   ", but the consensus head is %" PRIu64,
+                   leader->id, leader->unsafe_head.number, s->consensus_head.number);
+}
+
+/* A leader replicates the missing entries again. Without a leader, they may be the reason why there is none. */
+static void check_log_tail(struct doctor_report *r, const struct node_status *s)
+{
+    char names[200] = "";
+    if (s->lost_index == 0)
+        return;
+    FOR_EACH_MEMBER (m, s)
+        if (m->is_awaited)
+            phrase_list(names, sizeof names, ", ", m->id);
+    doctor_add(r, s->has_leader ? DOCTOR_WARNING : DOCTOR_ERROR, FINDING_LOST_LOG_TAIL,
+               s->has_leader ? "wait: the leader replicates the missing entries again"
+                             : "start these nodes. If they and their disks are permanently lost, conductorctl "
+                               "accept-loss --dry-run shows the cost of continuing without them",
+               "this node has lost the tail of its Raft log, up to entry %" PRIu64
+               ". It votes only for a candidate that has those entries until it reaches these nodes: %s",
+               s->lost_index, names);
+}
+
+static void check_feature_level(struct doctor_report *r, const struct node_status *s, const struct member_status *m)
+{
+    if (m->level != 0 && m->level < s->level)
+        doctor_add(r, DOCTOR_WARNING, FINDING_FEATURE_LEVEL, "upgrade that node, or remove its --raft.max-level",
+                   "%s supports only feature level %" PRIu64 ", but the cluster already uses level %" PRIu64, m->id,
+                   m->level, s->level);
+    else if (m->level != 0 && m->level < s->highest_level)
+        doctor_add(r, DOCTOR_WARNING, FINDING_FEATURE_LEVEL,
+                   "when you no longer need to be able to downgrade, upgrade that node or remove its --raft.max-level",
+                   "%s keeps the cluster at feature level %" PRIu64 ", and this release supports level %" PRIu64, m->id,
+                   m->level, s->highest_level);
+    else if (m->level == 0 && s->level < s->highest_level)
+        doctor_add(r, DOCTOR_WARNING, FINDING_FEATURE_LEVEL, "start that node. formats.md lists what each level adds",
+                   "%s has not announced its feature level, so the cluster stays at level %" PRIu64 " of %" PRIu64,
+                   m->id, s->level, s->highest_level);
+}
+
+void doctor_check_cluster(struct doctor_report *r, const struct node_status *s)
+{
+    if (s->is_consensus_down) {
+        doctor_add(r, DOCTOR_ERROR, FINDING_CONSENSUS_DOWN, "conductorctl events shows why the process exited",
+                   "this node %s", node_status_explain_no_leader(s));
+        return;
+    }
+    if (s->state_mismatches > 0)
+        doctor_add(
+            r, DOCTOR_WARNING, FINDING_STATE_MISMATCH, "save the output of conductorctl report, and report the defect",
+            "log entries that were invalid, or left the replicated state inconsistent: %" PRIu64, s->state_mismatches);
+    if (!doctor_check_membership(r, s))
+        return;
+    check_leader(r, s);
+    check_commits(r, s);
+    doctor_check_recovery(r, s);
+    check_log_tail(r, s);
+    check_quorum(r, s);
+    check_failover_targets(r, s);
+    FOR_EACH_MEMBER (m, s)
+        check_feature_level(r, s, m);
+    doctor_check_members(r, s);
+}

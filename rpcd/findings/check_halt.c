@@ -1,0 +1,71 @@
+/* Reports what operators have done to the whole cluster: halts, drains, and pausing every sequencer. */
+#include "rpcd/findings/expected.h"
+#include "rpcd/findings/findings.h"
+
+#include <stdio.h>
+#include <time.h>
+
+#define RESUME "when the chain may continue, run conductorctl resume"
+
+/* In UTC, because the status page and conductorctl may run in different time zones. */
+static void describe_start(const struct status_halt *halt, char *ret, size_t size)
+{
+    const time_t since = (time_t)(halt->wall_ms / 1000);
+    struct tm tm;
+    if (since == 0 || gmtime_r(&since, &tm) == NULL || strftime(ret, size, " since %Y-%m-%d %H:%M:%S UTC", &tm) == 0)
+        ret[0] = '\0';
+}
+
+static void report_halt(struct doctor_report *r, const struct node_status *s)
+{
+    const char *sequencer = node_status_find_sequencer(s), *by = s->halt.by, *reason = s->halt.reason;
+    char since[48];
+    describe_start(&s->halt, since, sizeof since);
+    if (s->halt.kind == HALT_PAUSED && sequencer != NULL)
+        doctor_add(r, DOCTOR_WARNING, FINDING_HALTED,
+                   "to end this halt and restore failover, run conductorctl resume --all",
+                   "all conductors are paused%s. %s sequences without them, so there is no failover", since, sequencer);
+    else if (s->halt.kind == HALT_PAUSED)
+        doctor_add(r, DOCTOR_WARNING, FINDING_HALTED, RESUME " --all on any node",
+                   "the chain is halted%s: the conductors were paused, and no sequencer runs", since);
+    else
+        doctor_add(r, DOCTOR_WARNING, FINDING_HALTED, RESUME " on any node", "the chain is halted%s%s%s%s%s", since,
+                   by[0] != '\0' ? ", by " : "", by, reason[0] != '\0' ? ": " : "", reason);
+}
+
+static void report_drain(struct doctor_report *r, const struct node_status *s, const struct member_status *m)
+{
+    const struct sequencer_counts count = expected_count_sequencers(s);
+    char fix[DOCTOR_FIX_SIZE];
+    snprintf(fix, sizeof fix, "when its maintenance is over, run conductorctl undrain %s%s", m->id,
+             count.undrained > 0 && count.available == 0 ? ", or restore another voter" : "");
+    if (m->is_current && m->is_sequencing)
+        doctor_add(r, DOCTOR_WARNING, FINDING_DRAINED, fix,
+                   "%s is drained, but sequences until another voter can take over", m->id);
+    else if (expected_stall_by_drain(s))
+        doctor_add(r, DOCTOR_ERROR, FINDING_DRAINED, fix,
+                   "%s is drained and no other voter can sequence, so the chain is stalled", m->id);
+    else
+        doctor_add(r, DOCTOR_WARNING, FINDING_DRAINED, fix, "%s is drained, so it does not sequence%s", m->id,
+                   count.undrained <= 1 ? ". No failover target is left" : "");
+}
+
+static void check_pauses(struct doctor_report *r, const struct node_status *s)
+{
+    const struct sequencer_counts count = expected_count_sequencers(s);
+    if (count.paused > 0 && count.paused == count.available && count.undrained + count.drained > 1 && s->has_leader &&
+        node_status_find_sequencer(s) == NULL)
+        doctor_add(r, DOCTOR_ERROR, FINDING_ALL_PAUSED, RESUME " --all on any node",
+                   "every voter that could sequence is paused, and no sequencer runs");
+}
+
+void doctor_check_halt(struct doctor_report *r, const struct node_status *s)
+{
+    if (s->halt.kind != HALT_NONE)
+        report_halt(r, s);
+    else
+        check_pauses(r, s);
+    FOR_EACH_MEMBER (m, s)
+        if (m->is_drained)
+            report_drain(r, s, m);
+}

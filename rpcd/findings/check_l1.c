@@ -1,0 +1,86 @@
+/* Checks whether batches reach L1, what the op-nodes see of L1, and whether they are on the same branch. */
+#include "rpcd/findings/findings.h"
+
+#include <inttypes.h>
+
+/* 15 slots of Ethereum, which never misses that many in a row. */
+#define L1_LAG_MAX_S 180
+
+static void check_safe_head(struct doctor_report *r, const struct node_status *s)
+{
+    if (!s->safe_head.is_known)
+        return;
+    if (s->safe_lag_s > s->safe_interval_s)
+        doctor_add(
+            r, DOCTOR_WARNING, FINDING_SAFE_HEAD_LAG,
+            "check that op-batcher is running and funded, then op-node's L1 endpoint. If both work, an L1 reorg may "
+            "have orphaned the unsafe blocks: see the runbook. If batches are normally rarer than the limit, raise it",
+            "no batches arrive: the safe head is %" PRIu64
+            " s behind the unsafe head, more than --healthcheck.safe-interval (%" PRIu64 " s)",
+            s->safe_lag_s, s->safe_interval_s);
+    else
+        doctor_pass(r, FINDING_SAFE_HEAD_LAG, "the safe head is %" PRIu64 " s behind the unsafe head", s->safe_lag_s);
+}
+
+/* The timestamp of the L1 head of a member's op-node. 0: it is unknown, or belongs to another chain. */
+static uint64_t l1_time_s(const struct member_status *m)
+{
+    return m->is_current && m->readiness != READY_OTHER_CHAIN ? m->l1_timestamp : 0;
+}
+
+static void check_l1_heads(struct doctor_report *r, const struct node_status *s)
+{
+    const struct member_status *best = &s->nobody;
+    if (s->l1_lag_s > L1_LAG_MAX_S)
+        doctor_add(r, DOCTOR_WARNING, FINDING_L1_STALE, "check or replace the L1 endpoint of op-node (--l1)",
+                   "the newest L1 block that op-node knows is %" PRIu64 " s old", s->l1_lag_s);
+    FOR_EACH_MEMBER (m, s)
+        if (m->is_voter && l1_time_s(m) > l1_time_s(best))
+            best = m;
+    FOR_EACH_MEMBER (m, s)
+        if (l1_time_s(m) != 0 && l1_time_s(best) > l1_time_s(m) + LIMIT_NOTICE_MS / 1000)
+            doctor_add(r, DOCTOR_WARNING, FINDING_L1_BEHIND,
+                       "check or replace the L1 endpoint of that op-node (--l1). Until then, voters with a current L1 "
+                       "head are preferred as leaders",
+                       "the L1 head of op-node on %s is %" PRIu64 " s behind that on %s", m->id,
+                       l1_time_s(best) - l1_time_s(m), best->id);
+}
+
+static const struct status_range *find_discarded(const struct node_status *s, uint64_t number)
+{
+    for (const struct status_range *d = s->discarded; d < s->discarded + s->discarded_count; d++)
+        if (d->first <= number && number <= d->last)
+            return d;
+    return NULL;
+}
+
+/* A fork does not imply an L1 fault: when the cluster discards invalid blocks, their builder stays on them. */
+static void report_fork(struct doctor_report *r, const struct node_status *s, const struct member_status *m)
+{
+    static const char fix[] = "if this persists, look for discarded blocks in conductorctl timeline, and for invalid "
+                              "blocks or an L1 reorg in that op-node's log. Fix the cause, then restart that op-node";
+    const struct status_range *discarded = find_discarded(s, m->unsafe_head.number);
+    if (m->is_leader)
+        doctor_add(r, DOCTOR_ERROR, FINDING_LEADER_FORKED, fix,
+                   "%s leads, but its op-node is on another branch than the consensus head", m->id);
+    else if (m->readiness == READY_OTHER_BRANCH && discarded != NULL)
+        doctor_add(
+            r, DOCTOR_ERROR, FINDING_ON_DISCARDED_BLOCKS,
+            "conductorctl timeline shows why they were discarded. If the other nodes rejected them, fix this member's "
+            "execution client. Its op-node leaves them at the latest when it derives their replacements",
+            "%s is on another branch: its op-node still has blocks %" PRIu64 " to %" PRIu64
+            ", which the cluster has discarded",
+            m->id, discarded->first, m->unsafe_head.number);
+    else
+        doctor_add(r, DOCTOR_ERROR, FINDING_MEMBER_FORKED, fix,
+                   "%s is on another branch of the chain than the leader, %s", m->id, s->leader_id);
+}
+
+void doctor_check_l1(struct doctor_report *r, const struct node_status *s)
+{
+    check_safe_head(r, s);
+    check_l1_heads(r, s);
+    FOR_EACH_MEMBER (m, s)
+        if (m->is_forked && m->readiness != READY_OTHER_CHAIN) /* that has its own finding */
+            report_fork(r, s, m);
+}

@@ -1,0 +1,125 @@
+/* Checks each member by its connection and its last status report. */
+#include "rpcd/findings/expected.h"
+#include "rpcd/findings/findings.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+static const char *find_connection_fix(enum reason_code refusal)
+{
+    if (refusal == REASON_INCOMPATIBLE_RELEASE)
+        return "upgrade that node: see upgrading.md";
+    if (refusal == REASON_OTHER_CLUSTER)
+        return "compare conductorctl status on both nodes. Stop the one whose cluster lacks the chain's newest blocks, "
+               "and move its storage directory away";
+    return "check that op-conductor is running there, and that the consensus ports are open in both directions. If its "
+           "address has changed, or it does not rejoin after losing its storage, run conductorctl add-voter. If mTLS "
+           "fails, run conductorctl invite";
+}
+
+static void report_absence(struct doctor_report *r, const struct member_status *m)
+{
+    char absence[MEMBER_ABSENCE_SIZE];
+    member_describe_absence(m, absence);
+    if (m->is_reachable)
+        doctor_add(r, DOCTOR_ERROR, FINDING_MEMBER_NOT_REPORTING,
+                   "wait if it has just started. Otherwise its supervisor process hangs: restart op-conductor there",
+                   "%s at %s is reachable, but %s", m->id, m->addr, absence);
+    else
+        doctor_add(r, DOCTOR_ERROR, FINDING_MEMBER_UNREACHABLE, find_connection_fix(m->refusal_reason),
+                   "%s at %s is %s%s%s", m->id, m->addr, absence, m->refusal[0] != '\0' ? ": " : "", m->refusal);
+}
+
+static void check_clock(struct doctor_report *r, const struct node_status *s, const struct member_status *m)
+{
+    const int64_t ahead_ms = member_clock_ahead_ms(s, m);
+    const uint64_t skew_ms = (uint64_t)imaxabs(ahead_ms);
+    if (skew_ms >= MEMBER_CLOCK_SKEW_MS)
+        doctor_add(r, skew_ms >= LIMIT_CLOCK_MS ? DOCTOR_ERROR : DOCTOR_WARNING, FINDING_CLOCK_SKEW,
+                   "synchronize both clocks with NTP: health checks compare them with block timestamps",
+                   "the clock of %s is %.1f s %s this node's", m->id, (double)skew_ms / 1e3,
+                   ahead_ms > 0 ? "ahead of" : "behind");
+}
+
+static void check_readiness(struct doctor_report *r, const struct node_status *s, const struct member_status *m)
+{
+    char fix[DOCTOR_FIX_SIZE];
+    if (m->is_self || expected_ready(s, m))
+        return;
+    if (m->readiness != READY_PAUSED)
+        snprintf(fix, sizeof fix, "conductorctl doctor %.128s says why", m->id);
+    else if (s->halt.kind == HALT_NONE)
+        snprintf(fix, sizeof fix, "to end its pause, run conductorctl resume --node %.128s", m->id);
+    else
+        snprintf(fix, sizeof fix,
+                 "to end its pause but not the halt, run conductorctl call conductor_resume --node %.128s", m->id);
+    doctor_add(r, DOCTOR_WARNING, FINDING_MEMBER_NOT_READY, fix, "%s is not ready to take over: %s", m->id,
+               m->readiness_name);
+}
+
+/* A member on another branch or chain may have a higher head, which the others should not follow. */
+static void check_lag(struct doctor_report *r, const struct node_status *s, const struct member_status *m)
+{
+    uint64_t highest = 0;
+    FOR_EACH_MEMBER (other, s)
+        if (other->is_current && other->readiness != READY_OTHER_BRANCH && other->readiness != READY_OTHER_CHAIN)
+            highest = limit_longer(highest, other->unsafe_head.number);
+    if (m->unsafe_head.number + DOCTOR_LAG_BLOCKS >= highest)
+        return;
+    if (!m->unsafe_head.is_known)
+        doctor_add(r, DOCTOR_WARNING, FINDING_MEMBER_LAGGING, "wait while its op-node starts or resets",
+                   "%s has no unsafe head yet", m->id);
+    else
+        doctor_add(r, DOCTOR_WARNING, FINDING_MEMBER_LAGGING,
+                   "wait until it has caught up. If it does not, check that its op-node has peers",
+                   "%s is %" PRIu64 " blocks behind", m->id, highest - m->unsafe_head.number);
+}
+
+static void check_member(struct doctor_report *r, const struct node_status *s, const struct member_status *m)
+{
+    if (s->sequencer_active == NODE_YES && !s->consensus_head.is_known && !m->has_report)
+        doctor_add(r, DOCTOR_ERROR, FINDING_FIRST_BLOCK_WAITING,
+                   "start that node. If it cannot have newer blocks, pass op-node's head to conductorctl adopt-head",
+                   "the first block waits until %s has reported its head", m->id);
+    if (!m->is_current && !m->is_self) {
+        report_absence(r, m);
+        return;
+    }
+    if (m->refusal_reason != REASON_NONE)
+        doctor_add(r, DOCTOR_WARNING, FINDING_PEER_WITHOUT_TLS,
+                   "give both nodes certificates from the same CA (conductorctl invite)",
+                   "%s is connected without TLS: %s", m->id, m->refusal);
+    check_clock(r, s, m);
+    if (m->version[0] != '\0' && s->version[0] != '\0' && strcmp(m->version, s->version) != 0)
+        doctor_add(r, DOCTOR_WARNING, FINDING_VERSION_SKEW, "upgrade all nodes to the same version, the leader last",
+                   "%s runs %s, this node %s", m->id, m->version, s->version);
+    if (m->readiness == READY_WITNESS)
+        return;
+    check_readiness(r, s, m);
+    check_lag(r, s, m);
+}
+
+void doctor_check_members(struct doctor_report *r, const struct node_status *s)
+{
+    FOR_EACH_MEMBER (m, s)
+        check_member(r, s, m);
+}
+
+void doctor_check_disks(struct doctor_report *r, const struct node_status *s)
+{
+    const struct pace pace = {.election_ms = s->election_timeout_ms};
+    if (pace.election_ms == 0) /* an earlier release, or consensus is down */
+        return;
+    FOR_EACH_MEMBER (m, s) {
+        const uint64_t disk_ms = m->is_self ? s->disk_ms : m->is_current ? m->disk_ms : 0;
+        if (disk_ms > limit_disk_ms(&pace))
+            doctor_add(
+                r, DOCTOR_WARNING, FINDING_SLOW_DISK,
+                "put --raft.storage.dir on a dedicated local disk with power-loss protection",
+                "%.100s takes %" PRIu64
+                " ms to write and fsync. A vote needs two such writes, which exceed the election timeout of %" PRIu64
+                " ms, so a failover that needs its vote takes longer",
+                m->id, disk_ms, pace.election_ms);
+    }
+}

@@ -1,0 +1,213 @@
+/* Checks the node that was asked: its processes, its op-node and its local settings. */
+#include "rpcd/findings/expected.h"
+#include "rpcd/findings/findings.h"
+#include "rpcd/report/status_names.h"
+
+#include <inttypes.h>
+#include <time.h>
+
+#define RESTARTS_MANY 3
+#define CERTIFICATE_SOON_S 1209600 /* two weeks */
+
+static const char *describe_process(enum lifecycle_state state)
+{
+    switch (state) {
+    case LIFE_DOWN:
+        return "is down";
+    case LIFE_SPAWNING:
+    case LIFE_HANDSHAKE:
+    case LIFE_STARTING:
+        return "is starting";
+    case LIFE_DRAINING:
+    case LIFE_TERMINATING:
+    case LIFE_KILLING:
+        return "is shutting down";
+    case LIFE_REAPED:
+    case LIFE_BACKOFF:
+        return "has exited and will be restarted after a backoff";
+    case LIFE_FAILED:
+        return "cannot be started";
+    default:
+        return "is not running";
+    }
+}
+
+static void check_processes(struct doctor_report *r, const struct node_status *s)
+{
+    const unsigned before = r->count;
+    for (const struct status_process *p = s->processes; p < s->processes + s->process_count; p++) {
+        if (p->state != LIFE_RUNNING)
+            doctor_add(r, DOCTOR_ERROR, FINDING_PROCESS_DOWN,
+                       p == s->op_node && p->state == LIFE_DOWN ? "run conductorctl node start"
+                                                                : "conductorctl events shows its last output",
+                       "%s %s", p->name, describe_process(p->state));
+        else if (p->restarts >= RESTARTS_MANY)
+            doctor_add(r, DOCTOR_WARNING, FINDING_PROCESS_RESTARTS, "conductorctl events shows why",
+                       "%s was restarted %" PRIu64 " times", p->name, p->restarts);
+    }
+    if (r->count == before)
+        doctor_pass(r, FINDING_PROCESS_DOWN, "all processes are running");
+}
+
+/* `health` names only the first failing check, so an expected failure could hide a real one. */
+static void check_health_with_old_head(struct doctor_report *r, const struct node_status *s)
+{
+    const uint32_t others = s->self->failing & ~HEALTH_BITS_OF_AGE;
+    if (others != 0)
+        doctor_add(r, DOCTOR_ERROR, FINDING_UNHEALTHY,
+                   "if op-node has too few peers, check its --p2p flags and the firewall. The --healthcheck flags set "
+                   "the limits",
+                   "this node is not healthy (%s)", status_name_of(NAMES_OF_HEALTH, (uint64_t)__builtin_ctz(others)));
+    else if (expected_no_blocks(s))
+        doctor_pass(r, FINDING_UNHEALTHY, "op-node and its execution client respond, and no block is due");
+    else
+        doctor_add(r, DOCTOR_WARNING, FINDING_CHAIN_CATCHING_UP,
+                   "wait: after a halt or a stall, the leader builds the missed blocks as fast as it can",
+                   "the chain is catching up with the clock: %s", s->health_text);
+}
+
+static void check_health(struct doctor_report *r, const struct node_status *s)
+{
+    const bool is_old = (HEALTH_BIT(s->health) & HEALTH_BITS_OF_AGE) != 0 && s->node_head.is_known;
+    if (s->health == HEALTH_OK)
+        doctor_pass(r, FINDING_UNHEALTHY, "op-node and its execution client are healthy");
+    else if (s->health == HEALTH_NODE_UNREACHABLE || s->health == HEALTH_SUPERVISOR_UNREACHABLE)
+        doctor_add(r, DOCTOR_ERROR, FINDING_OP_NODE_UNREACHABLE,
+                   "check that op-node and the execution client are running, and that --node.rpc, --execution.rpc and "
+                   "--supervisor.rpc are correct",
+                   "an endpoint does not answer (%s): %s", s->health_name, s->health_text);
+    else if (is_old && (expected_no_blocks(s) || expected_catch_up(s, s->self)))
+        check_health_with_old_head(r, s);
+    else
+        doctor_add(r, s->health == HEALTH_UNKNOWN ? DOCTOR_WARNING : DOCTOR_ERROR, FINDING_UNHEALTHY,
+                   "if op-node has no head yet, wait for it to start or reset. If it has too few peers, check its "
+                   "--p2p flags and the firewall. If its head is old, check that the leader sequences, or wait until "
+                   "this node is synced. The --healthcheck flags set the limits",
+                   "this node is not healthy (%s)%s%s", s->health_name, s->health_text[0] != '\0' ? ": " : "",
+                   s->health_text);
+}
+
+static void check_op_node(struct doctor_report *r, const struct node_status *s)
+{
+    if (s->readiness == READY_WITNESS) {
+        doctor_pass(r, FINDING_OP_NODE_UNREACHABLE, "this node is a witness and has no op-node");
+        return;
+    }
+    check_health(r, s);
+    if (s->conductor_enabled == NODE_NO)
+        doctor_add(r, DOCTOR_ERROR, FINDING_CONDUCTOR_DISABLED,
+                   "start op-node with --conductor.enabled=true --conductor.rpc=URL (of this conductor) "
+                   "--sequencer.enabled --sequencer.stopped",
+                   "op-node runs without its conductor, so it would gossip blocks that the cluster has not committed");
+    if (s->el_syncing == NODE_YES)
+        doctor_add(r, DOCTOR_WARNING, FINDING_EL_SYNCING,
+                   "wait: this node cannot take over until the sync has finished", "the execution client is syncing");
+    if (s->sequencer_active == NODE_YES && !s->is_leader && !s->is_overridden)
+        doctor_add(r, DOCTOR_ERROR, FINDING_FOLLOWER_SEQUENCING,
+                   s->halt.kind != HALT_NONE ? "unless you started it on purpose, call admin_stopSequencer on op-node"
+                                             : "unless you started it on purpose, call admin_stopSequencer on op-node, "
+                                               "then run conductorctl resume if this conductor is paused",
+                   "op-node sequences although this node is not the leader");
+}
+
+/* Covers the readiness reasons that no other check explains. */
+static void check_readiness(struct doctor_report *r, const struct node_status *s)
+{
+    if (s->readiness == READY_RIVAL)
+        doctor_add(r, DOCTOR_ERROR, FINDING_SPLIT_BRAIN,
+                   "stop this conductor, move its storage directory away, and start it. Then run conductorctl "
+                   "add-voter on any member of the cluster that sequences",
+                   "possible split brain: op-node receives blocks that no member of this cluster builds");
+    else if (s->readiness == READY_LAGGING)
+        doctor_add(r, DOCTOR_WARNING, FINDING_OP_NODE_LAGGING,
+                   "wait until it has caught up. If it does not, check op-node's peers",
+                   "op-node's head is too far behind the consensus head");
+    else if (s->readiness == READY_COMPARING)
+        doctor_add(r, DOCTOR_WARNING, FINDING_AWAITING_REORG_EVIDENCE,
+                   "wait a minute. If this persists, compare the L1 endpoints of the op-nodes",
+                   "op-node has rewound its unsafe head, and the cluster waits for evidence of an L1 reorg");
+}
+
+/* conductorctl resume also ends a halt, so it must not be advised for a mere pause while there may be one. */
+static void check_operator_mode(struct doctor_report *r, const struct node_status *s)
+{
+    if (s->is_stopped)
+        doctor_add(r, DOCTOR_ERROR, FINDING_CONDUCTOR_STOPPED, "restart op-conductor",
+                   "this conductor was stopped by an operator: it still votes, but does not sequence");
+    else if (s->is_paused && s->halt.kind != HALT_PAUSED && s->outside_reason == REASON_NONE &&
+             s->readiness != READY_RIVAL)
+        doctor_add(r, DOCTOR_WARNING, FINDING_PAUSED,
+                   s->halt.kind != HALT_NONE ? "to end only the pause, run conductorctl call conductor_resume. "
+                                               "conductorctl resume would also end the halt"
+                                             : "to end the pause, run conductorctl resume",
+                   "this conductor is paused: it neither starts nor stops the sequencer");
+    if (s->is_overridden)
+        doctor_add(r, DOCTOR_ERROR, FINDING_OVERRIDDEN,
+                   "run conductorctl override false as soon as the quorum is restored",
+                   "the leader override is on: this node claims to be the leader regardless of Raft");
+}
+
+static void check_certificate(struct doctor_report *r, const struct node_status *s)
+{
+    static const char fix[] =
+        "renew it with conductorctl pki issue, and replace the files on that node. No restart is needed";
+    const time_t expires = (time_t)s->certificate_expires_s, now = time(NULL);
+    struct tm day;
+    char date[16] = "";
+    if (s->has_unusable_certificate)
+        doctor_add(r, DOCTOR_ERROR, FINDING_CERTIFICATE_UNUSABLE,
+                   "the conductor's log says what is wrong with them. Fix them now, because a restart would fail",
+                   "the certificate files have changed, and cannot be used");
+    if (expires <= 0 || expires > now + CERTIFICATE_SOON_S)
+        return;
+    (void)strftime(date, sizeof date, "%Y-%m-%d", gmtime_r(&expires, &day));
+    if (expires < now)
+        doctor_add(r, DOCTOR_ERROR, FINDING_CERTIFICATE_EXPIRING, fix,
+                   "the certificate for mTLS between conductors expired on %s, so new connections are rejected", date);
+    else
+        doctor_add(r, DOCTOR_WARNING, FINDING_CERTIFICATE_EXPIRING, fix,
+                   "the certificate for mTLS between conductors expires on %s", date);
+}
+
+static void check_flashblocks(struct doctor_report *r, const struct node_status *s)
+{
+    const struct status_flashblocks *relay = &s->flashblocks;
+    enum doctor_severity severity = DOCTOR_OK;
+    if (!relay->is_configured || relay->is_down) /* check_processes reports that */
+        return;
+    if (relay->lacks_source || (relay->is_silent && s->wait != WAIT_SAFE_HEAD && !expected_no_blocks(s)))
+        severity = s->sequencer_active == NODE_YES && !expected_catch_up(s, s->self) ? DOCTOR_ERROR : DOCTOR_WARNING;
+    doctor_add(r, severity, FINDING_FLASHBLOCKS_MISSING,
+               "check that rollup-boost and the builder are running, and that --rollupboost.ws-url is correct. If this "
+               "node is the leader, conductorctl transfer lets another one take over meanwhile",
+               "flashblocks: %s", relay->text);
+}
+
+void doctor_check_retention(struct doctor_report *r, const struct node_status *s)
+{
+    if (s->retained.is_capped)
+        doctor_add(r, DOCTOR_WARNING, FINDING_RETENTION_FULL,
+                   "check that op-batcher is running, because payloads are retained until they are safe. Otherwise "
+                   "raise --raft.keep-bytes, or free space on the disk of --raft.storage.dir",
+                   "this node retains only the newest %" PRIu64
+                   " blocks, because its limit is %.0f MB. Older unsafe blocks cannot be replayed if all execution "
+                   "clients lose them",
+                   s->retained.blocks, (double)s->retained.limit_bytes / 1e6);
+    if (s->retained.damaged > 0)
+        doctor_add(r, DOCTOR_WARNING, FINDING_RETENTION_DAMAGED,
+                   "check the disk of --raft.storage.dir. Payloads that are still needed are fetched from any member "
+                   "that has them. A restart of this conductor clears the count",
+                   "retained payloads or files that were damaged or missing: %" PRIu64, s->retained.damaged);
+}
+
+void doctor_check_node(struct doctor_report *r, const struct node_status *s)
+{
+    check_processes(r, s);
+    check_op_node(r, s);
+    check_readiness(r, s);
+    doctor_check_waits(r, s);
+    check_operator_mode(r, s);
+    doctor_check_retention(r, s);
+    check_certificate(r, s);
+    check_flashblocks(r, s);
+}

@@ -1,0 +1,105 @@
+/* Explains why a node does not act: what it waits for, and whether it is in hold-down. */
+#include "rpcd/findings/expected.h"
+#include "rpcd/findings/findings.h"
+#include "rpcd/report/phrase.h"
+#include "rpcd/report/status_names.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+/* The steps of a start or a transfer have no entry, because each has a deadline. WAIT_OPERATOR and WAIT_HALT have their
+ * own findings, which know when a resume would do harm. */
+static const struct remedy {
+    enum finding_id id;
+    const char *fix;
+} remedies[WAIT_REASON_COUNT + 1] = {
+    [WAIT_LEADER] = {FINDING_WAITING, "check that a quorum of the voters is running, and that this node is a member"},
+    [WAIT_HEALTH_CHECK] =
+        {FINDING_WAITING,
+         "wait a few seconds. If this persists, check that healthd is running, and that op-node answers at --node.rpc"},
+    [WAIT_OP_NODE] = {FINDING_LEADER_BLOCKED,
+                      "check that op-node runs with --conductor.enabled and the admin API, and that --node.rpc is "
+                      "correct. If this is a witness, start a voter that has an op-node"},
+    [WAIT_RETRY] = {FINDING_WAITING, "conductorctl events shows what failed, and op-node's log shows why"},
+    [WAIT_EVIDENCE] = {FINDING_WAITING,
+                       "wait a minute. If this persists, start the voters that are down, and compare the L1 endpoints "
+                       "of the op-nodes. conductorctl doctor NAME shows another voter's view"},
+    [WAIT_ADOPTION] = {FINDING_WAITING, "wait 30 s. If this persists, start the voters that are down. If op-node's "
+                                        "blocks are canonical, pass its head to conductorctl adopt-head"},
+    [WAIT_CLIENT_HEAD] = {FINDING_WAITING,
+                          "wait while the execution client starts or syncs. If this persists, read its log"},
+    [WAIT_QUIET] = {FINDING_WAITING, "wait a few seconds. If this persists, look for a sequencer outside this cluster"},
+    [WAIT_OTHER_SEQUENCER] = {FINDING_LEADER_BLOCKED,
+                              "find the op-node that builds these blocks. If it should not, call admin_stopSequencer "
+                              "there. If it belongs to the chain's real cluster, stop this conductor instead"},
+    [WAIT_TURN] = {FINDING_WAITING, "wait 30 s. With --raft.initial-members, the nodes form only one cluster"},
+    [WAIT_SAFE_HEAD] = {FINDING_SAFE_LAG_LIMIT,
+                        "check that op-batcher is running, is funded and reaches the leader, then op-node's L1 "
+                        "endpoint. The chain continues by itself when batches arrive. A failover would not help"},
+    [WAIT_BETTER_VOTER] = {FINDING_LEADER_BLOCKED,
+                           "read op-node's log and conductorctl events, and run conductorctl doctor NAME for the other "
+                           "voters: a fault that all share causes no failover. If op-node runs with "
+                           "--sequencer.max-safe-lag, give the conductor that flag too, and check op-batcher"},
+    [WAIT_LASTING_FAULT] =
+        {FINDING_WAITING,
+         "fix the other findings. If only this node has the fault, it transfers leadership automatically"},
+    [WAIT_REASON_COUNT] = {FINDING_WAITING, "use the conductorctl of that node's release, which knows this reason"},
+};
+
+/* op-node does not say why it builds nothing, so this lists the facts that may explain it. */
+static void describe_stall(const struct node_status *s, char ret[DOCTOR_TEXT_SIZE])
+{
+    const char *comma = "";
+    if (s->safe_head.is_known && s->node_head.number >= s->safe_head.number)
+        phrase_add(ret, DOCTOR_TEXT_SIZE, ". The safe head is %" PRIu64 " blocks behind",
+                   s->node_head.number - s->safe_head.number);
+    if (s->wait == WAIT_SAFE_HEAD)
+        return;
+    phrase_add(ret, DOCTOR_TEXT_SIZE,
+               ". Health: %s. Failed commits: %" PRIu64 ". Ability of the voters:", s->health_name, s->commits_failed);
+    FOR_EACH_MEMBER (m, s) {
+        if (!m->is_voter)
+            continue;
+        phrase_add(ret, DOCTOR_TEXT_SIZE, "%s %s %s", comma, m->id,
+                   m->is_current ? status_name_of(NAMES_OF_ABILITY, m->ability) : "not reporting");
+        comma = ",";
+    }
+}
+
+static void check_wait(struct doctor_report *r, const struct node_status *s)
+{
+    const struct remedy *remedy = &remedies[s->wait];
+    char facts[DOCTOR_TEXT_SIZE] = "";
+    if (remedy->id == FINDING_NONE)
+        return;
+    if (s->wait == WAIT_BETTER_VOTER && expected_no_blocks(s))
+        return; /* "halted" or "drained" says why */
+    if (s->wait == WAIT_OTHER_SEQUENCER && s->readiness == READY_RIVAL)
+        return; /* "split_brain" has the steps for a new cluster */
+    if (s->wait == WAIT_SAFE_HEAD || s->wait == WAIT_BETTER_VOTER)
+        describe_stall(s, facts);
+    doctor_add(r, remedy->id == FINDING_WAITING ? DOCTOR_WARNING : DOCTOR_ERROR,
+               s->is_leader ? remedy->id : FINDING_WAITING, remedy->fix, "%s%s waits for %s%s",
+               s->is_leader ? s->node : "this node", s->is_leader ? " leads, and" : "", s->wait_text, facts);
+}
+
+static void check_hold_down(struct doctor_report *r, const struct node_status *s)
+{
+    char fix[DOCTOR_FIX_SIZE], times[48] = "";
+    if (s->readiness != READY_HELD_DOWN)
+        return;
+    if (s->self->failures > 1)
+        snprintf(times, sizeof times, " %" PRIu64 " times in a row", s->self->failures);
+    snprintf(fix, sizeof fix,
+             "conductorctl events shows why. The hold-down ends by itself: it lasts %" PRIu64
+             " s, and twice as long after each consecutive failure, up to %" PRIu64 " minutes",
+             LIMIT_DOUBT_FIRST_MS / 1000, LIMIT_DOUBT_MAX_MS / 60000);
+    doctor_add(r, DOCTOR_WARNING, FINDING_HELD_DOWN, fix,
+               "this node is in hold-down: it gave up leadership%s, so other voters are preferred", times);
+}
+
+void doctor_check_waits(struct doctor_report *r, const struct node_status *s)
+{
+    check_wait(r, s);
+    check_hold_down(r, s);
+}

@@ -1,0 +1,31 @@
+/* The state of the cluster in one sentence, for conductorctl status and the status page. It is derived from doctor's
+ * findings: it is never good while doctor warns, and bad only if doctor reports an error. */
+#ifndef OC_RPCD_FINDINGS_VERDICT_H
+#define OC_RPCD_FINDINGS_VERDICT_H
+
+#include "rpcd/findings/findings.h"
+
+enum verdict_level {
+    VERDICT_GOOD,
+    VERDICT_WARN, /* something needs attention, or leadership is moving */
+    VERDICT_BAD,  /* no block is being committed, as far as this node can tell */
+};
+
+struct verdict {
+    enum verdict_level level;
+    char text[1024];
+};
+
+void verdict_summarize(const struct node_status *s, const struct doctor_report *r, struct verdict *ret);
+/* "good", "warn" or "bad". */
+const char *verdict_level_name(enum verdict_level level);
+
+/* A member's readiness reason, or what overrules it: "unreachable", "no_quorum" or "no_leader". A member reports only
+ * on its own op-node, so it calls itself ready even in a cluster that cannot commit. */
+struct member_verdict {
+    const char *code, *text;
+    bool is_overruled;
+};
+struct member_verdict verdict_of_member(const struct node_status *s, const struct member_status *m);
+
+#endif

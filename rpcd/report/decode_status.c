@@ -1,0 +1,320 @@
+/* Decodes the JSON of conductor_status from any release. Every read goes through `get`, which records absent keys. A
+ * test checks that none is absent from this release's own status, so a misspelled key cannot pass as a zero. */
+#include "rpcd/fields/json_field.h"
+#include "rpcd/report/node_status.h"
+#include "rpcd/report/status_names.h"
+
+#include <string.h>
+
+/* Members below this feature level do not report their L1 endpoint. */
+#define LEVEL_WITH_L1_ENDPOINT 3
+
+/* Returns NULL unless the key has a value of one of these cJSON types. */
+static const cJSON *get(struct node_status *s, const cJSON *parent, const char *key, int types)
+{
+    const cJSON *item = field_get(parent, key);
+    if (item != NULL && (item->type & types) != 0)
+        return item;
+    if (item == NULL && parent != NULL && s->missing_key == NULL)
+        s->missing_key = key;
+    if (item != NULL && !cJSON_IsNull(item) && s->invalid_key == NULL)
+        s->invalid_key = key;
+    return NULL;
+}
+
+static const cJSON *object(struct node_status *s, const cJSON *parent, const char *key)
+{
+    return get(s, parent, key, cJSON_Object);
+}
+
+/* The first element of an array, or NULL. */
+static const cJSON *first(struct node_status *s, const cJSON *parent, const char *key)
+{
+    return cJSON_GetArrayItem(get(s, parent, key, cJSON_Array), 0);
+}
+
+static const char *text(struct node_status *s, const cJSON *parent, const char *key)
+{
+    return get(s, parent, key, cJSON_String) != NULL ? field_text(parent, key) : "";
+}
+
+static uint64_t number(struct node_status *s, const cJSON *parent, const char *key)
+{
+    return get(s, parent, key, cJSON_Number) != NULL ? field_number(parent, key) : 0;
+}
+
+static enum node_tristate tristate(struct node_status *s, const cJSON *parent, const char *key)
+{
+    const cJSON *item = get(s, parent, key, cJSON_True | cJSON_False);
+    return item == NULL ? NODE_DONT_KNOW : cJSON_IsTrue(item) ? NODE_YES : NODE_NO;
+}
+
+static bool flag(struct node_status *s, const cJSON *parent, const char *key)
+{
+    return tristate(s, parent, key) == NODE_YES;
+}
+
+static struct status_block block(struct node_status *s, const cJSON *parent, const char *key)
+{
+    const cJSON *json = object(s, parent, key);
+    return (struct status_block){json != NULL, number(s, json, "number"), text(s, json, "hash")};
+}
+
+static struct status_chain chain(struct node_status *s, const cJSON *parent)
+{
+    const cJSON *json = object(s, parent, "chain");
+    return (struct status_chain){json != NULL, number(s, json, "l1_id"), number(s, json, "l2_id"),
+                                 text(s, json, "genesis")};
+}
+
+/* Releases up to 0.2.0 send only the sentence. */
+static enum reason_code membership_reason(const char *name, const char *sentence)
+{
+    return name[0] != '\0' ? reason_from_name(name) : reason_from_text(REASON_OF_MEMBERSHIP, sentence);
+}
+
+/* ---- members ---- */
+
+static void decode_fitness(struct node_status *s, const cJSON *json, struct member_status *m)
+{
+    m->ability = status_value_of(NAMES_OF_ABILITY, text(s, json, "ability"), ABILITY_UNTOLD);
+    m->failures = number(s, json, "failures");
+    m->is_behind = flag(s, json, "is_behind");
+    m->l1_timestamp = number(s, json, "l1_timestamp");
+    for (const cJSON *check = first(s, json, "failing"); check != NULL; check = check->next)
+        if (cJSON_IsString(check))
+            m->failing |= HEALTH_BIT(status_value_of(NAMES_OF_HEALTH, check->valuestring, HEALTH_UNKNOWN));
+}
+
+static void decode_report(struct node_status *s, const cJSON *json, struct member_status *m)
+{
+    const cJSON *l1 = m->is_self || m->level >= LEVEL_WITH_L1_ENDPOINT ? object(s, json, "l1_endpoint") : NULL;
+    const uint64_t age_ms = number(s, json, "age_ms"), wall_ms = number(s, json, "wall_ms");
+    m->has_report = json != NULL;
+    m->is_current = m->is_reachable && m->has_report && age_ms <= LIMIT_CONTACT_MS;
+    m->clock_ms = m->is_current && wall_ms != 0 && wall_ms < INT64_MAX / 2 ? wall_ms + age_ms : 0;
+    m->readiness_name = text(s, json, "ready_reason");
+    m->readiness = status_value_of(NAMES_OF_READINESS, m->readiness_name, READY_UNKNOWN);
+    m->is_sequencing = flag(s, json, "sequencing");
+    m->op_node_id = text(s, json, "node_id");
+    m->priority = number(s, json, "priority");
+    m->disk_ms = number(s, json, "disk_ms");
+    m->unsafe_head = block(s, json, "unsafe_head");
+    m->chain = chain(s, json);
+    m->l1.state = status_value_of(NAMES_OF_ENDPOINT, text(s, l1, "state"), L1_ENDPOINT_COUNT);
+    m->l1.chain_id = number(s, l1, "chain_id");
+    m->l1.lag = number(s, l1, "lag");
+    m->l1.head = block(s, l1, "head");
+    decode_fitness(s, object(s, json, "fitness"), m);
+}
+
+static void decode_member(struct node_status *s, const cJSON *json, struct member_status *m)
+{
+    const bool is_connected = tristate(s, json, "connected") != NODE_NO; /* 0.1.0 does not say */
+    const bool was_seen = get(s, json, "contact_age_ms", cJSON_Number) != NULL;
+    m->id = text(s, json, "id");
+    m->addr = text(s, json, "addr");
+    m->version = text(s, json, "version");
+    m->suffrage = number(s, json, "suffrage");
+    m->level = number(s, json, "level");
+    m->is_drained = flag(s, json, "drained");
+    m->is_awaited = flag(s, json, "awaited");
+    m->is_forked = flag(s, json, "forked");
+    m->refusal = text(s, json, "refusal");
+    m->refusal_reason = membership_reason(text(s, json, "refusal_reason"), m->refusal);
+    m->contact_age_ms = was_seen ? number(s, json, "contact_age_ms") : STATUS_NEVER;
+    m->exists = json != NULL;
+    m->is_self = m->exists && strcmp(m->id, s->node) == 0;
+    m->is_leader = s->has_leader && strcmp(m->id, s->leader_id) == 0;
+    m->is_voter = m->exists && m->suffrage == SUFFRAGE_VOTER;
+    m->is_reachable = m->is_self || member_counts_as_reachable(is_connected, m->contact_age_ms);
+    decode_report(s, object(s, json, "record"), m);
+}
+
+static void decode_members(struct node_status *s, const cJSON *json)
+{
+    for (const cJSON *at = first(s, json, "servers"); at != NULL && s->member_count < CLUSTER_SERVERS_MAX;
+         at = at->next) {
+        struct member_status *m = &s->members[s->member_count++];
+        decode_member(s, at, m);
+        s->voters += m->is_voter;
+        s->reachable_voters += m->is_voter && m->is_reachable;
+    }
+    decode_member(s, NULL, &s->nobody);
+    s->quorum = s->voters / 2 + 1;
+    s->self = member_find(s, s->node);
+    s->leader = member_find(s, s->leader_id);
+}
+
+/* ---- the node ---- */
+
+static void decode_processes(struct node_status *s, const cJSON *json)
+{
+    for (const cJSON *at = first(s, json, "children"); at != NULL && s->process_count < STATUS_PROCESSES_MAX;
+         at = at->next) {
+        struct status_process *p = &s->processes[s->process_count++];
+        p->name = text(s, at, "name");
+        p->pid = number(s, at, "pid");
+        p->incarnation = number(s, at, "incarnation");
+        p->restarts = number(s, at, "restarts");
+        p->state_name = text(s, at, "state");
+        p->state = status_value_of(NAMES_OF_LIFECYCLE, p->state_name, LIFE_STATE_COUNT);
+        if (strcmp(p->name, "op-node") == 0)
+            s->op_node = p;
+    }
+}
+
+static void decode_conductor(struct node_status *s, const cJSON *json)
+{
+    s->node = text(s, json, "node");
+    s->version = text(s, json, "version");
+    s->is_active = flag(s, json, "active");
+    s->is_paused = flag(s, json, "paused");
+    s->is_stopped = flag(s, json, "stopped");
+    s->is_overridden = flag(s, json, "overridden");
+    s->has_unusable_certificate = flag(s, json, "certificates_refused");
+    s->certificate_expires_s = number(s, json, "certificate_expires_s");
+    s->readiness_name = text(s, json, "ready_reason");
+    s->readiness = status_value_of(NAMES_OF_READINESS, s->readiness_name, READY_UNKNOWN);
+    s->wait_name = text(s, json, "waits_for");
+    s->wait_text = text(s, json, "waits_for_text");
+    s->wait = s->wait_name[0] != '\0' ? status_value_of(NAMES_OF_WAIT, s->wait_name, WAIT_REASON_COUNT) : WAIT_NONE;
+}
+
+static void decode_flashblocks(struct node_status *s, const cJSON *json)
+{
+    struct status_flashblocks *f = &s->flashblocks;
+    const char *state = text(s, json, "state");
+    f->is_configured = json != NULL;
+    f->is_down = strcmp(state, "down") == 0;
+    f->lacks_source = strcmp(state, "no_source") == 0;
+    f->is_silent = strcmp(state, "silent") == 0;
+    f->text = text(s, json, "text");
+    f->source = text(s, json, "source");
+    f->addr = text(s, json, "addr");
+    f->port = number(s, json, "port");
+    f->clients = number(s, json, "clients");
+    f->slow_clients = number(s, json, "slow_clients");
+    f->forwarded = number(s, json, "forwarded");
+    f->discarded = number(s, json, "discarded");
+    f->silence_ms = number(s, json, "silence_ms");
+}
+
+static void decode_op_node(struct node_status *s, const cJSON *json)
+{
+    const cJSON *client = object(s, json, "client");
+    const enum client_kind kind = client_kind_parse(text(s, client, "kind"));
+    s->is_healthy = flag(s, json, "healthy");
+    s->health_text = text(s, json, "health_text");
+    s->health_name = text(s, json, "health_reason");
+    s->health = status_value_of(NAMES_OF_HEALTH, s->health_name, HEALTH_REASON_COUNT);
+    s->sequencer_active = tristate(s, json, "sequencer_active");
+    s->conductor_enabled = tristate(s, json, "conductor_enabled");
+    s->el_syncing = tristate(s, json, "el_syncing");
+    s->node_head = block(s, json, "node_head");
+    s->safe_head = block(s, json, "safe_head");
+    s->safe_lag_s = number(s, json, "safe_lag_s");
+    s->safe_interval_s = number(s, json, "safe_interval_s");
+    s->l1_lag_s = number(s, json, "l1_lag_s");
+    s->client.kind = kind < CLIENT_KIND_COUNT ? kind : CLIENT_UNKNOWN;
+    s->client.trouble = status_value_of(NAMES_OF_TROUBLE, text(s, client, "trouble"), TROUBLE_NONE);
+    s->client.is_managed = flag(s, client, "managed");
+    s->client.has_engine = flag(s, client, "has_engine");
+    s->client.gas_limit = number(s, client, "gas_limit");
+    s->client.block_bytes = number(s, client, "block_bytes");
+    s->client.block = block(s, client, "block");
+}
+
+static void decode_raft(struct node_status *s, const cJSON *json)
+{
+    const cJSON *leader = object(s, json, "leader");
+    s->leader_id = text(s, leader, "id");
+    s->leader_addr = text(s, leader, "addr");
+    s->has_leader = s->leader_id[0] != '\0';
+    s->is_leader = s->has_leader && strcmp(s->leader_id, s->node) == 0;
+    s->has_lease = flag(s, json, "leader_ready");
+    s->is_transferring = flag(s, json, "transferring");
+    s->role_name = text(s, json, "role");
+    s->is_consensus_down = strcmp(s->role_name, "unknown") == 0;
+    s->cluster_id = text(s, json, "cluster_id");
+    s->term = number(s, json, "term");
+    s->lost_index = number(s, json, "lost_index");
+    s->membership_version = number(s, json, "membership_version");
+    s->level = number(s, json, "level");
+    s->highest_level = number(s, json, "highest_level");
+    s->election_timeout_ms = number(s, json, "election_timeout_ms");
+    s->disk_ms = number(s, json, "disk_ms");
+    s->outside = text(s, json, "outside");
+    s->outside_reason = membership_reason(text(s, json, "outside_reason"), s->outside);
+}
+
+static void decode_state(struct node_status *s, const cJSON *json)
+{
+    const cJSON *halt = object(s, json, "halt"), *kept = object(s, json, "kept");
+    s->halt.kind = halt == NULL ? HALT_NONE : strcmp(text(s, halt, "kind"), "paused") == 0 ? HALT_PAUSED : HALT_ORDERED;
+    s->halt.wall_ms = number(s, halt, "wall_ms");
+    s->halt.reason = text(s, halt, "reason");
+    s->halt.by = text(s, halt, "by");
+    s->chain = chain(s, json);
+    s->consensus_head = block(s, json, "unsafe_head");
+    s->safe_mark = number(s, json, "safe_mark");
+    s->finalized_mark = number(s, json, "finalized_mark");
+    s->state_mismatches = number(s, json, "state_mismatches");
+    s->commits = number(s, json, "commits");
+    s->commits_failed = number(s, json, "commits_failed");
+    s->last_commit_us = number(s, json, "last_commit_us");
+    s->retained.is_reported = kept != NULL;
+    s->retained.is_capped = flag(s, kept, "capped");
+    s->retained.blocks = number(s, kept, "blocks");
+    s->retained.bytes = number(s, kept, "bytes");
+    s->retained.limit_bytes = number(s, kept, "limit_bytes");
+    s->retained.damaged = number(s, kept, "damaged");
+    for (const cJSON *at = first(s, json, "discarded"); at != NULL && s->discarded_count < QUARANTINES_MAX;
+         at = at->next)
+        s->discarded[s->discarded_count++] =
+            (struct status_range){number(s, at, "first"), number(s, at, "last"), text(s, at, "last_hash")};
+}
+
+static void decode_recovery(struct node_status *s, const cJSON *json)
+{
+    const cJSON *recovery = object(s, json, "recovery"), *cost = object(s, recovery, "cost");
+    struct status_recovery *r = &s->recovery;
+    s->refused_block = block(s, json, "refused_block");
+    s->majority_head = block(s, json, "majority_head");
+    s->unproven = block(s, json, "unproven");
+    s->last_good = block(s, json, "last_good");
+    r->is_reported = field_get(json, "recovery") != NULL;
+    r->state = status_value_of(NAMES_OF_RECOVERY, text(s, recovery, "state"), RECOVERY_NONE);
+    r->current_l1 = number(s, recovery, "current_l1");
+    r->target_l1 = number(s, recovery, "target_l1");
+    r->eta_s = number(s, recovery, "eta_s");
+    r->head = block(s, recovery, "head");
+    r->l1_origin = block(s, recovery, "l1_origin");
+    r->from_l1 = tristate(s, cost, "from_l1");
+    r->from_member = tristate(s, cost, "from_member");
+    r->from_retention = tristate(s, cost, "from_retention");
+    r->cost = text(s, cost, "text");
+}
+
+void node_status_decode(const cJSON *json, struct node_status *ret)
+{
+    *ret = (struct node_status){
+        .json = json, .has_answered = json != NULL, .can_forward = field_get(json, "halt") != NULL};
+    decode_conductor(ret, json);
+    decode_processes(ret, json);
+    decode_flashblocks(ret, object(ret, json, "flashblocks"));
+    decode_op_node(ret, json);
+    decode_raft(ret, json);
+    decode_members(ret, json);
+    decode_state(ret, json);
+    decode_recovery(ret, json);
+}
+
+void node_status_decode_membership(const cJSON *json, struct node_status *ret)
+{
+    node_status_decode(NULL, ret);
+    ret->json = json;
+    ret->has_answered = json != NULL;
+    ret->membership_version = number(ret, json, "version");
+    decode_members(ret, json);
+}

@@ -1,0 +1,61 @@
+#include "rpcd/report/node_status.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+const char *node_status_explain_no_leader(const struct node_status *s)
+{
+    if (s->is_consensus_down)
+        return "knows neither members nor leader while its consensus process is down";
+    if (s->member_count == 0)
+        return "is not in a cluster yet";
+    return s->has_leader ? NULL : "knows no leader";
+}
+
+const char *node_status_find_sequencer(const struct node_status *s)
+{
+    if (s->sequencer_active == NODE_YES)
+        return s->node;
+    FOR_EACH_MEMBER (m, s)
+        if (m->is_current && m->is_sequencing)
+            return m->id;
+    return NULL;
+}
+
+const struct member_status *member_find(const struct node_status *s, const char *id)
+{
+    FOR_EACH_MEMBER (m, s)
+        if (strcmp(m->id, id) == 0)
+            return m;
+    return &s->nobody;
+}
+
+bool member_is_eligible(const struct member_status *m)
+{
+    return m->is_voter && m->is_current && !m->is_drained && m->readiness == READY_OK;
+}
+
+const char *member_suffrage(const struct member_status *m)
+{
+    static const char *const names[] = {
+        [SUFFRAGE_VOTER] = "voter", [SUFFRAGE_NONVOTER] = "standby", [SUFFRAGE_STAGING] = "joining"};
+    return m->suffrage < sizeof names / sizeof names[0] ? names[m->suffrage] : "unknown";
+}
+
+void member_describe_absence(const struct member_status *m, char ret[MEMBER_ABSENCE_SIZE])
+{
+    if (m->is_reachable)
+        snprintf(ret, MEMBER_ABSENCE_SIZE, "not reporting its status");
+    else if (m->contact_age_ms == STATUS_NEVER)
+        snprintf(ret, MEMBER_ABSENCE_SIZE, "unreachable (never seen)");
+    else if (m->contact_age_ms > LIMIT_CONTACT_MS)
+        snprintf(ret, MEMBER_ABSENCE_SIZE, "unreachable for %" PRIu64 " s", m->contact_age_ms / 1000);
+    else
+        snprintf(ret, MEMBER_ABSENCE_SIZE, "unreachable (not connected)");
+}
+
+int64_t member_clock_ahead_ms(const struct node_status *s, const struct member_status *m)
+{
+    return s->self->clock_ms != 0 && m->clock_ms != 0 ? (int64_t)m->clock_ms - (int64_t)s->self->clock_ms : 0;
+}

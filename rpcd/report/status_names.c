@@ -1,0 +1,96 @@
+#include "rpcd/report/status_names.h"
+
+#include "shared/proto/ready_reason.h"
+#include "shared/proto/wait_reason.h"
+#include "shared/shm/page_contents.h"
+
+#include <string.h>
+
+#define VALUES_MAX 64
+_Static_assert(READY_REASON_COUNT <= VALUES_MAX && WAIT_REASON_COUNT <= VALUES_MAX, "the search covers every value");
+
+static const char *const roles[] = {
+    [RAFT_ROLE_FOLLOWER] = "follower",
+    [RAFT_ROLE_CANDIDATE] = "candidate",
+    [RAFT_ROLE_LEADER] = "leader",
+    [RAFT_ROLE_STOPPED] = "stopped",
+};
+static const char *const health_checks[] = {
+    [HEALTH_OK] = "ok",
+    [HEALTH_UNKNOWN] = "unknown",
+    [HEALTH_NODE_UNREACHABLE] = "node_unreachable",
+    [HEALTH_UNSAFE_LAG] = "unsafe_lag",
+    [HEALTH_SAFE_LAG] = "safe_lag",
+    [HEALTH_PEERS] = "peers",
+    [HEALTH_SUPERVISOR_UNREACHABLE] = "supervisor_unreachable",
+    [HEALTH_EL_PEERS] = "el_peers",
+    [HEALTH_EL_PEERS_ERROR] = "el_peers_error",
+    [HEALTH_BOOST_UNREACHABLE] = "boost_unreachable",
+    [HEALTH_BOOST_PARTIAL] = "boost_partial",
+    [HEALTH_BOOST_UNHEALTHY] = "boost_unhealthy",
+    [HEALTH_EL_GONE] = "el_gone",
+    [HEALTH_EL_LOST] = "el_lost",
+    [HEALTH_WEDGED] = "wedged",
+};
+static const char *const abilities[] = {
+    [ABILITY_NONE] = "none",       [ABILITY_TRIED] = "tried", [ABILITY_MAYBE] = "maybe",
+    [ABILITY_DOUBTED] = "doubted", [ABILITY_SHAKY] = "shaky", [ABILITY_FULL] = "full",
+};
+static const char *const troubles[] = {
+    [TROUBLE_NONE] = "",           [TROUBLE_WEDGED] = "wedged",
+    [TROUBLE_NO_HEAD] = "no_head", [TROUBLE_TOO_LARGE] = "too_large",
+    [TROUBLE_UNAWARE] = "unaware", [TROUBLE_STUCK] = "stuck",
+    [TROUBLE_GAP] = "gap",
+};
+static const char *const endpoint_states[] = {[L1_ENDPOINT_NONE] = "none",
+                                              [L1_ENDPOINT_SILENT] = "silent",
+                                              [L1_ENDPOINT_OTHER_CHAIN] = "other_chain",
+                                              [L1_ENDPOINT_ANSWERS] = "answers"};
+static const char *const recovery_states[] = {[RECOVERY_CATCHING_UP] = "catching_up",
+                                              [RECOVERY_STUCK] = "stuck",
+                                              [RECOVERY_LOST] = "lost",
+                                              [RECOVERY_REFUSED] = "refused",
+                                              [RECOVERY_UNPROVEN] = "unproven"};
+
+#define PICK(names, value) ((value) < sizeof(names) / sizeof((names)[0]) ? (names)[value] : NULL)
+
+static const char *find_name(enum status_enum type, uint64_t value)
+{
+    switch (type) {
+    case NAMES_OF_ROLE:
+        return PICK(roles, value);
+    case NAMES_OF_READINESS:
+        return value < READY_REASON_COUNT ? ready_reason_words((uint32_t)value)->name : NULL;
+    case NAMES_OF_WAIT:
+        return value < WAIT_REASON_COUNT ? wait_reason_words(value)->name : NULL;
+    case NAMES_OF_HEALTH:
+        return PICK(health_checks, value);
+    case NAMES_OF_ABILITY:
+        return PICK(abilities, value);
+    case NAMES_OF_ENDPOINT:
+        return PICK(endpoint_states, value);
+    case NAMES_OF_TROUBLE:
+        return PICK(troubles, value);
+    case NAMES_OF_RECOVERY:
+        return PICK(recovery_states, value);
+    case NAMES_OF_LIFECYCLE:
+        return value < LIFE_STATE_COUNT ? lifecycle_state_name((enum lifecycle_state)value) : NULL;
+    }
+    return NULL;
+}
+
+const char *status_name_of(enum status_enum type, uint64_t value)
+{
+    const char *name = find_name(type, value);
+    return name != NULL ? name : "unknown";
+}
+
+unsigned status_value_of(enum status_enum type, const char *name, unsigned fallback)
+{
+    for (unsigned value = 0; value < VALUES_MAX; value++) {
+        const char *known = find_name(type, value);
+        if (known != NULL && strcmp(known, name) == 0)
+            return value;
+    }
+    return fallback;
+}

@@ -1,0 +1,76 @@
+/* Stable codes for what is also explained in a sentence. Programs branch on the code, so that the sentence can change.
+ */
+#ifndef OC_SHARED_PROTO_REASON_CODES_H
+#define OC_SHARED_PROTO_REASON_CODES_H
+
+#include "shared/proto/message_bodies.h"
+
+/* X(id, public name). docs/rpc.md explains each name. */
+#define REASON_LIST(X)                                                                                                 \
+    X(NONE, "")                                                                                                        \
+    X(OTHER, "other")                                                                                                  \
+    /* Why a JSON-RPC call failed. */                                                                                  \
+    X(NOT_LEADER, "not_leader")                                                                                        \
+    X(LEADERSHIP_LOST, "leadership_lost")                                                                              \
+    X(UNCONFIRMED, "unconfirmed")                                                                                      \
+    X(IN_PROGRESS, "in_progress")                                                                                      \
+    X(TIMEOUT, "timeout")                                                                                              \
+    X(NOT_FOUND, "not_found")                                                                                          \
+    X(UNSUPPORTED, "unsupported")                                                                                      \
+    X(FORBIDDEN, "forbidden")                                                                                          \
+    X(SECRET_MISMATCH, "secret_mismatch")                                                                              \
+    X(UNREACHABLE, "unreachable")                                                                                      \
+    X(CANNOT_FORWARD, "cannot_forward")                                                                                \
+    /* Why a node is not a member, or why a peer rejects its connections. */                                           \
+    X(STORAGE_LOST, "storage_lost")                                                                                    \
+    X(AWAITING_REJOIN, "awaiting_rejoin")                                                                              \
+    X(CLUSTER_LOST, "cluster_lost")                                                                                    \
+    X(NOT_LISTED, "not_listed")                                                                                        \
+    X(DISCOVERING, "discovering")                                                                                      \
+    X(TOO_FEW_MEMBERS, "too_few_members")                                                                              \
+    X(AWAITING_BOOTSTRAP, "awaiting_bootstrap")                                                                        \
+    X(AWAITING_JOIN, "awaiting_join")                                                                                  \
+    X(CATCHING_UP, "catching_up")                                                                                      \
+    X(REMOVED, "removed")                                                                                              \
+    X(INCOMPATIBLE_RELEASE, "incompatible_release")                                                                    \
+    X(OTHER_CLUSTER, "other_cluster")
+
+enum reason_code {
+#define X(id, name) REASON_##id,
+    REASON_LIST(X)
+#undef X
+        REASON_COUNT
+};
+
+/* The conductorctl of 0.2.0 matches these parts of the status field `outside`, so they must not be reworded. */
+#define OUTSIDE_WAS_MEMBER "its storage is empty, but it was in a cluster"
+#define OUTSIDE_WANTED "a cluster expects it at this address"
+#define OUTSIDE_KEEPS_LOG "It keeps its log"
+#define OUTSIDE_NOT_LISTED "--raft.initial-members has no entry"
+#define OUTSIDE_LOOKS "it looks for the other members"
+#define OUTSIDE_TOO_FEW "too few initial members are there"
+#define OUTSIDE_NO_AGREEMENT "it waits until a majority of the initial members agrees"
+#define OUTSIDE_NOT_ADDED "it waits until the leader of"
+#define OUTSIDE_CATCHES_UP "it is catching up with the log"
+#define OUTSIDE_REMOVED "it was removed"
+/* It also matches "may still" in every error whose code is REASON_UNCONFIRMED. */
+#define UNCONFIRMED_TEXT "It may still take effect: repeat it"
+
+struct reason {
+    enum reason_code code;
+    char text[TEXT_SIZE];
+};
+
+__attribute__((format(printf, 3, 4))) void reason_set(struct reason *r, enum reason_code code, const char *format, ...);
+const char *reason_name(uint64_t code);
+/* Returns REASON_OTHER for a name from a later release. */
+enum reason_code reason_from_name(const char *name);
+/* `rc` is a negative code of shared/base/err.h. */
+enum reason_code reason_from_rc(int rc);
+
+/* Some sentences arrive without a code: those of releases up to 0.2.0, the errors of the Go op-conductor's methods, and
+ * rejections in the peer protocol. This is the only place that may match them. */
+enum reason_source { REASON_OF_ERROR, REASON_OF_MEMBERSHIP };
+enum reason_code reason_from_text(enum reason_source source, const char *text);
+
+#endif

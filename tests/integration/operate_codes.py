@@ -1,0 +1,107 @@
+#!/usr/bin/env python3
+"""Reason codes and the shared verdict: operate_codes.py BIN_DIR [CASE]"""
+import http.server
+import json
+import subprocess
+import sys
+import threading
+import urllib.request
+
+from support import cl, run_cases, running_cluster
+
+OPENER = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+
+
+def fetch(node, path="/", body=None):
+    request = urllib.request.Request(f"http://{node.host}:{node.rpc_port}{path}", body and json.dumps(body).encode(),
+                                     {"Content-Type": "application/json"})
+    with OPENER.open(request, timeout=20) as answer:
+        return json.load(answer)
+
+
+def error_of(node, method, *params):
+    return fetch(node, body={"jsonrpc": "2.0", "id": 1, "method": method, "params": params})["error"]
+
+
+def ctl(bin_dir, address, *words):
+    return subprocess.run([f"{bin_dir}/conductorctl", "--rpc", f"http://{address}", *words], capture_output=True,
+                          text=True, timeout=60, check=False)
+
+
+def problems(c, node):
+    found = json.loads(ctl(c.bin_dir, f"{node.host}:{node.rpc_port}", "--json", "doctor").stdout)
+    return {f["code"]: f["severity"] for f in found if f["severity"] != "ok"}
+
+
+class FailingLeader(http.server.BaseHTTPRequestHandler):
+    def do_POST(self):
+        method = json.loads(self.rfile.read(int(self.headers["Content-Length"])))["method"]
+        status = {"node": "a", "leader": {"id": "a"}, "leader_ready": True, "halt": None, "servers": [{"id": "a"}]}
+        self.send_response(200)
+        self.end_headers()
+        self.wfile.write(json.dumps({"result": status} if method == "conductor_status"
+                                    else {"error": {"code": -32000, **self.server.error}}).encode())
+
+    def log_message(self, *args):
+        pass
+
+
+def halt_outcomes(bin_dir):
+    """The code decides whatever the message says. The message counts only if there is no code."""
+    released = "no majority has confirmed the order. It may still take effect: repeat it"
+    with http.server.HTTPServer(("127.0.0.1", 0), FailingLeader) as server:
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        for server.error, outcome in (
+                ({"message": "reworded", "data": {"reason": "unconfirmed"}}, "THE HALT IS NOT CONFIRMED"),
+                ({"message": released}, "THE HALT IS NOT CONFIRMED"),
+                ({"message": released, "data": {"reason": "unsupported"}}, "THE CHAIN IS NOT HALTED")):
+            done = ctl(bin_dir, f"127.0.0.1:{server.server_port}", "halt", "--yes")
+            assert done.returncode == 1 and outcome in done.stderr, (server.error, done)
+        server.shutdown()
+
+
+def check_errors(leader, follower):
+    for node, call, reason in ((follower, ["conductor_halt"], "not_leader"),
+                               (leader, ["conductor_onMember", follower.name, "conductor_halt"], "not_leader"),
+                               (leader, ["conductor_drain", "nobody"], "not_found"),
+                               (leader, ["conductor_onMember", "nobody", "conductor_status"], "not_found")):
+        assert error_of(node, *call)["data"] == {"reason": reason}, call
+    assert error_of(follower, "conductor_removeServer", "x", 0) == {"code": -32000, "message": "node is not the leader"}
+
+
+def check_resume(c, leader):
+    assert "\u202e" not in leader.ctl("halt", "--yes", "--reason", "a\u202eb") + leader.ctl("status")
+    cl.wait_for(lambda: all("unsafe_lag" in m["record"]["fitness"]["failing"] for n in c.nodes
+                            for m in n.status()["servers"]), 20, "old heads")
+    leader.ctl("resume")
+
+    def has_caught_up():
+        found = [problems(c, n) for n in c.nodes]
+        assert not any("error" in each.values() for each in found), found
+        return not any(found)
+    cl.wait_for(has_caught_up, 30, "the chain to catch up")
+
+
+def check_lost_quorum(c, leader, followers):
+    for node in followers:
+        assert node.stop() == 0
+    cl.wait_for(lambda: [m["id"] for m in leader.status()["servers"] if m["reachable"]] == [leader.name], 10,
+                "the followers to be unreachable")
+    page, status = fetch(leader, "/status.json"), leader.ctl("status")
+    assert page["level"] == "bad" and page["verdict"].startswith("No quorum: this node reaches 1 of 3"), page
+    assert status.startswith(page["verdict"]) and " ready" not in status and status.count(" unreachable") == 2, status
+    assert page["next_step"]["runbook"] == "docs/runbooks.md#quorum_lost", page
+    assert problems(c, leader)["quorum_lost"] == "error"
+
+
+def cluster(bin_dir):
+    with running_cluster(bin_dir, block_time_ms=500, flags=["--healthcheck.unsafe-interval=3"]) as c:
+        leader = c.leader()
+        followers = [n for n in c.nodes if n is not leader]
+        check_errors(leader, followers[0])
+        check_resume(c, leader)
+        check_lost_quorum(c, leader, followers)
+
+
+if __name__ == "__main__":
+    sys.exit(run_cases({"halt_outcomes": halt_outcomes, "cluster": cluster}, sys.argv))
