@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Checks README.md, CONTRIBUTING.md and docs/*.md: documents.py [FOLDER with these documents]
+"""Checks the manual, the changelog and the tests' READMEs: documents.py [FOLDER with these documents]
 
 * every link leads to a file, and to a heading in it;
 * every file of the project, every command of conductorctl and every scenario that is named exists;
@@ -20,7 +20,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 NOT_OURS = {"ip_local_reserved_ports", "module_verb_noun", "op_conductor_mon_errors_total"}
 SIGNPOST = "operations.md"  # released programs and alerts name it
 NO_TROUBLE = {"ready", "witness", "nothing"}
-CODE = re.compile(r"^```.*?^```|`[^`]+`", re.M | re.S)
+CODE = re.compile(r"^ *```.*?^ *```|`[^`]+`", re.M | re.S)
 FLAG_OR_NAME = re.compile(r"(?<=--)[a-z-]+(?:\.[\w-]+)+|\b[a-z][a-z0-9]*(?:_[a-z0-9]+)+\b")
 LINK = re.compile(r"\]\(([^)\s]+)\)")
 
@@ -37,7 +37,7 @@ def tracked_paths():
 
 def anchors_of(text):
     """The anchors that a page shows for its headings."""
-    anchors = set()
+    anchors = set(re.findall(r'<a id="([^"]+)">', text))
     for heading in re.findall(r"^#+ +(.+)$", re.sub(r"^```.*?^```", "", text, flags=re.M | re.S), re.M):
         plain = re.sub(r"\[([^]]*)\]\([^)]*\)", r"\1", heading).strip().lower()
         anchor = base = re.sub(r"[^\w\- ]", "", plain).replace(" ", "-")
@@ -116,7 +116,8 @@ def check_manual(pages):
 def main():
     folder = pathlib.Path(sys.argv[1] if len(sys.argv) > 1 else ROOT).resolve()
     pages = [folder / "README.md", folder / "CONTRIBUTING.md", *sorted((folder / "docs").glob("*.md"))]
-    documents = {page: page.read_text(encoding="utf-8") for page in pages}
+    beside = [*folder.glob("CHANGELOG.md"), *sorted((folder / "tests").rglob("README.md"))]
+    documents = {page: page.read_text(encoding="utf-8") for page in pages + beside}
     paths = tracked_paths()
     others = "\n".join((ROOT / p).read_text(encoding="utf-8", errors="replace") for p in paths
                        if (ROOT / p).is_file() and not p.endswith((".md", ".png")))
@@ -126,7 +127,7 @@ def main():
     commands = re.search(r"1:command:\(([^)]*)\)", completion).group(1).split()
     alerts = (ROOT / "packaging/prometheus/op-conductor-alerts.yml").read_text(encoding="utf-8")
     errors = [f"the alerts: {error}" for error in check_log_lines(alerts, others)]
-    by_name = {page.name: text for page, text in documents.items()}
+    by_name = {page.name: documents[page] for page in pages}
     errors += (f"the code: {error}" for error in check_named_pages(others, by_name))
     errors += check_manual(by_name)
     for page, text in documents.items():

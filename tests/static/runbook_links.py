@@ -1,0 +1,53 @@
+#!/usr/bin/env python3
+"""Checks that every alert and finding code leads to a complete entry of docs/runbooks.md, that every reason code is
+documented, and that the manual calls releases by their names."""
+import pathlib
+import re
+import sys
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+PARTS = ["Symptom", "Impact", "Check", "Fix", "Verify"]
+
+
+def read(path):
+    return (ROOT / path).read_text(encoding="utf-8")
+
+
+def find_all(pattern, path):
+    found = re.findall(pattern, read(path), re.M | re.S)
+    assert found, f"{path} has nothing that matches {pattern}"
+    return found
+
+
+def check_runbooks():
+    alerts = dict(find_all(r"- alert: (\w+)(.*?)(?=- alert:|\Z)", "packaging/prometheus/op-conductor-alerts.yml"))
+    codes = find_all(r'^FINDING\(\w+, "(\w+)"', "rpcd/findings/findings.def")
+    entries = dict(find_all(r"^### ([^\n]+)(.*?)(?=^#|\Z)", "docs/runbooks.md"))
+    for title, entry in entries.items():
+        if re.findall(r"^- \*\*(\w+):\*\* \S", entry, re.M) != PARTS:
+            yield f"the runbook '{title}' needs these parts: {', '.join(PARTS)}"
+    for name in [*alerts, *codes]:
+        own = [entry for entry in entries.values() if f'<a id="{name.lower()}">' in entry]
+        if len(own) != 1 or f"`{name}`" not in own[0]:
+            yield f"exactly one runbook must name {name} and have its anchor"
+    for name, rule in alerts.items():
+        if not re.search(rf"runbook: \"?docs/runbooks.md#{name.lower()}\b", rule):
+            yield f"the alert {name} does not link to its runbook"
+
+
+def check_reason_codes():
+    for code in find_all(r'X\(\w+, "(\w+)"\)', "shared/proto/reason_codes.h"):
+        if f"| `{code}` |" not in read("docs/rpc.md"):
+            yield f"docs/rpc.md does not explain the reason code {code}"
+
+
+def check_release_names():
+    pages = [*ROOT.glob("*.md"), *ROOT.glob("docs/*.md")]
+    for commit in find_all(r'commit="(\w+)"', "tests/upgrade/releases.py"):
+        places = [page.name for page in pages for line in read(page).splitlines() if commit in line]
+        if places != ["upgrading.md"]:
+            yield f"{commit} belongs only in the table of releases, but is in {places}"
+
+
+if __name__ == "__main__":
+    sys.exit("\n".join([*check_runbooks(), *check_reason_codes(), *check_release_names()]) or 0)
