@@ -107,7 +107,7 @@ def change_members(job: Job, left: list[Host]) -> None:
             obstacle = hand_over(job, host)
         if obstacle:
             raise Failure(f"a restart of {host.name} could stop the chain: {obstacle}. Not changed yet: "
-                          f"{', '.join(other.name for other in left)}. Mend that and run this again, or give --force")
+                          f"{', '.join(other.name for other in left)}. Fix that and run this again, or give --force")
         job.change(host)
         left.remove(host)
 

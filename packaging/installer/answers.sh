@@ -101,9 +101,9 @@ read_arguments() {
             --keep) keep=1 ;;
             --dry-run) ;; # known already
             --yes) yes=1 ;;
-            -*=*) die "unknown option '${1%%=*}=...'. A value follows its option after a blank (see --help)" ;;
+            -*=*) die "unknown option '${1%%=*}=...'. A value follows its option after a space (see --help)" ;;
             -*) die "unknown option '${1%%[[:space:]]*}' (see --help)" ;;
-            *) die "a word belongs to no option. Put a value that has blanks into quotes (see --help)" ;;
+            *) die "a word belongs to no option. Put a value that has spaces into quotes (see --help)" ;;
         esac
         shift
     done

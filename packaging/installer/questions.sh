@@ -108,7 +108,7 @@ check_endpoint() {
 }
 # op-conductor --check has the last word. These come first, because a checkout takes minutes to build.
 check_answers() {
-    case $ID in *[@/[:space:]]*) die "--id '$ID': a name must not contain '@', '/' or a blank" ;; esac
+    case $ID in *[@/[:space:]]*) die "--id '$ID': a name must not contain '@', '/' or a space" ;; esac
     case $CONSENSUS_ADDR in */*|*' '*|\[*) die "--consensus-addr $CONSENSUS_ADDR is not a host name or an IP address" ;; esac
     check_port consensus-port "$CONSENSUS_PORT"
     check_port rpc-port "$RPC_PORT"
