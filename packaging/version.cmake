@@ -1,6 +1,6 @@
-# Writes the header with OC_VERSION, such as v0.2.0+1a2b3c4. Every build runs this:
+# Writes the header with OC_VERSION, such as v0.3.0+1a2b3c4. Every build runs this:
 #
-#   cmake -DSOURCE=DIRECTORY -DVERSION=0.2.0 -DOUTPUT=FILE -P version.cmake
+#   cmake -DSOURCE=DIRECTORY -DVERSION=0.3.0 -DOUTPUT=FILE -P version.cmake
 #
 # The commit comes from the first of these that knows it: the variable OC_COMMIT of the environment, the file that
 # git archive fills in, git, and git's files. Only git can tell that tracked files have changed, which adds ".dirty".

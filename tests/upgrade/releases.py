@@ -15,9 +15,9 @@ cl = support.cl
 # Oldest first. shares_cluster: its members can be in one cluster with today's. level: see docs/formats.md.
 Release = types.SimpleNamespace
 RELEASES = [
-    Release(commit="57e24bf", level=1, shares_cluster=False),
-    Release(commit="ce5626a", level=2, shares_cluster=True),
-    Release(commit="dec5e6c", level=4, shares_cluster=True),
+    Release(name="0.1.0-alpha", commit="57e24bf", level=1, shares_cluster=False),
+    Release(name="0.1.0", commit="ce5626a", level=2, shares_cluster=True),
+    Release(name="0.2.0", commit="dec5e6c", level=4, shares_cluster=True),
 ]
 
 
@@ -29,7 +29,7 @@ def build(release):
     archive = subprocess.run(["git", "-C", ROOT, "archive", release.commit], capture_output=True, timeout=120)
     if archive.returncode != 0:
         sys.exit(f"this checkout lacks commit {release.commit}: use a full clone (git fetch --unshallow)")
-    print(f"building {release.commit}", flush=True)
+    print(f"building {release.name} ({release.commit})", flush=True)
     shutil.rmtree(tree, ignore_errors=True)
     tree.mkdir(parents=True)
     subprocess.run(["tar", "-xC", tree], input=archive.stdout, check=True, timeout=120)

@@ -156,11 +156,11 @@ def opens_whole(bin_dir):
                 start(*voters)
                 for node in voters:
                     knows = knowledge(node)
-                    assert knows == c.told["knowledge"], f"{release.commit}: {node.name} knows {knows}"
+                    assert knows == c.told["knowledge"], f"{release.name}: {node.name} knows {knows}"
                     before = c.told["events"][node.name]
                     now = [{key: event[key] for key in old} for old, event in zip(before, events(node))]
-                    assert now == before, f"{release.commit}: {node.name} has lost events"
-                    assert "log tail is lost" not in node.log_text(), f"{release.commit}: {node.name} misses something"
+                    assert now == before, f"{release.name}: {node.name} has lost events"
+                    assert "log tail is lost" not in node.log_text(), f"{release.name}: {node.name} misses something"
                 assert c.stop()[:3] == [0, 0, 0]
             (storage(voters[0]) / "end").unlink()
             assert "/end (last log position) is missing" in refusal(voters[0])
@@ -250,7 +250,7 @@ def losses_are_noticed(bin_dir):
                 assert "storage is damaged" in refusal(third)
             start(second)
             cl.wait_for(lambda: "log tail is lost" in second.log_text() or "storage is damaged" in second.log_text(),
-                        30, f"{release.commit}: the missing log to be noticed")
+                        30, f"{release.name}: the missing log to be noticed")
 
 
 def a_cut_log_elects_no_shorter_one(bin_dir):
@@ -272,14 +272,14 @@ def a_cut_log_elects_no_shorter_one(bin_dir):
             def has_refused():
                 return awaited() == [whole.name] or cut.process.poll() == EXIT_CONFIG
 
-            cl.wait_for(has_refused, 30, f"{release.commit}: the cut log to wait for the whole one")
+            cl.wait_for(has_refused, 30, f"{release.name}: the cut log to wait for the whole one")
             time.sleep(1.5)  # five election timeouts
-            assert not lagging.status()["leader"]["id"], f"{release.commit}: a log without the newest blocks leads"
+            assert not lagging.status()["leader"]["id"], f"{release.name}: a log without the newest blocks leads"
             start(whole)
             assert knowledge(whole) == c.told["knowledge"]
             for node in (n for n in (cut, lagging) if n.running()):
                 cl.wait_for(lambda n=node: knowledge(n) == c.told["knowledge"] and n.status()["lost_index"] == 0, 30,
-                            f"{release.commit}: {node.name} to get its entries back")
+                            f"{release.name}: {node.name} to get its entries back")
 
 
 def an_interrupted_migration_is_repeated(bin_dir):
