@@ -7,13 +7,37 @@ endif()
 # COST is about the seconds that a test takes: ctest starts the longest ones first.
 set(in_background ${CMAKE_CURRENT_SOURCE_DIR}/in-background)
 
+# Sets `result` to the object files of these helper sources. Each helper is compiled once, however many tests use it.
+# To define a macro for a helper, use set_source_files_properties.
+function(oc_helper_objects result sources libraries)
+  set(objects "")
+  foreach(source ${sources})
+    get_filename_component(path ${source} ABSOLUTE)
+    file(RELATIVE_PATH relative ${CMAKE_SOURCE_DIR} ${path})
+    string(MAKE_C_IDENTIFIER ${relative} helper)
+    if(NOT TARGET ${helper})
+      add_library(${helper} OBJECT ${path})
+      target_link_libraries(${helper} PRIVATE ${libraries})
+      target_compile_options(${helper} PRIVATE -O0)
+    endif()
+    list(APPEND objects $<TARGET_OBJECTS:${helper}>)
+  endforeach()
+  set(${result} ${objects} PARENT_SCOPE)
+endfunction()
+
 # A unit test: oc_add_unit_test(name SOURCES … LIBS … [TIMEOUT seconds]); nothing without BUILD_TESTING.
+# Sources whose names do not end in _test.c are helpers.
 function(oc_add_unit_test name)
   if(NOT BUILD_TESTING)
     return()
   endif()
   cmake_parse_arguments(T "" "TIMEOUT" "SOURCES;LIBS" ${ARGN})
-  add_executable(${name} ${T_SOURCES})
+  set(helpers ${T_SOURCES})
+  list(FILTER helpers EXCLUDE REGEX "_test\\.c$")
+  list(FILTER T_SOURCES INCLUDE REGEX "_test\\.c$")
+  set_source_files_properties(${T_SOURCES} PROPERTIES OC_REGISTERED TRUE)
+  oc_helper_objects(objects "${helpers}" "oc_shared;${T_LIBS};PkgConfig::CMOCKA")
+  add_executable(${name} ${T_SOURCES} ${objects})
   target_link_libraries(${name} PRIVATE oc_shared ${T_LIBS} PkgConfig::CMOCKA)
   set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
   target_compile_options(${name} PRIVATE -O0) # they take longer to compile than to run
@@ -22,6 +46,19 @@ function(oc_add_unit_test name)
     set(T_TIMEOUT 180)
   endif()
   set_tests_properties(unit.${name} PROPERTIES TIMEOUT ${T_TIMEOUT})
+endfunction()
+
+# Registers each NAME_test.c below this directory that no oc_add_unit_test has listed, as unit.PREFIX_NAME.
+# The other arguments are the libraries to link.
+function(oc_add_remaining_unit_tests prefix)
+  file(GLOB_RECURSE sources CONFIGURE_DEPENDS *_test.c)
+  foreach(source ${sources})
+    get_source_file_property(is_registered ${source} OC_REGISTERED)
+    if(NOT is_registered)
+      string(REGEX REPLACE "^.*/(.*)_test\\.c$" "\\1" name ${source})
+      oc_add_unit_test(${prefix}_${name} SOURCES ${source} LIBS ${ARGN})
+    endif()
+  endforeach()
 endfunction()
 
 # The simulator is part of the devnet, so it is built in any case.

@@ -6,7 +6,7 @@ add_executable(conductor_sim ${OC_CONDUCTOR_SIM_SOURCES} ${CMAKE_SOURCE_DIR}/tes
 target_link_libraries(conductor_sim PRIVATE oc_consensus_node oc_consensus_peers oc_simulation oc_conductor
                                             oc_healthd oc_shared)
 set_target_properties(conductor_sim PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
-# Some seeds as a test, any number by hand (docs/reliability.md).
+# These tests run a fixed range of seeds. tests/README.md lists the rules that the simulator checks.
 add_test(NAME unit.conductor_sim COMMAND ${in_background} $<TARGET_FILE:conductor_sim> --seeds 86 --from 201)
 set_tests_properties(unit.conductor_sim PROPERTIES TIMEOUT 3600 COST 100)
 function(oc_conductor_sim_like kind seeds)

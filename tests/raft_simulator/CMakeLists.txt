@@ -3,25 +3,27 @@ add_library(oc_simulation STATIC dice.c agreement.c sim_disk.c sim_network.c)
 target_link_libraries(oc_simulation PUBLIC oc_consensus_core)
 
 # The Raft driver in a simulated cluster: some hundreds of seeds as a test, any number by hand.
-set(world recovery.c check.c faults.c members.c world.c ${CMAKE_SOURCE_DIR}/tests/unit/consensus/head/make_record.c)
-add_executable(raft_sim main.c ${world})
+add_library(raft_world OBJECT recovery.c check.c faults.c members.c world.c
+                              ${CMAKE_SOURCE_DIR}/tests/unit/consensus/head/make_record.c)
+target_link_libraries(raft_world PUBLIC oc_simulation)
+add_executable(raft_sim main.c)
 add_test(NAME unit.raft_sim COMMAND ${in_background} $<TARGET_FILE:raft_sim> --seeds 150 --from 1)
 set_tests_properties(unit.raft_sim PROPERTIES TIMEOUT 3600 COST 50)
 
 # Logs that lost their ends, in the same simulator.
-add_executable(lost_log_end lost_log_end.c ${world})
+add_executable(lost_log_end lost_log_end.c)
 add_test(NAME unit.raft_sim_lost_end COMMAND ${in_background} $<TARGET_FILE:lost_log_end> 50)
 
 # Faults that last: slow disks, long round trips, and a leader whose entries are lost.
-add_executable(lasting_faults lasting_faults.c ${world})
+add_executable(lasting_faults lasting_faults.c)
 add_test(NAME unit.raft_sim_lasting_faults COMMAND ${in_background} $<TARGET_FILE:lasting_faults> 10)
 
 # Failovers that the old leader does not notice.
-add_executable(lease_faults lease_faults.c ${world})
+add_executable(lease_faults lease_faults.c)
 add_test(NAME unit.raft_sim_lease COMMAND ${in_background} $<TARGET_FILE:lease_faults> 10)
 set_tests_properties(unit.raft_sim_lost_end unit.raft_sim_lasting_faults unit.raft_sim_lease PROPERTIES TIMEOUT 3600)
 
 foreach(name raft_sim lost_log_end lasting_faults lease_faults)
-  target_link_libraries(${name} PRIVATE oc_simulation)
+  target_link_libraries(${name} PRIVATE raft_world)
   set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
 endforeach()

@@ -51,10 +51,13 @@ oc_add_unit_test(peers_strangers SOURCES peers/strangers_test.c peers/caller.c $
 oc_add_unit_test(peers_prove_address SOURCES peers/prove_address_test.c peers/caller.c ${PEER_RIG} LIBS oc_consensus_peers)
 oc_add_unit_test(peers_name_lookup SOURCES peers/name_lookup_test.c LIBS oc_consensus_peers)
 
+set_source_files_properties(worker/cluster.c PROPERTIES COMPILE_DEFINITIONS
+                            CONSENSUS_EXECUTABLE="$<TARGET_FILE:op-conductor-consensus>")
 foreach(name cluster faults head membership newer_version foreign_cluster kept)
   oc_add_unit_test(worker_${name} SOURCES worker/${name}_test.c worker/three_voters.c worker/cluster.c
                    worker/cluster_block.c ${CMAKE_SOURCE_DIR}/tests/l1_attributes.c LIBS oc_consensus_peers TIMEOUT 300)
-  target_compile_definitions(worker_${name} PRIVATE CONSENSUS_EXECUTABLE="$<TARGET_FILE:op-conductor-consensus>")
   add_dependencies(worker_${name} op-conductor-consensus)
   set_tests_properties(unit.worker_${name} PROPERTIES COST 20)
 endforeach()
+
+oc_add_remaining_unit_tests(consensus oc_consensus_node oc_consensus_peers head_examples)

@@ -18,3 +18,5 @@ if(TARGET oc_healthd)
   add_dependencies(health_worker op-conductor-healthd)
   set_tests_properties(unit.health_worker PROPERTIES COST 30)
 endif()
+
+oc_add_remaining_unit_tests(health oc_healthd)

@@ -1,12 +1,11 @@
+set_source_files_properties(fixture.c PROPERTIES COMPILE_DEFINITIONS RPCD_PATH="$<TARGET_FILE:op-conductor-rpcd>")
 foreach(test process large_requests load page_process refused_commit)
   oc_add_unit_test(rpcd_${test} SOURCES ${test}_test.c fixture.c http_helper.c
                    LIBS oc_http Threads::Threads TIMEOUT 120)
-  target_compile_definitions(rpcd_${test} PRIVATE RPCD_PATH="$<TARGET_FILE:op-conductor-rpcd>"
-                             GOLDEN_PATH="${CMAKE_CURRENT_SOURCE_DIR}/golden.txt")
+  target_compile_definitions(rpcd_${test} PRIVATE GOLDEN_PATH="${CMAKE_CURRENT_SOURCE_DIR}/golden.txt")
   add_dependencies(rpcd_${test} op-conductor-rpcd)
 endforeach()
 oc_add_unit_test(rpcd_access_process SOURCES access_process_test.c fixture.c http_helper.c LIBS oc_rpcd TIMEOUT 120)
-target_compile_definitions(rpcd_access_process PRIVATE RPCD_PATH="$<TARGET_FILE:op-conductor-rpcd>")
 add_dependencies(rpcd_access_process op-conductor-rpcd)
 foreach(test access/access rpc/jsonrpc rpc/client_queue methods/commit_calls status/heads status_page/status_page admin_credentials)
   get_filename_component(name ${test} NAME)
@@ -28,3 +27,5 @@ oc_add_unit_test(ctl_secret SOURCES ctl/secret_test.c LIBS oc_ctl)
 oc_add_unit_test(ctl_pki SOURCES ctl/pki_test.c LIBS oc_ctl)
 oc_add_unit_test(relay_gate SOURCES relay/gate_test.c ${CMAKE_SOURCE_DIR}/rpcd/relay/gate.c LIBS oc_rpcd)
 set_tests_properties(unit.rpcd_large_requests PROPERTIES TIMEOUT 3600 COST 30)
+
+oc_add_remaining_unit_tests(rpcd oc_ctl oc_rpcd)

@@ -17,9 +17,9 @@ oc_add_unit_test(event_recorder SOURCES events/event_recorder_test.c LIBS oc_sup
 foreach(test vectors hostile json l1_origin)
   oc_add_unit_test(payload_${test} SOURCES payload/${test}_test.c payload/support.c ${CMAKE_SOURCE_DIR}/tests/l1_attributes.c
                    LIBS oc_shared PkgConfig::CJSON)
-  target_compile_definitions(payload_${test} PRIVATE
-                             VECTORS_FILE="${CMAKE_CURRENT_SOURCE_DIR}/payload/vectors/envelopes.json")
 endforeach()
+set_source_files_properties(payload/support.c PROPERTIES COMPILE_DEFINITIONS
+                            VECTORS_FILE="${CMAKE_CURRENT_SOURCE_DIR}/payload/vectors/envelopes.json")
 oc_add_unit_test(payload_hex SOURCES payload/hex_test.c LIBS oc_shared)
 
 foreach(test server client)
@@ -33,3 +33,5 @@ oc_add_unit_test(http_share SOURCES http/share_test.c LIBS oc_http)
 oc_add_unit_test(websocket_backlog SOURCES websocket/backlog_test.c LIBS oc_websocket)
 oc_add_unit_test(socket_rpc SOURCES socket_rpc/pool_test.c LIBS oc_healthd)
 oc_add_unit_test(name_lookups SOURCES curl/name_lookups_test.c LIBS oc_healthd oc_http)
+
+oc_add_remaining_unit_tests(shared oc_websocket oc_jwt oc_loop PkgConfig::CJSON)

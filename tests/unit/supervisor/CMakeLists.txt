@@ -31,6 +31,8 @@ add_executable(supervisor_fake_worker fake_worker.c)
 target_link_libraries(supervisor_fake_worker PRIVATE oc_shared)
 set_target_properties(supervisor_fake_worker PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
 oc_add_unit_test(supervisor_process SOURCES process_test.c rig.c LIBS oc_supervisor TIMEOUT 240)
-target_compile_definitions(supervisor_process PRIVATE
-                           FAKE_WORKER="$<TARGET_FILE:supervisor_fake_worker>" SUPERVISOR="$<TARGET_FILE:op-conductor>")
+set_property(SOURCE rig.c PROPERTY COMPILE_DEFINITIONS
+             FAKE_WORKER="$<TARGET_FILE:supervisor_fake_worker>" SUPERVISOR="$<TARGET_FILE:op-conductor>")
 add_dependencies(supervisor_process supervisor_fake_worker op-conductor)
+
+oc_add_remaining_unit_tests(supervisor oc_supervisor conductor_fake_node)
