@@ -156,7 +156,7 @@ class Conductors:
             self.check_now(name)
             return None
 
-        return cl.wait_for(look, 10, f"health_reason {reason}; it is {self.nodes[name].status()['health_reason']}")
+        return cl.wait_for(look, 10, f"health_reason {reason}; it is {self.nodes[name].status()['health_reason']}", 0.1)
 
 
 def own_lines(node, offset=0):
@@ -200,7 +200,7 @@ def check_good(row, all_, node):
         all_.check_now(name)
         return all_.count(name, success="true") >= passed + 2
 
-    cl.wait_for(look, 10, "two more checks to pass")
+    cl.wait_for(look, 10, "two more checks to pass", 0.1)
     assert all_.count(name, success="false") == failed, f"a check failed: {node.status()['health_text']}"
     cl.wait_for(lambda: node.call("conductor_sequencerHealthy") is True, 5, "conductor_sequencerHealthy to be true")
 

@@ -8,7 +8,6 @@ import collections
 import contextlib
 import fcntl
 import hmac
-import http.client
 import json
 import os
 import pathlib
@@ -21,11 +20,14 @@ import tempfile
 import threading
 import time
 
+import plain_http
+
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 # The kernel picks the ports of outgoing connections above this range, so a restarted node finds its ports free. Each test
 # process takes one share of the range, so that two of them never pick the same ports.
 PORT_RANGE = range(15000, 32000)
 PORT_SHARES = 34
+HEIGHT_POLL_S = 0.1  # a block height is not a transient state, so it needs no fast polling
 LIKES = ("op-node", "follow", "elsync", "kona", "base")  # op-node-sim --like
 L1_RETURN_MARK = 2**64 - 1  # in the file of op-node-sim's L1 (tests/op_node_simulator/l1.c)
 
@@ -54,20 +56,12 @@ def make_jwt(secret):
 
 def rpc(port, method, *params, timeout=5.0, host="127.0.0.1", secret=None):
     """One JSON-RPC call, with a token if there is a secret. Raises RpcError, or OSError when there is no answer."""
-    conn = http.client.HTTPConnection(host, port, timeout=timeout)
+    body = json.dumps({"jsonrpc": "2.0", "id": 1, "method": method, "params": list(params)})
+    text = plain_http.post_json(host, port, body.encode(), timeout, make_jwt(secret) if secret else None)
     try:
-        body = json.dumps({"jsonrpc": "2.0", "id": 1, "method": method, "params": list(params)})
-        headers = {"Authorization": f"Bearer {make_jwt(secret)}"} if secret else {}
-        conn.request("POST", "/", body, {"Content-Type": "application/json", **headers})
-        text = conn.getresponse().read()
-        try:
-            answer = json.loads(text)
-        except ValueError as e:
-            raise OSError(f"{method}: not JSON: {text[:80]!r}") from e
-    except http.client.HTTPException as e:
-        raise OSError(f"{method}: {e!r}") from e
-    finally:
-        conn.close()
+        answer = json.loads(text)
+    except ValueError as e:
+        raise OSError(f"{method}: not JSON: {text[:80]!r}") from e
     if "error" in answer:
         raise RpcError(answer["error"])
     return answer["result"]
@@ -451,7 +445,7 @@ class Cluster:
             except (OSError, RpcError):
                 return None
 
-        return wait_for(look, timeout, "a sequencing leader")
+        return wait_for(look, timeout, "a sequencing leader", 0.05)
 
     def head(self):
         """The highest unsafe head that any conductor's consensus has."""
@@ -465,7 +459,7 @@ class Cluster:
     def wait_blocks(self, count, timeout):
         """Waits until consensus has that many more blocks."""
         target = self.head() + count
-        wait_for(lambda: self.head() >= target, timeout, f"{count} more blocks (height {target})")
+        wait_for(lambda: self.head() >= target, timeout, f"{count} more blocks (height {target})", HEIGHT_POLL_S)
 
     def reorg_l1(self, depth, notice_ms=None):
         """Replaces the newest L1 blocks, for all nodes. notice_ms: {node: how much later its op-node notices}; below 0, it
@@ -571,13 +565,15 @@ def try_resume(node):
         return False
 
 
-def wait_for(look, timeout, what):
+def wait_for(look, timeout, what, interval_s=0.02):
     """Polls until look() is truthy, and returns that."""
     deadline = time.monotonic() + timeout
     while True:
+        began = time.monotonic()
         value = look()
         if value:
             return value
         if time.monotonic() > deadline:
             raise TimeoutError(f"waited {timeout} s for {what}")
-        time.sleep(0.02)
+        # Repeat an expensive look, such as a run of conductorctl, less often.
+        time.sleep(max(interval_s, min(0.1, 5 * (time.monotonic() - began))))

@@ -1,6 +1,7 @@
 # op-node-sim: op-node and execution client in one process, for the devnet and the tests.
 set(OC_SIM_CORE blake2b.c block.c chain.c jsonscan.c l1.c store.c ${CMAKE_SOURCE_DIR}/tests/l1_attributes.c)
 add_library(oc_sim_core STATIC ${OC_SIM_CORE})
+set_source_files_properties(blake2b.c PROPERTIES COMPILE_OPTIONS -O2) # every node hashes every payload
 target_link_libraries(oc_sim_core PUBLIC oc_shared)
 
 add_executable(op-node-sim admin.c config.c derivation.c flashblocks.c gossip.c habits.c head.c journal.c main.c misbehave.c

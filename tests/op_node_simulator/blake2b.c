@@ -54,6 +54,7 @@ static void compress(struct blake2b *b, const uint8_t *block, int is_last)
         v[14] = ~v[14];
     for (size_t i = 0; i < 16; i++)
         m[i] = load_le(block + 8 * i);
+#pragma GCC unroll 12 /* constant indexes need no sanitizer checks */
     for (int r = 0; r < 12; r++) {
         const uint8_t *s = SIGMA[r];
         MIX(0, 4, 8, 12, m[s[0]], m[s[1]]);

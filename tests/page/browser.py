@@ -129,6 +129,7 @@ def chromium(program):
     # Root has no sandbox to offer; the only page it loads is ours.
     command = [program, "--headless", "--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage", "--no-first-run",
                "--hide-scrollbars", "--disable-background-networking", "--disable-component-update", "--remote-debugging-pipe",
+               "--force-prefers-reduced-motion",  # without a GPU, the page's endless animations take a whole processor
                f"--user-data-dir={profile}"]
     process = subprocess.Popen(command, close_fds=False, preexec_fn=place_pipes, stdin=subprocess.DEVNULL,
                                stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, start_new_session=True)

@@ -175,7 +175,7 @@ class Scene:
         self.cut_gossip(node)
         start = self.el_head(node)
         timeout = 30 + 3 * blocks * self.c.block_time_ms / 1000
-        cl.wait_for(lambda: self.c.head() >= start + blocks, timeout, f"{node.name} to be {blocks} blocks behind")
+        cl.wait_for(lambda: self.c.head() >= start + blocks, timeout, f"{node.name} to be {blocks} blocks behind", cl.HEIGHT_POLL_S)
         assert self.el_head(node) <= start + 1, f"{node.name} heard of blocks although it was cut off"
         self.switch(node, el_syncing=0)
 
@@ -245,7 +245,7 @@ class Scene:
     def wait_moving(self, blocks=2, timeout=30):
         """Waits until the chain has that many more blocks."""
         target = self.chain_head() + blocks
-        cl.wait_for(lambda: self.chain_head() >= target, timeout, f"{blocks} more blocks (height {target})")
+        cl.wait_for(lambda: self.chain_head() >= target, timeout, f"{blocks} more blocks (height {target})", cl.HEIGHT_POLL_S)
 
     def stop_on_one_head(self):
         """Stops all nodes, so that no block is on the conductors' disks only."""

@@ -6,6 +6,7 @@ file of a new release. Never make an old one again: it is the evidence.
 """
 import contextlib
 import fcntl
+import functools
 import hashlib
 import json
 import os
@@ -31,13 +32,29 @@ def archive_of(release):
     return HERE / f"stored/{release.commit}.tar.xz"
 
 
+@functools.cache
+def unpacked(archive):
+    """Unpacks an archive once. Nearly all of its 250 MB are zeros, which become holes so that copies are cheap."""
+    directory = tempfile.TemporaryDirectory(prefix="op-conductor-test-")
+    unpack(archive, directory.name)
+    subprocess.run(["find", directory.name, "-type", "f", "-size", "+1M", "-exec", "fallocate", "--dig-holes", "{}",
+                    ";"], check=True)
+    return directory
+
+
+def unpack(archive, directory):
+    subprocess.run(["tar", "-xJf", archive, "--no-same-owner", "-C", directory], check=True)
+
+
 @contextlib.contextmanager
-def cluster(bin_dir, release=None, **options):
+def cluster(bin_dir, release=None, sparse=True, **options):
     """Three voters and a standby at the fixed addresses, not started, with the storage of that release."""
     with open(PORTS_LOCK, "w") as lock, tempfile.TemporaryDirectory(prefix="op-conductor-test-") as directory:
         fcntl.flock(lock, fcntl.LOCK_EX)
-        if release:
-            subprocess.run(["tar", "-xJf", archive_of(release), "--no-same-owner", "-C", directory], check=True)
+        if release and sparse:
+            subprocess.run(["cp", "-aT", unpacked(archive_of(release)).name, directory], check=True)
+        elif release:
+            unpack(archive_of(release), directory)
         with cl.Cluster(directory, nodes=4, bin_dir=bin_dir, payload_bytes=300, **options) as c:
             for node, port in zip(c.nodes, PORTS):
                 node.consensus_port = port
@@ -150,7 +167,7 @@ def record_offsets(log):
 
 def opens_whole(bin_dir):
     for release in RELEASES:
-        with cluster(bin_dir, release) as c:
+        with cluster(bin_dir, release, sparse=False) as c:
             voters = c.nodes[:3]
             for _ in ("as the release has left it", "after the migration"):
                 start(*voters)
