@@ -2,9 +2,11 @@ if(BUILD_TESTING)
   pkg_check_modules(CMOCKA REQUIRED IMPORTED_TARGET cmocka)
 endif()
 
-# tests/run starts four tests for each processor, because most tests mostly wait. Tests that compute for long run in the
-# background, and have an hour, in case other programs take the processors.
-# COST is about the seconds that a test takes: ctest starts the longest ones first.
+# These test properties control how a test is run (see tests/runner/main.py):
+#   LABELS check   tests/check runs it, after the release build. tests/run runs every test without this label.
+#   LABELS quiet   It runs before the other tests, during the sanitizer build, so it can use only the release build.
+#   COST           The approximate duration in seconds. ctest starts the longest tests first.
+#   PROCESSORS     The number of job slots that it takes. There are eight per processor, since most tests mostly wait.
 set(in_background ${CMAKE_CURRENT_SOURCE_DIR}/in-background)
 
 # Sets `result` to the object files of these helper sources. Each helper is compiled once, however many tests use it.
@@ -45,7 +47,7 @@ function(oc_add_unit_test name)
   if(NOT T_TIMEOUT)
     set(T_TIMEOUT 180)
   endif()
-  set_tests_properties(unit.${name} PROPERTIES TIMEOUT ${T_TIMEOUT})
+  set_tests_properties(unit.${name} PROPERTIES TIMEOUT ${T_TIMEOUT} PROCESSORS 2)
 endfunction()
 
 # Registers each NAME_test.c below this directory that no oc_add_unit_test has listed, as unit.PREFIX_NAME.
@@ -76,4 +78,7 @@ if(BUILD_TESTING)
     endif()
   endforeach()
   add_test(NAME static.runbooks COMMAND python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/real_stack/runbooks_test.py)
+  set_tests_properties(static.runbooks PROPERTIES LABELS check)
+  add_test(NAME runner.commands COMMAND python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/runner/runner_test.py)
+  set_tests_properties(runner.commands PROPERTIES TIMEOUT 300 COST 30)
 endif()

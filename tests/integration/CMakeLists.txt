@@ -44,11 +44,5 @@ oc_add_integration_test(authorities endpoints ${checked} authorities)
 oc_add_integration_test(lost_end lost_end ${checked})
 oc_add_integration_test(big_payloads load ${release} big_payloads)
 oc_add_integration_test(fast_blocks load ${release} fast_blocks)
-# No commit may be late, so no other cluster runs meanwhile. Alone, it would leave the processors idle. In a whole run
-# (tests/run sets OC_TEST_JOBS) it starts second and takes all places but that of clang-tidy, which has low priority.
-if(OC_TEST_JOBS)
-  math(EXPR places "${OC_TEST_JOBS} - 1")
-  set_tests_properties(integration.fast_blocks PROPERTIES PROCESSORS ${places} COST 999)
-else()
-  set_tests_properties(integration.fast_blocks PROPERTIES RUN_SERIAL TRUE)
-endif()
+# No commit may be late, so no other cluster runs meanwhile.
+set_tests_properties(integration.fast_blocks PROPERTIES LABELS quiet RUN_SERIAL TRUE COST 999)

@@ -8,7 +8,6 @@ add_library(raft_world OBJECT recovery.c check.c faults.c members.c world.c
 target_link_libraries(raft_world PUBLIC oc_simulation)
 add_executable(raft_sim main.c)
 add_test(NAME unit.raft_sim COMMAND ${in_background} $<TARGET_FILE:raft_sim> --seeds 150 --from 1)
-set_tests_properties(unit.raft_sim PROPERTIES TIMEOUT 3600 COST 50)
 
 # Logs that lost their ends, in the same simulator.
 add_executable(lost_log_end lost_log_end.c)
@@ -21,9 +20,12 @@ add_test(NAME unit.raft_sim_lasting_faults COMMAND ${in_background} $<TARGET_FIL
 # Failovers that the old leader does not notice.
 add_executable(lease_faults lease_faults.c)
 add_test(NAME unit.raft_sim_lease COMMAND ${in_background} $<TARGET_FILE:lease_faults> 10)
-set_tests_properties(unit.raft_sim_lost_end unit.raft_sim_lasting_faults unit.raft_sim_lease PROPERTIES TIMEOUT 3600)
 
 foreach(name raft_sim lost_log_end lasting_faults lease_faults)
   target_link_libraries(${name} PRIVATE raft_world)
   set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
 endforeach()
+
+# The campaigns only compute. They run one at a time from the start, on the processor time that other tests leave.
+get_directory_property(campaigns TESTS)
+set_tests_properties(${campaigns} PROPERTIES TIMEOUT 3600 COST 100 RESOURCE_LOCK raft_simulator)

@@ -43,13 +43,8 @@ oc_add_scenarios(deep_loss clients_restart_below_the_finalized_block_level_5)
 oc_add_scenarios(history history_outlasts_an_adoption_and_a_rewind)
 oc_add_scenarios(retention damaged_payloads_are_fetched_again one_sequencer_beside_a_witness)
 oc_add_scenarios(lost_file payloads_below_a_lost_file_are_recovered)
-# These four write gigabytes, which can delay another cluster's fsync by a whole slot. In a full run they follow
-# integration.fast_blocks, and together take the same job slots.
-if(OC_TEST_JOBS)
-  math(EXPR places "(${OC_TEST_JOBS} - 1) / 4")
-  set_tests_properties(scenarios.deep_loss scenarios.history scenarios.retention scenarios.lost_file
-                       PROPERTIES PROCESSORS ${places} COST 998)
-endif()
+# These four write gigabytes, which can delay another cluster's fsync by a whole slot.
+set_tests_properties(scenarios.deep_loss scenarios.history scenarios.retention scenarios.lost_file PROPERTIES LABELS quiet)
 oc_add_scenarios(tls plain_to_tls wrong_certificates)
 oc_add_scenarios(cut_over cut_over_from_the_go_op_conductor)
 oc_add_scenarios(runbooks majority_lost_for_good)

@@ -1,9 +1,10 @@
-# Static checks, and a test of the architecture on the release build that tests/run makes first.
+# Linters and static analysis. Some inspect the release build, which tests/check makes first.
+set_property(DIRECTORY PROPERTY LABELS check)
 set(here ${CMAKE_CURRENT_SOURCE_DIR})
 add_test(NAME static.clang_format COMMAND sh ${here}/clang_format.sh)
-add_test(NAME static.clang_tidy COMMAND ${in_background} python3 ${here}/clang_tidy.py ${CMAKE_BINARY_DIR})
+add_test(NAME static.clang_tidy COMMAND python3 ${here}/clang_tidy.py ${CMAKE_BINARY_DIR})
 add_test(NAME static.clang_tidy_test COMMAND python3 -B ${here}/clang_tidy_test.py)
-add_test(NAME static.cppcheck COMMAND ${in_background} sh ${here}/cppcheck.sh)
+add_test(NAME static.cppcheck COMMAND sh ${here}/cppcheck.sh)
 add_test(NAME static.shellcheck COMMAND sh ${here}/shellcheck.sh)
 add_test(NAME static.dialect COMMAND python3 ${here}/dialect.py)
 add_test(NAME static.libraft_fields COMMAND python3 ${here}/libraft_fields.py)
@@ -12,6 +13,7 @@ add_test(NAME static.python_test COMMAND python3 -B ${here}/python_files_test.py
 add_test(NAME static.architecture COMMAND python3 ${here}/architecture.py ${CMAKE_SOURCE_DIR}/build/release/bin)
 add_test(NAME static.generated_docs COMMAND python3 ${CMAKE_SOURCE_DIR}/packaging/generate-docs --check)
 add_test(NAME static.rpc_docs COMMAND python3 ${CMAKE_SOURCE_DIR}/packaging/generate-rpc-docs --check)
+add_test(NAME static.state_diagram COMMAND python3 ${CMAKE_SOURCE_DIR}/packaging/generate-state-diagram --check)
 add_test(NAME static.rpc_docs_test COMMAND python3 -B ${here}/rpc_docs_test.py)
 add_test(NAME static.documents COMMAND python3 ${here}/documents.py)
 add_test(NAME static.packaging COMMAND python3 ${here}/packaging.py ${CMAKE_SOURCE_DIR}/build/release/bin)
@@ -21,4 +23,3 @@ set_tests_properties(static.chart PROPERTIES SKIP_RETURN_CODE 77)
 # That each change on purpose can still be made; to make them takes minutes (CONTRIBUTING.md).
 add_test(NAME static.mutants COMMAND ${CMAKE_SOURCE_DIR}/tests/mutants/run --check)
 set_tests_properties(static.clang_tidy static.cppcheck PROPERTIES TIMEOUT 3600 COST 300)
-set_tests_properties(static.clang_tidy PROPERTIES COST 1000) # first of all: see integration.fast_blocks

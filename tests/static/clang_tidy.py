@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """clang-tidy over the product's sources, or with "all" over the tests' as well: clang_tidy.py BUILD_DIR [all]
-(tests/run has time for the former only).
+(tests/check has time for the former only).
 
-The analyzer takes a third of the processor time of tests/run. So BUILD_DIR/clang-tidy/ remembers what has passed.
+The analyzer takes several minutes, so BUILD_DIR/clang-tidy/ remembers what has passed.
 A file is checked again when it changes, or one of its headers, its flags, the checks or clang-tidy.
 """
 import concurrent.futures
@@ -70,12 +70,21 @@ def check_unit(root, build, unit):
     return ""
 
 
-def check(root, build, folders):
+def note_progress(done, count):
+    """tests/check shows this note while ctest holds back the output."""
+    if directory := os.environ.get("OC_PROGRESS_DIR"):
+        pathlib.Path(directory, "static.clang_tidy").write_text(f"{done} of {count} files", encoding="utf-8")
+
+
+def check(root, build, folders, progress=lambda done, count: None):
     """Returns the findings, and how many files were checked anew."""
     (build / "clang-tidy").mkdir(exist_ok=True)
     with concurrent.futures.ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
-        results = pool.map(lambda unit: check_unit(root, build, unit), list_units(root, build, folders))
-        anew = [result for result in results if result is not None]
+        units, anew = list_units(root, build, folders), []
+        for done, result in enumerate(pool.map(lambda unit: check_unit(root, build, unit), units), 1):
+            progress(done, len(units))
+            if result is not None:
+                anew.append(result)
     return "".join(anew), len(anew)
 
 
@@ -88,7 +97,7 @@ def main():
     count = len(list_units(ROOT, build, folders))
     if count == 0:
         sys.exit(f"{build} compiles no file of {ROOT}")
-    findings, anew = check(ROOT, build, folders)
+    findings, anew = check(ROOT, build, folders, note_progress)
     print(findings or f"clang-tidy: no finding in {count} files, of which {count - anew} had passed before")
     return 1 if findings else 0
 

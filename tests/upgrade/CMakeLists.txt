@@ -5,3 +5,4 @@ foreach(name stored surface commands)
   add_custom_target(upgrade.${name} DEPENDS op-conductor op-conductor-consensus op-conductor-healthd op-conductor-rpcd
                     op-conductor-relay conductorctl op-node-sim) # for tests/mutants
 endforeach()
+set_tests_properties(upgrade.stored PROPERTIES COST 100)

@@ -1,0 +1,164 @@
+"""Runs builds and ctest as child processes, reports their progress, and leaves no process behind."""
+import contextlib
+import ctypes
+import os
+import pathlib
+import re
+import signal
+import subprocess
+import sys
+import threading
+import time
+
+PR_SET_CHILD_SUBREAPER = 36
+STOP_SIGNALS = (signal.SIGHUP, signal.SIGINT, signal.SIGQUIT, signal.SIGTERM)
+PROGRESS_INTERVAL_S = 10
+CLEANUP_S = 5  # how long interrupted tests get to remove their files
+STARTED = time.monotonic()
+running = {}  # pid: Job
+
+
+def write(line):
+    with contextlib.suppress(OSError):  # a closed terminal or pipe must not prevent the cleanup
+        os.write(sys.stdout.fileno(), f"{line}\n".encode())
+
+
+def report(text):
+    minutes, seconds = divmod(int(time.monotonic() - STARTED), 60)
+    write(f"== {minutes}:{seconds:02} {text}")
+
+
+class Job:
+    """A command in its own session. Linux shares the processors between sessions, not between processes."""
+
+    def __init__(self, title, *command, **variables):
+        self.title = title
+        report(title)
+        self.process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
+                                        stderr=subprocess.STDOUT, encoding="utf-8", errors="replace",
+                                        start_new_session=True, env={**os.environ, **variables})
+        running[self.process.pid] = self
+        self.reader = threading.Thread(target=self.read, daemon=True)
+        self.reader.start()
+
+    def read(self):
+        for line in self.process.stdout:
+            self.handle(line.rstrip("\n"))
+
+    def handle(self, line):
+        write(line)
+
+    def progress(self):
+        return "still running"
+
+    def interrupt(self):
+        if self.process.pid in running:
+            with contextlib.suppress(ProcessLookupError):
+                os.killpg(self.process.pid, signal.SIGINT)
+
+    def wait(self):
+        """Returns whether the command succeeded."""
+        return wait_first(self).process.returncode == 0
+
+
+class Build(Job):
+    """Runs cmake or ninja, and prints only their warnings and errors."""
+    steps = "in progress"
+
+    def handle(self, line):
+        if step := re.match(r"\[(\d+)/(\d+)\] ", line):
+            self.steps = f"{step[1]} of {step[2]} steps"
+        elif not re.match(r'-- |Preset CMake|  \w+="|ninja: (Entering|no work|.*interrupted by user)|$', line):
+            write(line)
+
+    def progress(self):
+        return self.steps
+
+
+class Tests(Job):
+    """Runs ctest. A long test can describe its own progress in the file $OC_PROGRESS_DIR/TEST_NAME."""
+
+    def __init__(self, title, count, progress_dir, *command):
+        self.count, self.done, self.started = count, 0, {}
+        self.progress_dir = pathlib.Path(progress_dir)
+        super().__init__(title, *command, OC_PROGRESS_DIR=progress_dir)
+
+    def handle(self, line):
+        if start := re.fullmatch(r" +Start +\d+: (\S+)", line):
+            self.started[start[1]] = time.monotonic()
+            return
+        if (result := re.match(r" *\d+/\d+ Test +#\d+: (\S+)", line)) and self.started.pop(result[1], None):
+            self.done += 1
+        write(line)
+
+    def describe(self, name, since):
+        note = self.progress_dir / name
+        detail = f", {note.read_text(encoding='utf-8')}" if note.exists() else ""
+        return f"{name} ({time.monotonic() - since:.0f} s{detail})"
+
+    def progress(self):
+        tests = [self.describe(*test) for test in self.started.copy().items()]
+        more = f" and {len(tests) - 3} more" if len(tests) > 3 else ""
+        return f"{self.done} of {self.count} done; running {', '.join(tests[:3])}{more}"
+
+
+def wait_first(*jobs):
+    """Returns the first of these jobs to exit. Meanwhile, it reaps the orphans of tests, as init would."""
+    while True:
+        for job in jobs:
+            if job.process.returncode is not None:
+                job.reader.join(CLEANUP_S)
+                return job
+        pid, status = os.wait()
+        if pid in running:
+            running.pop(pid).process.returncode = os.waitstatus_to_exitcode(status)
+
+
+def report_progress():
+    while True:
+        time.sleep(PROGRESS_INTERVAL_S)
+        for job in running.copy().values():
+            report(f"{job.title}: {job.progress()}")
+
+
+def stop_descendants():
+    """Interrupts the jobs, then kills what remains. The children of a killed process become our children."""
+    for job in running.values():
+        job.interrupt()
+    deadline = time.monotonic() + (CLEANUP_S if running else 0)
+    running.clear()
+    children = pathlib.Path(f"/proc/self/task/{os.getpid()}/children")
+    with contextlib.suppress(ChildProcessError):  # no child is left
+        while True:
+            if os.waitpid(-1, os.WNOHANG)[0]:
+                continue
+            if time.monotonic() >= deadline:
+                for pid in children.read_text(encoding="ascii").split():
+                    os.kill(int(pid), signal.SIGKILL)
+            time.sleep(0.05)
+
+
+def ignore_stop_signals():
+    for number in STOP_SIGNALS:
+        signal.signal(number, signal.SIG_IGN)
+
+
+def on_stop_signal(number, _frame):
+    ignore_stop_signals()
+    report("interrupted; stopping all processes")
+    sys.exit(128 + number)
+
+
+@contextlib.contextmanager
+def supervised():
+    """Nodes of test clusters run in their own sessions, out of reach of Ctrl-C. As a subreaper, we inherit them."""
+    if ctypes.CDLL(None, use_errno=True).prctl(PR_SET_CHILD_SUBREAPER, ctypes.c_ulong(1), 0, 0, 0) != 0:
+        raise OSError(ctypes.get_errno(), "cannot become a subreaper")
+    for number in STOP_SIGNALS:
+        signal.signal(number, on_stop_signal)
+    threading.Thread(target=report_progress, daemon=True).start()
+    try:
+        yield
+    finally:
+        ignore_stop_signals()
+        stop_descendants()

@@ -1,0 +1,118 @@
+"""Implements tests/run and tests/check: main.py run|check [--list] [REGEX]
+
+CMake registers everything with ctest. tests/check runs what has the label `check`, and tests/run runs the rest, so
+every registered test belongs to exactly one command. tests/CMakeLists.txt describes the labels.
+"""
+import argparse
+import os
+import pathlib
+import re
+import subprocess
+import sys
+import tempfile
+
+from jobs import Build, Job, Tests, report, supervised, wait_first, write
+
+PROCESSORS = len(os.sched_getaffinity(0))
+# Cluster tests mostly wait. More than 24 at once would run out of ports (tests/devnet/cluster.py).
+TEST_SLOTS = min(8 * PROCESSORS, 24)
+QUIET_SLOTS = min(2 * PROCESSORS, 4)
+CTEST = ("ctest", "--test-dir", "build/asan")
+SELECTIONS = {"run": ("-LE", "^check$"), "check": ("-L", "^check$")}
+QUIET = (*SELECTIONS["run"], "-L", "^quiet$")
+NOT_QUIET = ("-LE", "^(check|quiet)$")
+# The compiler is faster if malloc grows the heap in large steps and uses huge pages.
+COMPILER_TUNABLES = "glibc.malloc.hugetlb=1:glibc.malloc.top_pad=16777216"
+
+
+def prepare_environment():
+    # A sanitizer report must fail the test, also when it comes from a child process.
+    os.environ.setdefault("ASAN_OPTIONS", "abort_on_error=0:exitcode=99:detect_leaks=1")
+    os.environ.setdefault("UBSAN_OPTIONS", "print_stacktrace=1:halt_on_error=1")
+    # Use the system's Python. Another one on PATH is often behind a wrapper that is slow to start.
+    python = pathlib.Path("build/python/python3").absolute()
+    python.parent.mkdir(parents=True, exist_ok=True)
+    if not python.is_symlink():
+        python.symlink_to("/usr/bin/python3")
+    os.environ["PATH"] = f"{python.parent}:{os.environ['PATH']}"
+
+
+def require(job):
+    if not job.wait():
+        sys.exit(f"error: {job.title} failed")
+
+
+def configure(preset):
+    return Build(f"configuring {preset}", "cmake", "--preset", preset)
+
+
+def build(preset, *wrapper):
+    return Build(f"building {preset}", *wrapper, "cmake", "--build", "--preset", preset,
+                 NINJA_STATUS="[%f/%t] ", GLIBC_TUNABLES=COMPILER_TUNABLES)
+
+
+def list_tests(selection, regex):
+    listing = subprocess.run([*CTEST, "-N", *selection, "-R", regex], capture_output=True, text=True, check=True)
+    return re.findall(r"^ +Test +#\d+: (\S+)", listing.stdout, re.M)
+
+
+def run_ctest(title, selection, regex, slots, background=None):
+    """Returns whether all selected tests passed. Exits at once if the job `background` fails meanwhile."""
+    count = len(list_tests(selection, regex))
+    if count == 0:
+        return True
+    with tempfile.TemporaryDirectory(prefix="op-conductor-progress-") as progress_dir:
+        tests = Tests(title, count, progress_dir, *CTEST, *selection, "-R", regex, "-j", str(slots),
+                      "--output-on-failure", "--no-tests=error", "--no-label-summary")
+        if background and wait_first(background, tests) is background:
+            require(background)
+        return tests.wait()
+
+
+def run_tests(regex):
+    """The tests labelled `quiet` leave the processors mostly idle, so the sanitizer build runs beside them."""
+    quiet_passed = True
+    if list_tests(QUIET, regex):
+        background = build("asan", "tests/in-background")
+        quiet_passed = run_ctest("testing (quiet stage)", QUIET, regex, QUIET_SLOTS, background)
+        background.interrupt()  # the build continues below at normal priority, or a busy machine would starve it
+        background.wait()
+    require(build("asan"))
+    passed = run_ctest("testing", NOT_QUIET, regex, TEST_SLOTS)
+    if not quiet_passed:
+        report("tests of the quiet stage FAILED; their output is further up")
+    return passed and quiet_passed
+
+
+def run_checks(regex):
+    if "monitoring.rules" in list_tests(SELECTIONS["check"], regex):
+        require(Job("getting promtool", "tests/monitoring/get-promtool"))
+    return run_ctest("checking", SELECTIONS["check"], regex, PROCESSORS)
+
+
+def main(command, *arguments):
+    parser = argparse.ArgumentParser(prog=f"tests/{command}")
+    parser.add_argument("--list", action="store_true")
+    parser.add_argument("regex", nargs="?", metavar="REGEX")
+    args = parser.parse_args(arguments)
+    regex = args.regex or "."
+    prepare_environment()
+    for job in [configure("asan"), configure("release")]:
+        require(job)
+    names = list_tests(SELECTIONS[command], regex)
+    if not names:
+        other = "check" if command == "run" else "run"
+        advice = f"Use tests/{other} '{regex}'" if list_tests(SELECTIONS[other], regex) else f"See {parser.prog} --list"
+        sys.exit(f"error: nothing in {parser.prog} matches '{regex}'. {advice}")
+    if args.list:
+        write("\n".join(names))
+        return 0
+    require(build("release"))
+    passed = run_tests(regex) if command == "run" else run_checks(regex)
+    report(f"{parser.prog} {'passed' if passed else 'FAILED'} ({len(names)} selected)")
+    return 0 if passed else 1
+
+
+if __name__ == "__main__":
+    with supervised():
+        sys.exit(main(*sys.argv[1:]))
