@@ -531,8 +531,10 @@ class Cluster:
 
     def check_journals(self, *args):
         """The journal checker's verdict as a dict; raises AssertionError when the chain is not sound."""
-        # It may compute for seconds, and must not slow down nodes that are measured.
-        out = subprocess.run(["nice", "-n", "15", ROOT / "tests/op_node_simulator/journal-check", "--json",
+        # Long journals take seconds, which must not slow down nodes that are measured. Short ones keep normal priority,
+        # or the tests that run in parallel would starve the check.
+        is_long = sum(n.journal.stat().st_size for n in self.nodes if n.journal.exists()) > 4 << 20
+        out = subprocess.run([*(["nice", "-n", "15"] if is_long else []), ROOT / "tests/op_node_simulator/journal-check", "--json",
                               "--block-time-ms", str(self.block_time_ms), *map(str, args),
                               *(f"--forced-at={t}" for t in self.forced_ms),
                               *(["--allow-early-gossip"] if self.like == "kona" else []),
