@@ -31,6 +31,11 @@ HEIGHT_POLL_S = 0.1  # a block height is not a transient state, so it needs no f
 LIKES = ("op-node", "follow", "elsync", "kona", "base")  # op-node-sim --like
 L1_RETURN_MARK = 2**64 - 1  # in the file of op-node-sim's L1 (tests/op_node_simulator/l1.c)
 
+# Linux shares the processors between sessions, and each node has its own. If all parallel tests stayed in ctest's session,
+# they would together get the share of one node, and react seconds late. tests/run sets this variable and forwards Ctrl-C.
+if os.environ.pop("OC_OWN_SESSION", None) and os.getpgrp() != os.getpid():
+    os.setsid()
+
 
 class RpcError(Exception):
     """The server answered with a JSON-RPC error."""

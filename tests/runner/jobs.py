@@ -28,6 +28,18 @@ def report(text):
     write(f"== {minutes}:{seconds:02} {text}")
 
 
+def children_of(pid):
+    try:
+        return [int(word) for word in pathlib.Path(f"/proc/{pid}/task/{pid}/children").read_bytes().split()]
+    except (FileNotFoundError, ProcessLookupError):
+        return []
+
+
+def interrupt_group(leader):
+    with contextlib.suppress(ProcessLookupError):
+        os.killpg(leader, signal.SIGINT)
+
+
 class Job:
     """A command in its own session. Linux shares the processors between sessions, not between processes."""
 
@@ -53,8 +65,7 @@ class Job:
 
     def interrupt(self):
         if self.process.pid in running:
-            with contextlib.suppress(ProcessLookupError):
-                os.killpg(self.process.pid, signal.SIGINT)
+            interrupt_group(self.process.pid)
 
     def wait(self):
         """Returns whether the command succeeded."""
@@ -81,7 +92,14 @@ class Tests(Job):
     def __init__(self, title, count, progress_dir, *command):
         self.count, self.done, self.started = count, 0, {}
         self.progress_dir = pathlib.Path(progress_dir)
-        super().__init__(title, *command, OC_PROGRESS_DIR=progress_dir)
+        super().__init__(title, *command, OC_PROGRESS_DIR=progress_dir, OC_OWN_SESSION="1")
+
+    def interrupt(self):
+        """Cluster tests have left ctest's session: see OC_OWN_SESSION in tests/devnet/cluster.py."""
+        tests = children_of(self.process.pid)
+        super().interrupt()
+        for pid in tests:
+            interrupt_group(pid)
 
     def handle(self, line):
         if start := re.fullmatch(r" +Start +\d+: (\S+)", line):
@@ -127,14 +145,13 @@ def stop_descendants():
         job.interrupt()
     deadline = time.monotonic() + (CLEANUP_S if running else 0)
     running.clear()
-    children = pathlib.Path(f"/proc/self/task/{os.getpid()}/children")
     with contextlib.suppress(ChildProcessError):  # no child is left
         while True:
             if os.waitpid(-1, os.WNOHANG)[0]:
                 continue
             if time.monotonic() >= deadline:
-                for pid in children.read_text(encoding="ascii").split():
-                    os.kill(int(pid), signal.SIGKILL)
+                for pid in children_of(os.getpid()):
+                    os.kill(pid, signal.SIGKILL)
             time.sleep(0.05)
 
 

@@ -128,7 +128,8 @@ def a_leader_loses_its_storage(s):
         s.c.wait_sequencer(not_this=lead)
 
     def lose():
-        shutil.rmtree(first.raft_dir)
+        # The running worker may create a file while its directory is being deleted.
+        cl.wait_for(lambda: shutil.rmtree(first.raft_dir, ignore_errors=True) or not first.raft_dir.exists(), 5, "the deletion")
         first.kill_child("consensus")
 
     s.cost("its storage is gone", lose, lambda: s.c.wait_sequencer(10, not_this=first), 10)
