@@ -6,8 +6,7 @@ endif()
 #   LABELS check   tests/check runs it, after the release build. tests/run runs every test without this label.
 #   LABELS quiet   It runs before the other tests, during the sanitizer build, so it can use only the release build.
 #   COST           The approximate duration in seconds. ctest starts the longest tests first.
-#   PROCESSORS     The number of job slots that it takes. There are eight per processor, since most tests mostly wait.
-set(in_background ${CMAKE_CURRENT_SOURCE_DIR}/in-background)
+#   PROCESSORS     The number of job slots that it takes. There are seven per processor, since most tests mostly wait.
 
 # Sets `result` to the object files of these helper sources. Each helper is compiled once, however many tests use it.
 # To define a macro for a helper, use set_source_files_properties.
@@ -70,6 +69,7 @@ endif()
 add_subdirectory(bench)
 add_subdirectory(sandbox)
 if(BUILD_TESTING)
+  add_custom_target(simulators) # the only programs of this build that tests/check needs
   foreach(dir static model raft_simulator conductor_simulator unit/shared unit/consensus unit/supervisor unit/healthd
               unit/rpcd integration flashblocks page monitoring contract scenarios conformance chaos fuzz upgrade systems
               installer)

@@ -6,10 +6,11 @@ add_executable(conductor_sim ${OC_CONDUCTOR_SIM_SOURCES} ${CMAKE_SOURCE_DIR}/tes
 target_link_libraries(conductor_sim PRIVATE oc_consensus_node oc_consensus_peers oc_simulation oc_conductor
                                             oc_healthd oc_shared)
 set_target_properties(conductor_sim PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
+add_dependencies(simulators conductor_sim)
 # These tests run a fixed range of seeds. tests/README.md lists the rules that the simulator checks.
-add_test(NAME unit.conductor_sim COMMAND ${in_background} $<TARGET_FILE:conductor_sim> --seeds 86 --from 201)
+add_test(NAME unit.conductor_sim COMMAND $<TARGET_FILE:conductor_sim> --seeds 86 --from 201)
 function(oc_conductor_sim_like kind seeds)
-  add_test(NAME unit.conductor_sim.${kind} COMMAND ${in_background} $<TARGET_FILE:conductor_sim> --like ${kind} --seeds ${seeds})
+  add_test(NAME unit.conductor_sim.${kind} COMMAND $<TARGET_FILE:conductor_sim> --like ${kind} --seeds ${seeds})
 endfunction()
 oc_conductor_sim_like(follow 4)
 oc_conductor_sim_like(elsync 9)
@@ -19,7 +20,7 @@ oc_conductor_sim_like(base 10)
 # coverage does not depend on what the seeds above happen to choose.
 function(oc_conductor_sim_scenario name scenario seeds)
   add_test(NAME unit.conductor_sim.${name}
-           COMMAND ${in_background} $<TARGET_FILE:conductor_sim> --scenario ${scenario} --seeds ${seeds})
+           COMMAND $<TARGET_FILE:conductor_sim> --scenario ${scenario} --seeds ${seeds})
 endfunction()
 oc_conductor_sim_scenario(ordered_halt "an ordered halt" 8)
 oc_conductor_sim_scenario(halt_by_pauses "a halt by pauses" 6)
@@ -29,6 +30,6 @@ oc_conductor_sim_scenario(orders_among_faults "orders among faults" 6)
 oc_conductor_sim_scenario(stuck_endpoints "stuck endpoints" 8)
 oc_conductor_sim_scenario(deep_loss "a deep loss" 4)
 
-# The campaigns only compute. They run one at a time from the start, on the processor time that other tests leave.
+# Like the models, the seeded campaigns explore states in virtual time, so tests/check runs them.
 get_directory_property(campaigns TESTS)
-set_tests_properties(${campaigns} PROPERTIES TIMEOUT 3600 COST 100 RESOURCE_LOCK conductor_simulator)
+set_tests_properties(${campaigns} PROPERTIES LABELS check TIMEOUT 3600)

@@ -7,25 +7,26 @@ add_library(raft_world OBJECT recovery.c check.c faults.c members.c world.c
                               ${CMAKE_SOURCE_DIR}/tests/unit/consensus/head/make_record.c)
 target_link_libraries(raft_world PUBLIC oc_simulation)
 add_executable(raft_sim main.c)
-add_test(NAME unit.raft_sim COMMAND ${in_background} $<TARGET_FILE:raft_sim> --seeds 150 --from 1)
+add_test(NAME unit.raft_sim COMMAND $<TARGET_FILE:raft_sim> --seeds 150 --from 1)
 
 # Logs that lost their ends, in the same simulator.
 add_executable(lost_log_end lost_log_end.c)
-add_test(NAME unit.raft_sim_lost_end COMMAND ${in_background} $<TARGET_FILE:lost_log_end> 50)
+add_test(NAME unit.raft_sim_lost_end COMMAND $<TARGET_FILE:lost_log_end> 50)
 
 # Faults that last: slow disks, long round trips, and a leader whose entries are lost.
 add_executable(lasting_faults lasting_faults.c)
-add_test(NAME unit.raft_sim_lasting_faults COMMAND ${in_background} $<TARGET_FILE:lasting_faults> 10)
+add_test(NAME unit.raft_sim_lasting_faults COMMAND $<TARGET_FILE:lasting_faults> 10)
 
 # Failovers that the old leader does not notice.
 add_executable(lease_faults lease_faults.c)
-add_test(NAME unit.raft_sim_lease COMMAND ${in_background} $<TARGET_FILE:lease_faults> 10)
+add_test(NAME unit.raft_sim_lease COMMAND $<TARGET_FILE:lease_faults> 10)
 
 foreach(name raft_sim lost_log_end lasting_faults lease_faults)
   target_link_libraries(${name} PRIVATE raft_world)
+  add_dependencies(simulators ${name})
   set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
 endforeach()
 
-# The campaigns only compute. They run one at a time from the start, on the processor time that other tests leave.
+# Like the models, the seeded campaigns explore states in virtual time, so tests/check runs them.
 get_directory_property(campaigns TESTS)
-set_tests_properties(${campaigns} PROPERTIES TIMEOUT 3600 COST 100 RESOURCE_LOCK raft_simulator)
+set_tests_properties(${campaigns} PROPERTIES LABELS check TIMEOUT 3600)

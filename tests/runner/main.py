@@ -15,7 +15,7 @@ from jobs import Build, Job, Tests, report, supervised, wait_first, write
 
 PROCESSORS = len(os.sched_getaffinity(0))
 # Cluster tests mostly wait. More than 24 at once would run out of ports (tests/devnet/cluster.py).
-TEST_SLOTS = min(8 * PROCESSORS, 24)
+TEST_SLOTS = min(7 * PROCESSORS, 24)
 QUIET_SLOTS = min(2 * PROCESSORS, 4)
 CTEST = ("ctest", "--test-dir", "build/asan")
 SELECTIONS = {"run": ("-LE", "^check$"), "check": ("-L", "^check$")}
@@ -46,8 +46,8 @@ def configure(preset):
     return Build(f"configuring {preset}", "cmake", "--preset", preset)
 
 
-def build(preset, *wrapper):
-    return Build(f"building {preset}", *wrapper, "cmake", "--build", "--preset", preset,
+def build(preset, target="all", wrapper=()):
+    return Build(f"building {preset}", *wrapper, "cmake", "--build", "--preset", preset, "--target", target,
                  NINJA_STATUS="[%f/%t] ", GLIBC_TUNABLES=COMPILER_TUNABLES)
 
 
@@ -73,7 +73,7 @@ def run_tests(regex):
     """The tests labelled `quiet` leave the processors mostly idle, so the sanitizer build runs beside them."""
     quiet_passed = True
     if list_tests(QUIET, regex):
-        background = build("asan", "tests/in-background")
+        background = build("asan", wrapper=["tests/in-background"])
         quiet_passed = run_ctest("testing (quiet stage)", QUIET, regex, QUIET_SLOTS, background)
         background.interrupt()  # the build continues below at normal priority, or a busy machine would starve it
         background.wait()
@@ -85,7 +85,10 @@ def run_tests(regex):
 
 
 def run_checks(regex):
-    if "monitoring.rules" in list_tests(SELECTIONS["check"], regex):
+    names = list_tests(SELECTIONS["check"], regex)
+    if any("_sim" in name for name in names):
+        require(build("asan", "simulators"))
+    if "monitoring.rules" in names:
         require(Job("getting promtool", "tests/monitoring/get-promtool"))
     return run_ctest("checking", SELECTIONS["check"], regex, PROCESSORS)
 

@@ -54,3 +54,4 @@ oc_add_scenarios(clients kona_goes_on_after_a_failed_commit_managed base_leads_a
 
 add_test(NAME scenarios.scene COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/scene_test.py ${CMAKE_SOURCE_DIR}/build/release/bin)
 set_tests_properties(scenarios.scene PROPERTIES TIMEOUT 120 COST 10 ENVIRONMENT "PYTHONDONTWRITEBYTECODE=1")
+set_tests_properties(scenarios.orders PROPERTIES COST 90)
