@@ -6,7 +6,8 @@ endif()
 #   LABELS check   tests/check runs it, after the release build. tests/run runs every test without this label.
 #   LABELS quiet   It runs before the other tests, during the sanitizer build, so it can use only the release build.
 #   COST           The approximate duration in seconds. ctest starts the longest tests first.
-#   PROCESSORS     The number of job slots that it takes. There are seven per processor, since most tests mostly wait.
+#   PROCESSORS     The number of job slots that it takes. There are eight per processor, since most tests mostly wait.
+#                  Tests that also compute take two, or they would starve nodes and cause unplanned failovers.
 
 # Sets `result` to the object files of these helper sources. Each helper is compiled once, however many tests use it.
 # To define a macro for a helper, use set_source_files_properties.

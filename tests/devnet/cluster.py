@@ -154,7 +154,8 @@ def start_of(pid):
     except OSError:
         return None
     fields = stat.rsplit(")", 1)[1].split()
-    return None if fields[0] in "ZX" else int(fields[19])
+    # The main thread can be a zombie while other threads still hold the ports.
+    return None if fields[0] in "ZX" and int(fields[17]) <= 1 else int(fields[19])
 
 
 def is_running(pid):

@@ -2,7 +2,7 @@
 # tests/run makes first.
 function(oc_add_integration_test name file bin_dir)
   add_test(NAME integration.${name} COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/${file}.py ${bin_dir} ${ARGN})
-  set_tests_properties(integration.${name} PROPERTIES TIMEOUT 240 COST 20
+  set_tests_properties(integration.${name} PROPERTIES TIMEOUT 240 COST 20 PROCESSORS 2
                        ENVIRONMENT "PYTHONDONTWRITEBYTECODE=1")
 endfunction()
 

@@ -15,7 +15,7 @@ from jobs import Build, Job, Tests, report, supervised, wait_first, write
 
 PROCESSORS = len(os.sched_getaffinity(0))
 # Cluster tests mostly wait. More than 24 at once would run out of ports (tests/devnet/cluster.py).
-TEST_SLOTS = min(7 * PROCESSORS, 24)
+TEST_SLOTS = min(8 * PROCESSORS, 24)
 QUIET_SLOTS = min(2 * PROCESSORS, 4)
 CTEST = ("ctest", "--test-dir", "build/asan")
 SELECTIONS = {"run": ("-LE", "^check$"), "check": ("-L", "^check$")}
