@@ -10,6 +10,13 @@ the chain. An alert fires once its condition has held for the `for` duration, an
 `job:op_conductor_halted` exists only during a halt. See also the [setup](runbooks.md#alert-and-dashboard-setup) and
 the [metrics](metrics.md).
 
+A stall pages after 10 s without a leader, after 15 s without a sequencer, and otherwise after 75 s without a block,
+plus the scrape and evaluation intervals.
+
+**Also page when all of a cluster's scrape targets are down**, for example on
+`max by (job) (up{job=~".*conductor.*"}) == 0`. The critical rules then have no data, and only the warning
+`OpConductorGone` fires.
+
 | Alert | Severity | `for` | Condition |
 |---|---|---|---|"""
 

@@ -18,7 +18,7 @@ const struct command command_table[] = {
      .examples = "conductorctl active", .manual = "everyday.md#node-maintenance"},
     {"members", "", 0, 0, 0, METHOD_CLUSTER_MEMBERSHIP, NULL, .summary = "list the members of the cluster",
      .description = "Lists the name and consensus address of every member, whether it is a voter or a non-voter (shown "
-                    "as `standby`), and the membership version.",
+                    "as `standby`), and the membership version, which increases with each membership change.",
      .examples = "conductorctl members", .manual = "everyday.md#add-or-remove-a-member"},
     {"events", "", 0, 0, 0, METHOD_EVENTS, ctl_events, .summary = "show the event history of this node",
      .description = "Shows elections, sequencer starts and stops, process restarts and operator commands, each with "
@@ -95,7 +95,8 @@ const struct command command_table[] = {
     {"pause", "", 0, 0, 0, METHOD_PAUSE, ctl_pause, .summary = "suspend automatic control of the sequencer",
      .description =
          "A paused conductor neither starts nor stops its sequencer, so that you can work on op-node manually. It "
-         "still votes and replicates blocks. The pause lasts until `resume` or until the conductor restarts.",
+         "still votes and replicates blocks. `resume` ends the pause. So does a restart, except with `--paused`, in a "
+         "new cluster, or in a halt by pausing.",
      .risks =
          "A paused node does not take over sequencing, and a paused leader does not fail over when it is unhealthy. If "
          "all members are paused and the sequencer stops, the chain is halted until `resume`, even across restarts.",
@@ -124,15 +125,17 @@ const struct command command_table[] = {
     {"stop", "", 0, 0, COMMAND_CONFIRMS, METHOD_STOP, NULL,
      .summary = "disable sequencing on this node until it restarts",
      .description = "Transfers leadership away and keeps this node from sequencing. The conductor keeps running and "
-                    "voting. To stop the whole chain, use `halt`.",
+                    "voting. A paused node neither transfers leadership nor stops a running sequencer. To stop the "
+                    "whole chain, use `halt`.",
      .risks = "Only a restart of op-conductor undoes this command. The chain stalls if this node is the leader and no "
               "other voter is ready.",
      .examples = "conductorctl stop --node seq-3", .manual = "everyday.md#node-maintenance"},
     {"transfer", "", 0, 0, COMMAND_FOR_LEADER, METHOD_TRANSFER_LEADER, ctl_transfer,
-     .summary = "transfer leadership to the best voter",
+     .summary = "transfer leadership to the best-ranked voter",
      .description =
          "Performs a planned leadership transfer (switchover) after the leader has finished its current block.\n\n"
-         "Without arguments, it picks the best voter, and fails if the transfer would stall the chain. With NAME, it "
+         "Without arguments, it picks the best-ranked voter, and fails if the transfer would stall the chain. With "
+         "NAME, it "
          "fails unless that voter is ready. With the voter's consensus address HOST:PORT as well, it transfers even to "
          "a voter that is paused or not ready.",
      .risks = "If the transfer target cannot sequence, the chain stalls until leadership moves again.",
@@ -223,7 +226,8 @@ const struct command command_table[] = {
      .description =
          "With `true`, this conductor reports itself as the leader and serves op-batcher through its RPC proxy. "
          "Commits still require a quorum, so the override alone produces no blocks. `false` ends the override.",
-     .risks = "If another node is sequencing too, the result is a split brain. Use this command only as a step of the "
+     .risks = "op-batcher and flashblocks clients may see two leaders. Together with op-node's `admin_overrideLeader`, "
+              "it risks a split brain. Use this command only as a step of the "
               "disaster recovery runbook.",
      .examples = "conductorctl override true\n"
                  "conductorctl override false",
@@ -240,7 +244,8 @@ const struct command command_table[] = {
      NULL, .summary = "rewind the consensus head as doctor recommends",
      .description =
          "Rewinds the consensus head to the block from which the op-nodes can continue. Use it when `doctor` "
-         "recommends it: either no source has the next block, or a quorum of op-nodes rejects that block.",
+         "recommends it: either the next block is not available from L1, a member's op-node or the retained payloads, "
+         "or a quorum of op-nodes rejects that block.",
      .risks = "Committed blocks are discarded, which is an unsafe reorg. With `--force`, this includes blocks that "
               "could still be recovered.",
      .examples = "conductorctl adopt-head majority --dry-run\n"
@@ -272,7 +277,7 @@ const struct command command_table[] = {
      .summary = "restore the Raft storage of a node from a backup",
      .description =
          "Creates the storage directory DIR from the backup FROM. Stop the conductor and move its old storage away "
-         "first. The restored node gets a new Raft identity, so it cannot vote twice in a term. If its cluster is "
+         "first. The restored node gets a new storage ID, so it cannot vote twice in a term. If its cluster is "
          "still running, the leader adds it again. Otherwise continue with `force-new-cluster`.",
      .risks = "If no other node survives, blocks that were committed after the backup can be lost.",
      .examples = "sudo conductorctl restore /srv/backup/seq-3 /var/lib/op-conductor/seq-3",
@@ -312,9 +317,9 @@ const struct command command_table[] = {
      .manual = "access.md#mtls-between-conductors"},
     {"invite", "NAME [DIR]", 1, 2, COMMAND_LOCAL | COMMAND_ONE_FORMAT, METHOD_COUNT, ctl_invite,
      .summary = "print an invitation for a new machine",
-     .description =
-         "Prints the join address and credentials that `op-conductor-install --join` needs to set up member NAME. Run "
-         "it as root on the machine that has the CA key in DIR, which defaults to `/etc/op-conductor/tls`.",
+     .description = "Prints this node's RPC address and the credentials that `op-conductor-install --join` needs to "
+                    "set up member NAME. Run "
+                    "it as root on the machine that has the CA key in DIR, which defaults to `/etc/op-conductor/tls`.",
      .risks = "The invitation contains the member's private key and any JWT secret. Transfer it securely and delete it "
               "after use.",
      .examples = "sudo conductorctl invite seq-4", .manual = "access.md#mtls-between-conductors"},

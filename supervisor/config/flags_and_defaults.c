@@ -62,7 +62,7 @@ const struct flag flag_table[] = {
      "Run as a witness, which votes and replicates blocks but has no op-node and never sequences.",
      FIELD(raft_witness)},
     {"raft.priority", FLAG_UINT, GROUP_RAFT, NEED_NO, "N", "0",
-     "Leadership priority. When a new leader is needed, the ready voter with the highest value is preferred.",
+     "Leadership priority. When a new leader is needed, the highest value breaks ties between equally ranked voters.",
      FIELD_THAT(RELOADS, raft_priority)},
     {"raft.heartbeat-timeout", FLAG_DURATION, GROUP_RAFT, NEED_NO, "DURATION", "300ms",
      "Election timeout: a follower starts an election after 1.5 times this long without a heartbeat. Higher values "
@@ -174,7 +174,7 @@ const struct flag flag_table[] = {
     {"rpc.max-body-size", FLAG_UINT, GROUP_RPC, NEED_NO, "BYTES", "67108864",
      "Largest request that the JSON-RPC server accepts; at most 1073741824.", FIELD(rpc_max_body_bytes)},
     {"rpc.http-body-limit-mb", FLAG_UINT, GROUP_RPC, NEED_NO, "MIB", "",
-     "Alternative to rpc.max-body-size in MiB, for compatibility with OKX's op-conductor.", TEXT},
+     "Alternative to rpc.max-body-size in MiB, for compatibility with OKX's fork of the Go op-conductor.", TEXT},
     {"rpc.commit-timeout", FLAG_DURATION, GROUP_RPC, NEED_NO, "DURATION", "1s",
      "Timeout for committing a block, measured from the first byte of the request.", FIELD(commit_timeout_ms)},
     {"rpc.admin-socket", FLAG_STRING, GROUP_RPC, NEED_NO, "PATH", "",
@@ -238,7 +238,7 @@ const struct flag flag_table[] = {
 #undef OVERRIDE
     /* ---- accepted without effect; the help text says why ---- */
     {"raft.round-robin-leader-transfer", FLAG_BOOL, GROUP_INERT, NEED_NO, NULL, "false",
-     "Leadership is always transferred to the best ready voter.", NOWHERE},
+     "Leadership is always transferred to the best-ranked voter.", NOWHERE},
     {"rpc.enable-admin", FLAG_BOOL, GROUP_INERT, NEED_NO, NULL, "false",
      "The Go op-conductor does not use it either.", NOWHERE},
     {"pprof.enabled", FLAG_BOOL, GROUP_INERT, NEED_NO, NULL, "false",
