@@ -7,7 +7,7 @@ function(oc_add_installer_test name)
   add_test(NAME installer.${name} COMMAND python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}.py ${ARGN})
   add_custom_target(installer.${name} DEPENDS print-env-file conductorctl op-conductor op-conductor-consensus
                     op-conductor-healthd op-conductor-rpcd op-conductor-relay) # for tests/mutants
-  set_tests_properties(installer.${name} PROPERTIES TIMEOUT 240 COST 10 SKIP_RETURN_CODE 77)
+  set_tests_properties(installer.${name} PROPERTIES TIMEOUT 240 COST 10 PROCESSORS 2 SKIP_RETURN_CODE 77)
 endfunction()
 oc_add_installer_test(env_files $<TARGET_FILE:print-env-file>)
 # It starts the programs hundreds of times, which is slow with sanitizers.

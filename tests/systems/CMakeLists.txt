@@ -7,7 +7,7 @@ function(oc_add_systems_test name bin_dir)
   add_custom_target(systems.${name} DEPENDS older-kernel op-node-sim conductorctl op-conductor op-conductor-consensus
                     op-conductor-healthd op-conductor-rpcd op-conductor-relay)
   add_test(NAME systems.${name} COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/${name}.py ${bin_dir} ${ARGN})
-  set_tests_properties(systems.${name} PROPERTIES TIMEOUT 180 COST 10 SKIP_RETURN_CODE 77
+  set_tests_properties(systems.${name} PROPERTIES TIMEOUT 180 COST 10 PROCESSORS 2 SKIP_RETURN_CODE 77
                        ENVIRONMENT "PYTHONDONTWRITEBYTECODE=1")
 endfunction()
 
