@@ -32,7 +32,7 @@ static uint32_t find_expected(const struct health_log *state, const struct op_no
         return 0;
     if (effect == HALT_EFFECT_CATCHING_UP) {
         /* A safe head that was a fault during the halt remains one. */
-        const uint32_t safe = HEALTH_BIT(HEALTH_SAFE_LAG) & ~(uint32_t)state->faults.condition;
+        const uint32_t safe = HEALTH_BIT(HEALTH_SAFE_LAG) & ~state->faults;
         return expected | HEALTH_BIT(HEALTH_UNSAFE_LAG) | safe;
     }
     if (n->lag_blocks <= HALT_LAG_MAX_BLOCKS)
@@ -68,7 +68,7 @@ static void describe_later_check(enum health_reason reason, char *ret, size_t si
     snprintf(ret, size, "%s%s", health_reason_text(reason), details[reason] != NULL ? details[reason] : "");
 }
 
-static void log_faults(const struct facts *f, uint32_t faults, uint64_t count)
+static void log_faults(const struct facts *f, uint32_t faults)
 {
     const struct msg_health *h = &f->node.health;
     const bool is_first_a_fault = (faults & HEALTH_BIT(h->reason)) != 0;
@@ -82,7 +82,7 @@ static void log_faults(const struct facts *f, uint32_t faults, uint64_t count)
         log_check(reason, later);
     }
     LOG_ERROR("Sequencer is unhealthy", LOG_S("server", f->opts->server_id),
-              LOG_S("err", is_first_a_fault ? h->text : later), LOG_U("failed_checks", count));
+              LOG_S("err", is_first_a_fault ? h->text : later));
 }
 
 void health_log_verdict(struct health_log *state, const struct facts *f)
@@ -90,8 +90,9 @@ void health_log_verdict(struct health_log *state, const struct facts *f)
     const enum halt_effect effect = track_halt(state, f);
     const uint32_t faults = f->node.failing & ~find_expected(state, &f->node, effect);
     const bool is_expected = !f->node.is_healthy && faults == 0;
-    if (log_repeat_note(&state->faults, faults, f->now_ns) && faults != 0)
-        log_faults(f, faults, state->faults.count);
+    state->faults = faults;
+    if (faults != 0) /* at every check, as in the Go op-conductor, because alerts count these lines */
+        log_faults(f, faults);
     if (is_expected && effect != state->logged_effect)
         LOG_INFO(effect == HALT_EFFECT_STALE
                      ? "The head is stale because the chain is halted; all other health checks pass"

@@ -2,14 +2,13 @@
 #ifndef OC_SUPERVISOR_CONDUCTOR_HEALTH_LOG_H
 #define OC_SUPERVISOR_CONDUCTOR_HEALTH_LOG_H
 
-#include "shared/base/log_repeat.h"
 #include "supervisor/conductor/observe/facts.h"
 
 enum halt_effect { HALT_EFFECT_NONE, HALT_EFFECT_STALE, HALT_EFFECT_CATCHING_UP };
 
 /* Starts zeroed. */
 struct health_log {
-    struct log_repeat faults;
+    uint32_t faults; /* the failing checks that no halt explained last time */
     enum halt_effect logged_effect;
     /* After a halt, the head stays old until the sequencer has built the missed blocks. */
     uint64_t lowest_age_s;

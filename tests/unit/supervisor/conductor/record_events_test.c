@@ -374,14 +374,13 @@ static void run_checks(unsigned count, uint32_t failing, uint64_t unsafe, uint64
     }
 }
 
-static void a_persistent_fault_is_logged_once_a_minute(void **state)
+static void a_persistent_fault_is_logged_at_every_check(void **state)
 {
     (void)state;
     set_halt(HALT_NONE);
     run_checks(130, STALE, 10, 10);
-    assert_int_equal(count_logged("Sequencer is unhealthy"), 3 + 2);
-    assert_int_equal(count_logged("unsafe head is falling behind"), 3 + 2);
-    assert_int_equal(count_logged("failed_checks=123"), 1);
+    assert_int_equal(count_logged("Sequencer is unhealthy"), 130);
+    assert_int_equal(count_logged("unsafe head is falling behind"), 130);
     run_checks(1, 0, 10, 10);
     assert_int_equal(count_logged("lvl=error"), 0);
     run_checks(1, STALE, 10, 10);
@@ -422,7 +421,7 @@ static void real_faults_are_logged_during_a_halt(void **state)
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         run_checks(5, STALE | HEALTH_BIT(rows[i].reason), rows[i].unsafe, rows[i].safe);
         assert_non_null(strstr(logged, rows[i].text));
-        assert_int_equal(count_logged("Sequencer is unhealthy"), 3);
+        assert_int_equal(count_logged("Sequencer is unhealthy"), 5);
     }
 }
 
@@ -434,7 +433,8 @@ static void a_stall_after_a_halt_is_an_error(void **state)
     assert_int_equal(count_logged("lvl=error"), 0);
     set_halt(HALT_NONE);
     run_checks(20, STALE, 10, 10);
-    assert_int_equal(count_logged("Sequencer is unhealthy"), 3);
+    assert_int_equal(count_logged("Sequencer is unhealthy"),
+                     10); /* after --healthcheck.unsafe-interval without progress */
 }
 
 int main(void)
@@ -454,7 +454,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_rewind_is_told_with_its_evidence, setup, teardown),
         cmocka_unit_test_setup_teardown(every_action_has_a_name, setup, teardown),
         cmocka_unit_test_setup_teardown(a_shutdown_waits_for_the_other_and_tells_so, setup, teardown),
-        cmocka_unit_test_setup_teardown(a_persistent_fault_is_logged_once_a_minute, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_persistent_fault_is_logged_at_every_check, setup, teardown),
         cmocka_unit_test_setup_teardown(a_halt_logs_no_errors, setup, teardown),
         cmocka_unit_test_setup_teardown(real_faults_are_logged_during_a_halt, setup, teardown),
         cmocka_unit_test_setup_teardown(a_stall_after_a_halt_is_an_error, setup, teardown),
