@@ -4,14 +4,14 @@
 #include <stdlib.h>
 
 struct owned_status {
-    struct node_status status; /* first, so that both have the same address */
+    struct conductor_status status; /* first, so that both have the same address */
     cJSON *json;
 };
 
 /* Shared by all failed calls, so that they leave nothing to free. */
-static struct node_status no_answer;
+static struct conductor_status no_answer;
 
-static struct node_status *take(cJSON *json, void (*decode)(const cJSON *, struct node_status *))
+static struct conductor_status *take(cJSON *json, void (*decode)(const cJSON *, struct conductor_status *))
 {
     static bool has_warned;
     if (json == NULL) {
@@ -34,12 +34,12 @@ static struct node_status *take(cJSON *json, void (*decode)(const cJSON *, struc
     return &owned->status;
 }
 
-struct node_status *ctl_status_take(cJSON *json)
+struct conductor_status *ctl_status_take(cJSON *json)
 {
-    return take(json, node_status_decode);
+    return take(json, conductor_status_decode);
 }
 
-void ctl_status_free(struct node_status *status)
+void ctl_status_free(struct conductor_status *status)
 {
     if (status == NULL || status == &no_answer)
         return;
@@ -47,7 +47,7 @@ void ctl_status_free(struct node_status *status)
     free(status);
 }
 
-int ctl_call_status(FILE *err, const char *rpc, long timeout_ms, struct node_status **ret)
+int ctl_call_status(FILE *err, const char *rpc, long timeout_ms, struct conductor_status **ret)
 {
     cJSON *json = NULL;
     const int code = ctl_call_within(err, rpc, "conductor_status", "[]", timeout_ms, &json);
@@ -55,7 +55,7 @@ int ctl_call_status(FILE *err, const char *rpc, long timeout_ms, struct node_sta
     return code;
 }
 
-int ctl_ask_status(FILE *err, const struct ctl_request *req, long timeout_ms, struct node_status **ret)
+int ctl_ask_status(FILE *err, const struct ctl_request *req, long timeout_ms, struct conductor_status **ret)
 {
     cJSON *json = NULL;
     const int code = ctl_ask_within(err, req, "conductor_status", "[]", timeout_ms, &json);
@@ -63,10 +63,10 @@ int ctl_ask_status(FILE *err, const struct ctl_request *req, long timeout_ms, st
     return code;
 }
 
-int ctl_ask_membership(FILE *err, const struct ctl_request *req, long timeout_ms, struct node_status **ret)
+int ctl_ask_membership(FILE *err, const struct ctl_request *req, long timeout_ms, struct conductor_status **ret)
 {
     cJSON *json = NULL;
     const int code = ctl_ask_within(err, req, "conductor_clusterMembership", "[]", timeout_ms, &json);
-    *ret = take(json, node_status_decode_membership);
+    *ret = take(json, conductor_status_decode_membership);
     return code;
 }

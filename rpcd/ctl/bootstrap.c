@@ -91,12 +91,12 @@ static bool is_late(const struct bootstrap *b)
 }
 
 /* Waits until a conductor answers. Reports a timeout or a rejection on stderr; the status then lacks has_answered. */
-static struct node_status *wait_status(const struct bootstrap *b, const char *who, const char *rpc)
+static struct conductor_status *wait_status(const struct bootstrap *b, const char *who, const char *rpc)
 {
     uint64_t end_ms = b->req->timeout != NULL ? b->end_ms : clock_mono_ms() + SILENCE_MAX_MS;
     bool has_printed = false;
     for (;;) {
-        struct node_status *status = NULL;
+        struct conductor_status *status = NULL;
         int code = ctl_call_status(NULL, rpc, STATUS_TIMEOUT_MS, &status);
         if (code == CTL_REFUSED) /* for want of a token: waiting does not help, so say why */
             code = ctl_call_status(stderr, rpc, STATUS_TIMEOUT_MS, &status);
@@ -119,7 +119,7 @@ static struct node_status *wait_status(const struct bootstrap *b, const char *wh
 /* ---- the leader ---- */
 
 /* What to do if no leader is found. */
-static const char *find_fix(const struct node_status *status)
+static const char *find_fix(const struct conductor_status *status)
 {
     if (status->is_consensus_down)
         return "conductorctl events shows why";
@@ -133,14 +133,14 @@ static int find_leader(struct bootstrap *b)
 {
     bool has_printed = false;
     for (;;) {
-        struct node_status *status = wait_status(b, "the conductor", b->req->rpc);
+        struct conductor_status *status = wait_status(b, "the conductor", b->req->rpc);
         if (!status->has_answered)
             return CTL_UNREACHABLE;
         char leader[128];
         const char *self = b->self;
         snprintf(b->self, sizeof b->self, "%s", status->node);
         snprintf(leader, sizeof leader, "%s", status->leader_id);
-        const char *why = node_status_explain_no_leader(status), *fix = find_fix(status);
+        const char *why = conductor_status_explain_no_leader(status), *fix = find_fix(status);
         if (why == NULL)
             why = "was elected but does not lead yet";
         bool leads = status->has_lease;
@@ -175,13 +175,13 @@ static int find_leader(struct bootstrap *b)
 
 /* ---- the members ---- */
 
-static bool is_alone_without_blocks(const struct node_status *status)
+static bool is_alone_without_blocks(const struct conductor_status *status)
 {
     return status->member_count <= 1 && !status->consensus_head.is_known;
 }
 
 /* Either cluster may be the one that sequences, and it must keep its members. */
-static void explain_other_cluster(const struct node_status *leader, const struct node_status *other)
+static void explain_other_cluster(const struct conductor_status *leader, const struct conductor_status *other)
 {
     const char *name = other->node;
     fprintf(stderr, "conductorctl: %s belongs to another cluster", name);
@@ -195,11 +195,11 @@ static void explain_other_cluster(const struct node_status *leader, const struct
 
 /* Refuses a member of another cluster at once. The leader would refuse it each time, until the timeout. A node that is
  * alone and has no blocks gives its cluster up when it is added. */
-static int check_member(const struct bootstrap *b, const struct member *m, const struct node_status *leader)
+static int check_member(const struct bootstrap *b, const struct member *m, const struct conductor_status *leader)
 {
     if (m->rpc[0] == '\0')
         return CTL_OK;
-    struct node_status *status = wait_status(b, m->name, m->rpc);
+    struct conductor_status *status = wait_status(b, m->name, m->rpc);
     if (!status->has_answered)
         return CTL_UNREACHABLE;
     const char *id = status->cluster_id, *name = status->node;
@@ -243,7 +243,7 @@ static int add_member(const struct bootstrap *b, const struct member *m)
 
 /* Adds voters as well: the name may be all that is left of one. The leader asks who is at the address, and changes
  * nothing if that is the voter. */
-static int make_voter(const struct bootstrap *b, const struct member *m, const struct node_status *leader)
+static int make_voter(const struct bootstrap *b, const struct member *m, const struct conductor_status *leader)
 {
     int code = check_member(b, m, leader);
     if (code != CTL_OK)
@@ -257,7 +257,7 @@ static int make_voter(const struct bootstrap *b, const struct member *m, const s
 
 static int add_members(struct bootstrap *b)
 {
-    struct node_status *status = wait_status(b, "the leader", b->leader_rpc);
+    struct conductor_status *status = wait_status(b, "the leader", b->leader_rpc);
     int code = status->has_answered ? CTL_OK : CTL_UNREACHABLE;
     for (unsigned i = 0; i < b->count && code == CTL_OK; i++) {
         const struct member *m = &b->members[i];
@@ -286,7 +286,7 @@ static int add_members(struct bootstrap *b)
 
 static int resume_one(const struct bootstrap *b, const char *name, const char *rpc)
 {
-    struct node_status *status = wait_status(b, name, rpc);
+    struct conductor_status *status = wait_status(b, name, rpc);
     cJSON *result = NULL;
     bool is_paused = status->is_paused;
     int code = status->has_answered ? CTL_OK : CTL_UNREACHABLE;
@@ -322,7 +322,7 @@ static int resume_all(const struct bootstrap *b, bool is_halted)
 /* Scripts repeat this command, and one conductor_resume would end a halt by pauses. It does not end an ordered halt. */
 static int resume_without_ending_halt(const struct bootstrap *b)
 {
-    struct node_status *status = wait_status(b, "the leader", b->leader_rpc);
+    struct conductor_status *status = wait_status(b, "the leader", b->leader_rpc);
     if (!status->has_answered)
         return CTL_UNREACHABLE;
     const bool is_halted = status->halt.kind != HALT_NONE, is_by_pauses = status->halt.kind == HALT_PAUSED;

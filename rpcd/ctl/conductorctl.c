@@ -12,11 +12,11 @@
 /* Without a leader, rpcd answers an empty name, like the Go op-conductor. */
 static int explain_no_leader(const struct ctl_request *req, const cJSON *answer)
 {
-    struct node_status *status = NULL;
+    struct conductor_status *status = NULL;
     if (req->is_json)
         ctl_print(req, answer);
     if (ctl_ask_status(stderr, req, CALL_TIMEOUT_LONG_MS, &status) == CTL_OK) {
-        const char *why = node_status_explain_no_leader(status);
+        const char *why = conductor_status_explain_no_leader(status);
         fprintf(stderr, "conductorctl: %s %s\n", status->node,
                 why != NULL ? why : "has just learned who leads: try again");
     }

@@ -2,7 +2,7 @@
 #ifndef OC_RPCD_CTL_CONDUCTORCTL_H
 #define OC_RPCD_CTL_CONDUCTORCTL_H
 
-#include "rpcd/report/node_status.h"
+#include "rpcd/report/conductor_status.h"
 
 #include <cjson/cJSON.h>
 #include <stdbool.h>
@@ -94,13 +94,13 @@ int ctl_ask_within(FILE *err, const struct ctl_request *req, const char *method,
                    cJSON **ret_result);
 /* Like ctl_call_within and ctl_ask_within, for conductor_status. *ret is never NULL: after a failure, it is a status
  * without has_answered, which need not be freed. Otherwise the caller frees it with ctl_status_free. */
-int ctl_call_status(FILE *err, const char *rpc, long timeout_ms, struct node_status **ret);
-int ctl_ask_status(FILE *err, const struct ctl_request *req, long timeout_ms, struct node_status **ret);
+int ctl_call_status(FILE *err, const char *rpc, long timeout_ms, struct conductor_status **ret);
+int ctl_ask_status(FILE *err, const struct ctl_request *req, long timeout_ms, struct conductor_status **ret);
 /* The same for conductor_clusterMembership. */
-int ctl_ask_membership(FILE *err, const struct ctl_request *req, long timeout_ms, struct node_status **ret);
+int ctl_ask_membership(FILE *err, const struct ctl_request *req, long timeout_ms, struct conductor_status **ret);
 /* Decodes and owns a result of conductor_status, which may be NULL. Exits without memory. */
-struct node_status *ctl_status_take(cJSON *json);
-void ctl_status_free(struct node_status *status);
+struct conductor_status *ctl_status_take(cJSON *json);
+void ctl_status_free(struct conductor_status *status);
 /* Checks the member of --node, or finds the leader for a command that only it accepts. Returns an exit code. */
 int ctl_aim(struct ctl_request *req);
 
@@ -131,7 +131,7 @@ void ctl_pause_ms(unsigned ms);
 bool ctl_confirm(const char *what, const char *warning, bool is_twice);
 /* Pure: describes how a dangerous command affects sequencing, from the status of the node asked. Returns false if it
  * has no effect, so that no confirmation is needed. */
-bool ctl_describe_impact(const struct ctl_request *req, const struct node_status *status, char *ret, size_t size);
+bool ctl_describe_impact(const struct ctl_request *req, const struct conductor_status *status, char *ret, size_t size);
 /* Shows what a dangerous command does and costs, and asks for confirmation. Returns an exit code. */
 int ctl_confirm_request(const struct ctl_request *req);
 int ctl_dry_run(const struct ctl_request *req);
@@ -144,8 +144,8 @@ int ctl_resolve_head(struct ctl_request *req);
 int ctl_check_head(const struct ctl_request *req);
 /* Pure: why the block may not build on the unsafe head. at_wanted and at_head are the hashes that the execution client
  * has at the heights of the two blocks, "" if unknown. NULL: it does, or consensus will refuse the block itself. */
-const char *ctl_check_ancestry(const struct ctl_request *req, const struct node_status *status, const char *at_wanted,
-                               const char *at_head);
+const char *ctl_check_ancestry(const struct ctl_request *req, const struct conductor_status *status,
+                               const char *at_wanted, const char *at_head);
 
 /* Commands that need more than one call. Each returns an exit code. */
 int ctl_events(const struct ctl_request *req);
@@ -193,10 +193,10 @@ void ctl_describe_halt(const struct status_halt *halt, char *ret, size_t size);
 #define CTL_TIME_SIZE 96
 void ctl_format_time(uint64_t wall_ms, char *ret, size_t size);
 /* Prints the cluster as a table. */
-void ctl_print_cluster(FILE *out, const struct node_status *status);
+void ctl_print_cluster(FILE *out, const struct conductor_status *status);
 /* Prints that table, and the node that was asked. */
-void ctl_print_status(FILE *out, const struct node_status *status);
+void ctl_print_status(FILE *out, const struct conductor_status *status);
 /* The width of a column with all members' names, or with their addresses. */
-int ctl_column_width(const struct node_status *status, bool is_address, int least);
+int ctl_column_width(const struct conductor_status *status, bool is_address, int least);
 
 #endif

@@ -3,18 +3,18 @@
 #include <stdio.h>
 #include <string.h>
 
-void route_note_failure(struct node_status *own, const struct call *call)
+void route_note_failure(struct conductor_status *own, const struct call *call)
 {
     own->forward_error.is_rejected = call->failure == CALL_REFUSED;
     own->forward_error.reason = call->reason;
     snprintf(own->forward_error.text, sizeof own->forward_error.text, "%s", call_cause(call));
 }
 
-enum route route_check(const struct node_status *status, char ret_why[ROUTE_TEXT_SIZE])
+enum route route_check(const struct conductor_status *status, char ret_why[ROUTE_TEXT_SIZE])
 {
     char unused[ROUTE_TEXT_SIZE], *why = ret_why != NULL ? ret_why : unused;
     const char *node = status->node, *problem = status->forward_error.text;
-    const char *no_leader = node_status_explain_no_leader(status);
+    const char *no_leader = conductor_status_explain_no_leader(status);
     if (!status->has_answered) {
         snprintf(why, ROUTE_TEXT_SIZE, "the conductor does not answer");
         return ROUTE_NO_LEADER;
@@ -45,7 +45,7 @@ enum route route_check(const struct node_status *status, char ret_why[ROUTE_TEXT
     return status->forward_error.is_rejected ? ROUTE_REJECTED : ROUTE_NO_LEADER;
 }
 
-void route_explain(const struct node_status *status, char ret[ROUTE_TEXT_SIZE])
+void route_explain(const struct conductor_status *status, char ret[ROUTE_TEXT_SIZE])
 {
     ret[0] = '\0';
     const enum route route = route_check(status, ret);

@@ -3,7 +3,7 @@
 #define OC_RPCD_CTL_LEADER_ROUTE_H
 
 #include "rpcd/ctl/call.h"
-#include "rpcd/report/node_status.h"
+#include "rpcd/report/conductor_status.h"
 
 #define ROUTE_TEXT_SIZE 1024
 
@@ -16,11 +16,11 @@ enum route {
 };
 
 /* Records in the status of the node asked why its call to the leader has failed. */
-void route_note_failure(struct node_status *own, const struct call *call);
+void route_note_failure(struct conductor_status *own, const struct call *call);
 /* `status` comes from cluster_look. Unless the route is open, ret_why gets the cause. It may be NULL. */
-enum route route_check(const struct node_status *status, char ret_why[ROUTE_TEXT_SIZE]);
+enum route route_check(const struct conductor_status *status, char ret_why[ROUTE_TEXT_SIZE]);
 /* The cause and the next step. */
-void route_explain(const struct node_status *status, char ret[ROUTE_TEXT_SIZE]);
+void route_explain(const struct conductor_status *status, char ret[ROUTE_TEXT_SIZE]);
 /* Whether a call has failed only because its node is not, or is no longer, the leader. */
 bool route_was_stale(const struct call *call);
 

@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-bool preflight_target(const struct node_status *status, const char *name, bool needs_ready,
+bool preflight_target(const struct conductor_status *status, const char *name, bool needs_ready,
                       char ret_why[PREFLIGHT_WHY_SIZE])
 {
     const struct member_status *m = member_find(status, name);
@@ -24,7 +24,7 @@ bool preflight_target(const struct node_status *status, const char *name, bool n
     return false;
 }
 
-bool preflight_has_other_eligible(const struct node_status *status, const char *name)
+bool preflight_has_other_eligible(const struct conductor_status *status, const char *name)
 {
     FOR_EACH_MEMBER (m, status)
         if (strcmp(m->id, name) != 0 && member_is_eligible(m))
@@ -44,13 +44,13 @@ bool preflight_is_disabled(const struct member_status *m, enum ready_reason read
 }
 
 /* A sequencer that does not commit its blocks here, as before a migration, continues whoever leads. */
-static bool depends_on_leader(const struct node_status *status)
+static bool depends_on_leader(const struct conductor_status *status)
 {
     return status->sequencer_active == NODE_YES && status->conductor_enabled != NODE_NO &&
            status->consensus_head.is_known && status->halt.kind != HALT_ORDERED;
 }
 
-bool preflight_transfer(const struct node_status *status, char ret_why[PREFLIGHT_WHY_SIZE])
+bool preflight_transfer(const struct conductor_status *status, char ret_why[PREFLIGHT_WHY_SIZE])
 {
     unsigned can_lead = 0, can_sequence = 0;
     FOR_EACH_MEMBER (m, status) {
@@ -78,7 +78,7 @@ bool preflight_transfer(const struct node_status *status, char ret_why[PREFLIGHT
     return false;
 }
 
-bool confirmed_removed(const struct node_status *status, const char *name)
+bool confirmed_removed(const struct conductor_status *status, const char *name)
 {
     if (strcmp(status->node, name) == 0)
         return status->outside_reason == REASON_REMOVED;
@@ -86,18 +86,18 @@ bool confirmed_removed(const struct node_status *status, const char *name)
 }
 
 /* A new leader without a lease may show a change that no quorum has stored yet. */
-bool confirmed_voter(const struct node_status *status, const char *name)
+bool confirmed_voter(const struct conductor_status *status, const char *name)
 {
     return status->is_leader && status->has_lease && member_find(status, name)->is_voter;
 }
 
-bool confirmed_nonvoter(const struct node_status *status, const char *name)
+bool confirmed_nonvoter(const struct conductor_status *status, const char *name)
 {
     const struct member_status *m = member_find(status, name);
     return status->is_leader && status->has_lease && m->exists && !m->is_voter;
 }
 
-const char *preflight_find_lost_sequencer(const struct node_status *status)
+const char *preflight_find_lost_sequencer(const struct conductor_status *status)
 {
     FOR_EACH_MEMBER (m, status)
         if (!m->is_current && m->is_sequencing)

@@ -16,10 +16,10 @@
 #define QUIET_MS 1000
 
 /* Whether the node is in the requested state. If not, ret_why says why. */
-static bool is_reached(const struct ctl_request *req, const struct node_status *s, char *ret_why, size_t size)
+static bool is_reached(const struct ctl_request *req, const struct conductor_status *s, char *ret_why, size_t size)
 {
     const char *leader = s->leader_id, *reason = s->readiness_name;
-    const char *node = s->node, *no_leader = node_status_explain_no_leader(s);
+    const char *node = s->node, *no_leader = conductor_status_explain_no_leader(s);
     if (!req->is_leading && ready_find_obstacle(reason, no_leader == NULL) == NULL)
         return true;
     if (no_leader != NULL)
@@ -47,7 +47,7 @@ int ctl_wait_ready(const struct ctl_request *req)
     uint64_t timeout_s = req->timeout != NULL ? strtoull(req->timeout, NULL, 10) : TIMEOUT_DEFAULT_S;
     char why[256] = "", told[256] = "";
     for (;;) {
-        struct node_status *status = NULL;
+        struct conductor_status *status = NULL;
         int code = ctl_ask_status(NULL, req, CALL_TIMEOUT_MS, &status);
         if (code == CTL_REFUSED) /* for want of a token: waiting does not help, so say why */
             return ctl_ask_status(stderr, req, CALL_TIMEOUT_MS, &status);

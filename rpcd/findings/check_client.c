@@ -8,7 +8,7 @@
 #define GAS_PER_BYTE 10
 #define SET_ENGINE "set --engine.rpc and --engine.jwt-secret on the conductors"
 
-static void check_kind(struct doctor_report *r, const struct node_status *s)
+static void check_kind(struct doctor_report *r, const struct conductor_status *s)
 {
     const struct client *client = client_of(s->client.kind);
     if (s->client.kind == CLIENT_UNKNOWN)
@@ -31,7 +31,7 @@ static void check_kind(struct doctor_report *r, const struct node_status *s)
 
 /* This is only advice, because most chains have such a gas limit, and scripts expect exit code 0 from a healthy
  * cluster. */
-static void check_block_size(struct doctor_report *r, const struct node_status *s)
+static void check_block_size(struct doctor_report *r, const struct conductor_status *s)
 {
     const uint64_t max_bytes = client_of(s->client.kind)->request_max_bytes / 2, gas_limit = s->client.gas_limit;
     if (!s->client.has_engine && (gas_limit == 0 || gas_limit / GAS_PER_BYTE >= max_bytes))
@@ -43,7 +43,7 @@ static void check_block_size(struct doctor_report *r, const struct node_status *
 }
 
 /* The block is retained, so discarding it is a last resort, and pointless while another op-node has it. */
-static void report_too_large(struct doctor_report *r, const struct node_status *s)
+static void report_too_large(struct doctor_report *r, const struct conductor_status *s)
 {
     char fix[DOCTOR_FIX_SIZE];
     snprintf(fix, sizeof fix, "%s%s",
@@ -57,7 +57,7 @@ static void report_too_large(struct doctor_report *r, const struct node_status *
                s->client.block.number, s->client.block_bytes);
 }
 
-static void check_trouble(struct doctor_report *r, const struct node_status *s)
+static void check_trouble(struct doctor_report *r, const struct conductor_status *s)
 {
     const char *restart =
         s->client.is_managed
@@ -99,7 +99,7 @@ static void check_trouble(struct doctor_report *r, const struct node_status *s)
 }
 
 /* For a client that does not notice when an L1 reorg orphans its blocks. */
-static void check_orphaned_blocks(struct doctor_report *r, const struct node_status *s)
+static void check_orphaned_blocks(struct doctor_report *r, const struct conductor_status *s)
 {
     const char *name = client_of(s->client.kind)->name;
     char fix[DOCTOR_FIX_SIZE];
@@ -117,7 +117,7 @@ static void check_orphaned_blocks(struct doctor_report *r, const struct node_sta
                s->last_good.number, name);
 }
 
-void doctor_check_client(struct doctor_report *r, const struct node_status *s)
+void doctor_check_client(struct doctor_report *r, const struct conductor_status *s)
 {
     if (s->client.kind == CLIENT_AUTO)
         return;

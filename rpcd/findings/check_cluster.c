@@ -8,7 +8,7 @@
 
 #define CHECK_QUORUM "check that a quorum of the voters is running, and that they can reach each other"
 
-static void check_quorum(struct doctor_report *r, const struct node_status *s)
+static void check_quorum(struct doctor_report *r, const struct conductor_status *s)
 {
     const unsigned voters = s->voters, reachable = s->reachable_voters;
     if (reachable < s->quorum)
@@ -35,7 +35,7 @@ static void check_quorum(struct doctor_report *r, const struct node_status *s)
                    "the number of voters is even: %u", voters);
 }
 
-static void check_failover_targets(struct doctor_report *r, const struct node_status *s)
+static void check_failover_targets(struct doctor_report *r, const struct conductor_status *s)
 {
     unsigned ready = 0;
     FOR_EACH_MEMBER (m, s)
@@ -48,7 +48,7 @@ static void check_failover_targets(struct doctor_report *r, const struct node_st
 }
 
 /* A halt, a leader that is not ready, and this node's own wait have their own findings. */
-static void check_leader(struct doctor_report *r, const struct node_status *s)
+static void check_leader(struct doctor_report *r, const struct conductor_status *s)
 {
     char fix[DOCTOR_FIX_SIZE];
     snprintf(fix, sizeof fix, "if this persists, conductorctl doctor %.128s says what it waits for", s->leader_id);
@@ -66,7 +66,7 @@ static void check_leader(struct doctor_report *r, const struct node_status *s)
 
 /* After admin_overrideLeader, op-node commits no blocks until it is restarted. An op-node on another branch is also
  * ahead of the consensus head, but it builds nothing. */
-static void check_commits(struct doctor_report *r, const struct node_status *s)
+static void check_commits(struct doctor_report *r, const struct conductor_status *s)
 {
     const struct member_status *leader = s->leader;
     if (leader->is_sequencing && leader->readiness != READY_OTHER_BRANCH && s->consensus_head.is_known &&
@@ -81,7 +81,7 @@ static void check_commits(struct doctor_report *r, const struct node_status *s)
 }
 
 /* A leader replicates the missing entries again. Without a leader, they may be the reason why there is none. */
-static void check_log_tail(struct doctor_report *r, const struct node_status *s)
+static void check_log_tail(struct doctor_report *r, const struct conductor_status *s)
 {
     char names[200] = "";
     if (s->lost_index == 0)
@@ -98,7 +98,8 @@ static void check_log_tail(struct doctor_report *r, const struct node_status *s)
                s->lost_index, names);
 }
 
-static void check_feature_level(struct doctor_report *r, const struct node_status *s, const struct member_status *m)
+static void check_feature_level(struct doctor_report *r, const struct conductor_status *s,
+                                const struct member_status *m)
 {
     if (m->level != 0 && m->level < s->level)
         doctor_add(r, DOCTOR_WARNING, FINDING_FEATURE_LEVEL, "upgrade that node, or remove its --raft.max-level",
@@ -115,11 +116,11 @@ static void check_feature_level(struct doctor_report *r, const struct node_statu
                    m->id, s->level, s->highest_level);
 }
 
-void doctor_check_cluster(struct doctor_report *r, const struct node_status *s)
+void doctor_check_cluster(struct doctor_report *r, const struct conductor_status *s)
 {
     if (s->is_consensus_down) {
         doctor_add(r, DOCTOR_ERROR, FINDING_CONSENSUS_DOWN, "conductorctl events shows why the process exited",
-                   "this node %s", node_status_explain_no_leader(s));
+                   "this node %s", conductor_status_explain_no_leader(s));
         return;
     }
     if (s->state_mismatches > 0)

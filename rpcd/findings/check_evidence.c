@@ -9,7 +9,7 @@
 #define ENDPOINT_LAG_MAX_BLOCKS 5
 #define NAMES_SIZE 160
 
-static void check_chain(struct doctor_report *r, const struct node_status *s, const struct member_status *m)
+static void check_chain(struct doctor_report *r, const struct conductor_status *s, const struct member_status *m)
 {
     static const char fix[] = "correct --node.rpc of that conductor, or op-node's --network or --rollup.config. Until "
                               "then, the cluster ignores that op-node";
@@ -26,7 +26,8 @@ static void check_chain(struct doctor_report *r, const struct node_status *s, co
 }
 
 /* Reports each group once, at its first member. */
-static void check_shared_op_node(struct doctor_report *r, const struct node_status *s, const struct member_status *m)
+static void check_shared_op_node(struct doctor_report *r, const struct conductor_status *s,
+                                 const struct member_status *m)
 {
     char others[NAMES_SIZE] = "";
     FOR_EACH_MEMBER (other, s) {
@@ -45,7 +46,7 @@ static void check_shared_op_node(struct doctor_report *r, const struct node_stat
                    others[0] != '\0' ? others : " and another member");
 }
 
-static void check_endpoint(struct doctor_report *r, const struct node_status *s, const struct member_status *m)
+static void check_endpoint(struct doctor_report *r, const struct conductor_status *s, const struct member_status *m)
 {
     if (m->l1.state == L1_ENDPOINT_SILENT)
         doctor_add(
@@ -70,7 +71,7 @@ static void check_endpoint(struct doctor_report *r, const struct node_status *s,
 }
 
 /* A voter sees L1 through its op-node or through --l1.rpc, so only a witness can have no view of it. */
-static void check_attesting_voters(struct doctor_report *r, const struct node_status *s)
+static void check_attesting_voters(struct doctor_report *r, const struct conductor_status *s)
 {
     char without_endpoint[NAMES_SIZE] = "", without_view[NAMES_SIZE] = "";
     unsigned attesting = s->voters;
@@ -97,7 +98,7 @@ static void check_attesting_voters(struct doctor_report *r, const struct node_st
                       "an L1 reorg is easier to confirm if every voter queries L1. These do not: %s", without_endpoint);
 }
 
-void doctor_check_evidence(struct doctor_report *r, const struct node_status *s)
+void doctor_check_evidence(struct doctor_report *r, const struct conductor_status *s)
 {
     FOR_EACH_MEMBER (m, s) {
         if (!m->is_current)

@@ -16,9 +16,9 @@ static void describe_start(const struct status_halt *halt, char *ret, size_t siz
         ret[0] = '\0';
 }
 
-static void report_halt(struct doctor_report *r, const struct node_status *s)
+static void report_halt(struct doctor_report *r, const struct conductor_status *s)
 {
-    const char *sequencer = node_status_find_sequencer(s), *by = s->halt.by, *reason = s->halt.reason;
+    const char *sequencer = conductor_status_find_sequencer(s), *by = s->halt.by, *reason = s->halt.reason;
     char since[48];
     describe_start(&s->halt, since, sizeof since);
     if (s->halt.kind == HALT_PAUSED && sequencer != NULL)
@@ -33,7 +33,7 @@ static void report_halt(struct doctor_report *r, const struct node_status *s)
                    by[0] != '\0' ? ", by " : "", by, reason[0] != '\0' ? ": " : "", reason);
 }
 
-static void report_drain(struct doctor_report *r, const struct node_status *s, const struct member_status *m)
+static void report_drain(struct doctor_report *r, const struct conductor_status *s, const struct member_status *m)
 {
     const struct sequencer_counts count = expected_count_sequencers(s);
     char fix[DOCTOR_FIX_SIZE];
@@ -50,16 +50,16 @@ static void report_drain(struct doctor_report *r, const struct node_status *s, c
                    count.undrained <= 1 ? ". No failover target is left" : "");
 }
 
-static void check_pauses(struct doctor_report *r, const struct node_status *s)
+static void check_pauses(struct doctor_report *r, const struct conductor_status *s)
 {
     const struct sequencer_counts count = expected_count_sequencers(s);
     if (count.paused > 0 && count.paused == count.available && count.undrained + count.drained > 1 && s->has_leader &&
-        node_status_find_sequencer(s) == NULL)
+        conductor_status_find_sequencer(s) == NULL)
         doctor_add(r, DOCTOR_ERROR, FINDING_ALL_PAUSED, RESUME " --all on any node",
                    "every voter that could sequence is paused, and no sequencer runs");
 }
 
-void doctor_check_halt(struct doctor_report *r, const struct node_status *s)
+void doctor_check_halt(struct doctor_report *r, const struct conductor_status *s)
 {
     if (s->halt.kind != HALT_NONE)
         report_halt(r, s);

@@ -6,7 +6,7 @@
 /* 15 slots of Ethereum, which never misses that many in a row. */
 #define L1_LAG_MAX_S 180
 
-static void check_safe_head(struct doctor_report *r, const struct node_status *s)
+static void check_safe_head(struct doctor_report *r, const struct conductor_status *s)
 {
     if (!s->safe_head.is_known)
         return;
@@ -28,7 +28,7 @@ static uint64_t l1_time_s(const struct member_status *m)
     return m->is_current && m->readiness != READY_OTHER_CHAIN ? m->l1_timestamp : 0;
 }
 
-static void check_l1_heads(struct doctor_report *r, const struct node_status *s)
+static void check_l1_heads(struct doctor_report *r, const struct conductor_status *s)
 {
     const struct member_status *best = &s->nobody;
     if (s->l1_lag_s > L1_LAG_MAX_S)
@@ -46,7 +46,7 @@ static void check_l1_heads(struct doctor_report *r, const struct node_status *s)
                        l1_time_s(best) - l1_time_s(m), best->id);
 }
 
-static const struct status_range *find_discarded(const struct node_status *s, uint64_t number)
+static const struct status_range *find_discarded(const struct conductor_status *s, uint64_t number)
 {
     for (const struct status_range *d = s->discarded; d < s->discarded + s->discarded_count; d++)
         if (d->first <= number && number <= d->last)
@@ -55,7 +55,7 @@ static const struct status_range *find_discarded(const struct node_status *s, ui
 }
 
 /* A fork does not imply an L1 fault: when the cluster discards invalid blocks, their builder stays on them. */
-static void report_fork(struct doctor_report *r, const struct node_status *s, const struct member_status *m)
+static void report_fork(struct doctor_report *r, const struct conductor_status *s, const struct member_status *m)
 {
     static const char fix[] = "if this persists, look for discarded blocks in conductorctl timeline, and for invalid "
                               "blocks or an L1 reorg in that op-node's log. Fix the cause, then restart that op-node";
@@ -76,7 +76,7 @@ static void report_fork(struct doctor_report *r, const struct node_status *s, co
                    "%s is on another branch of the chain than the leader, %s", m->id, s->leader_id);
 }
 
-void doctor_check_l1(struct doctor_report *r, const struct node_status *s)
+void doctor_check_l1(struct doctor_report *r, const struct conductor_status *s)
 {
     check_safe_head(r, s);
     check_l1_heads(r, s);

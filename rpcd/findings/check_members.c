@@ -31,7 +31,7 @@ static void report_absence(struct doctor_report *r, const struct member_status *
                    "%s at %s is %s%s%s", m->id, m->addr, absence, m->refusal[0] != '\0' ? ": " : "", m->refusal);
 }
 
-static void check_clock(struct doctor_report *r, const struct node_status *s, const struct member_status *m)
+static void check_clock(struct doctor_report *r, const struct conductor_status *s, const struct member_status *m)
 {
     const int64_t ahead_ms = member_clock_ahead_ms(s, m);
     const uint64_t skew_ms = (uint64_t)imaxabs(ahead_ms);
@@ -42,7 +42,7 @@ static void check_clock(struct doctor_report *r, const struct node_status *s, co
                    ahead_ms > 0 ? "ahead of" : "behind");
 }
 
-static void check_readiness(struct doctor_report *r, const struct node_status *s, const struct member_status *m)
+static void check_readiness(struct doctor_report *r, const struct conductor_status *s, const struct member_status *m)
 {
     char fix[DOCTOR_FIX_SIZE];
     if (m->is_self || expected_ready(s, m))
@@ -59,7 +59,7 @@ static void check_readiness(struct doctor_report *r, const struct node_status *s
 }
 
 /* A member on another branch or chain may have a higher head, which the others should not follow. */
-static void check_lag(struct doctor_report *r, const struct node_status *s, const struct member_status *m)
+static void check_lag(struct doctor_report *r, const struct conductor_status *s, const struct member_status *m)
 {
     uint64_t highest = 0;
     FOR_EACH_MEMBER (other, s)
@@ -76,7 +76,7 @@ static void check_lag(struct doctor_report *r, const struct node_status *s, cons
                    "%s is %" PRIu64 " blocks behind", m->id, highest - m->unsafe_head.number);
 }
 
-static void check_member(struct doctor_report *r, const struct node_status *s, const struct member_status *m)
+static void check_member(struct doctor_report *r, const struct conductor_status *s, const struct member_status *m)
 {
     if (s->sequencer_active == NODE_YES && !s->consensus_head.is_known && !m->has_report)
         doctor_add(r, DOCTOR_ERROR, FINDING_FIRST_BLOCK_WAITING,
@@ -100,13 +100,13 @@ static void check_member(struct doctor_report *r, const struct node_status *s, c
     check_lag(r, s, m);
 }
 
-void doctor_check_members(struct doctor_report *r, const struct node_status *s)
+void doctor_check_members(struct doctor_report *r, const struct conductor_status *s)
 {
     FOR_EACH_MEMBER (m, s)
         check_member(r, s, m);
 }
 
-void doctor_check_disks(struct doctor_report *r, const struct node_status *s)
+void doctor_check_disks(struct doctor_report *r, const struct conductor_status *s)
 {
     const struct pace pace = {.election_ms = s->election_timeout_ms};
     if (pace.election_ms == 0) /* an earlier release, or consensus is down */

@@ -39,7 +39,7 @@ static const char *const fixes[REASON_COUNT] = {
         "there, " ADD_IT ". If mTLS fails, run conductorctl invite. If they have no leader, " QUORUM_LOSS,
 };
 
-bool doctor_check_membership(struct doctor_report *r, const struct node_status *s)
+bool doctor_check_membership(struct doctor_report *r, const struct conductor_status *s)
 {
     const char *fix = fixes[s->outside_reason];
     if (s->outside_reason != REASON_NONE)

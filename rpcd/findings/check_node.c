@@ -32,7 +32,7 @@ static const char *describe_process(enum lifecycle_state state)
     }
 }
 
-static void check_processes(struct doctor_report *r, const struct node_status *s)
+static void check_processes(struct doctor_report *r, const struct conductor_status *s)
 {
     const unsigned before = r->count;
     for (const struct status_process *p = s->processes; p < s->processes + s->process_count; p++) {
@@ -50,7 +50,7 @@ static void check_processes(struct doctor_report *r, const struct node_status *s
 }
 
 /* `health` names only the first failing check, so an expected failure could hide a real one. */
-static void check_health_with_old_head(struct doctor_report *r, const struct node_status *s)
+static void check_health_with_old_head(struct doctor_report *r, const struct conductor_status *s)
 {
     const uint32_t others = s->self->failing & ~HEALTH_BITS_OF_AGE;
     if (others != 0)
@@ -66,7 +66,7 @@ static void check_health_with_old_head(struct doctor_report *r, const struct nod
                    "the chain is catching up with the clock: %s", s->health_text);
 }
 
-static void check_health(struct doctor_report *r, const struct node_status *s)
+static void check_health(struct doctor_report *r, const struct conductor_status *s)
 {
     const bool is_old = (HEALTH_BIT(s->health) & HEALTH_BITS_OF_AGE) != 0 && s->node_head.is_known;
     if (s->health == HEALTH_OK)
@@ -87,7 +87,7 @@ static void check_health(struct doctor_report *r, const struct node_status *s)
                    s->health_text);
 }
 
-static void check_op_node(struct doctor_report *r, const struct node_status *s)
+static void check_op_node(struct doctor_report *r, const struct conductor_status *s)
 {
     if (s->readiness == READY_WITNESS) {
         doctor_pass(r, FINDING_OP_NODE_UNREACHABLE, "this node is a witness and has no op-node");
@@ -111,7 +111,7 @@ static void check_op_node(struct doctor_report *r, const struct node_status *s)
 }
 
 /* Covers the readiness reasons that no other check explains. */
-static void check_readiness(struct doctor_report *r, const struct node_status *s)
+static void check_readiness(struct doctor_report *r, const struct conductor_status *s)
 {
     if (s->readiness == READY_RIVAL)
         doctor_add(r, DOCTOR_ERROR, FINDING_SPLIT_BRAIN,
@@ -129,7 +129,7 @@ static void check_readiness(struct doctor_report *r, const struct node_status *s
 }
 
 /* conductorctl resume also ends a halt, so it must not be advised for a mere pause while there may be one. */
-static void check_operator_mode(struct doctor_report *r, const struct node_status *s)
+static void check_operator_mode(struct doctor_report *r, const struct conductor_status *s)
 {
     if (s->is_stopped)
         doctor_add(r, DOCTOR_ERROR, FINDING_CONDUCTOR_STOPPED, "restart op-conductor",
@@ -147,7 +147,7 @@ static void check_operator_mode(struct doctor_report *r, const struct node_statu
                    "the leader override is on: this node claims to be the leader regardless of Raft");
 }
 
-static void check_certificate(struct doctor_report *r, const struct node_status *s)
+static void check_certificate(struct doctor_report *r, const struct conductor_status *s)
 {
     static const char fix[] =
         "renew it with conductorctl pki issue, and replace the files on that node. No restart is needed";
@@ -169,7 +169,7 @@ static void check_certificate(struct doctor_report *r, const struct node_status 
                    "the certificate for mTLS between conductors expires on %s", date);
 }
 
-static void check_flashblocks(struct doctor_report *r, const struct node_status *s)
+static void check_flashblocks(struct doctor_report *r, const struct conductor_status *s)
 {
     const struct status_flashblocks *relay = &s->flashblocks;
     enum doctor_severity severity = DOCTOR_OK;
@@ -183,7 +183,7 @@ static void check_flashblocks(struct doctor_report *r, const struct node_status 
                "flashblocks: %s", relay->text);
 }
 
-void doctor_check_retention(struct doctor_report *r, const struct node_status *s)
+void doctor_check_retention(struct doctor_report *r, const struct conductor_status *s)
 {
     if (s->retained.is_capped)
         doctor_add(r, DOCTOR_WARNING, FINDING_RETENTION_FULL,
@@ -200,7 +200,7 @@ void doctor_check_retention(struct doctor_report *r, const struct node_status *s
                    "retained payloads or files that were damaged or missing: %" PRIu64, s->retained.damaged);
 }
 
-void doctor_check_node(struct doctor_report *r, const struct node_status *s)
+void doctor_check_node(struct doctor_report *r, const struct conductor_status *s)
 {
     check_processes(r, s);
     check_op_node(r, s);

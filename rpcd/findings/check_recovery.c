@@ -10,7 +10,7 @@
 #define PROCEDURE "'All execution clients lost blocks' in emergencies.md"
 #define ADD_EVIDENCE "start the voters that are down, or set --l1.rpc on them. If that is impossible, "
 
-static const char *cost_of(const struct node_status *s)
+static const char *cost_of(const struct conductor_status *s)
 {
     return s->recovery.is_reported ? s->recovery.cost : "This node's release cannot tell the cost.";
 }
@@ -48,7 +48,7 @@ static const char *explain_stuck(const struct status_recovery *recovery)
     return "wait for the member that may have the blocks, or start it. If it is permanently lost, see " PROCEDURE;
 }
 
-static void check_missing_blocks(struct doctor_report *r, const struct node_status *s)
+static void check_missing_blocks(struct doctor_report *r, const struct conductor_status *s)
 {
     const uint64_t highest = s->recovery.head.number, head = s->consensus_head.number;
     char progress[160];
@@ -82,7 +82,7 @@ static void check_missing_blocks(struct doctor_report *r, const struct node_stat
                    s->majority_head.number + 1, head);
 }
 
-static void report_rejected_block(struct doctor_report *r, const struct node_status *s)
+static void report_rejected_block(struct doctor_report *r, const struct conductor_status *s)
 {
     char names[200] = "";
     FOR_EACH_MEMBER (m, s)
@@ -98,7 +98,7 @@ static void report_rejected_block(struct doctor_report *r, const struct node_sta
                s->refused_block.number, s->refused_block.hash, names, cost_of(s));
 }
 
-static void report_unproven_reorg(struct doctor_report *r, const struct node_status *s)
+static void report_unproven_reorg(struct doctor_report *r, const struct conductor_status *s)
 {
     const struct status_block *origin = &s->recovery.l1_origin;
     char fix[DOCTOR_FIX_SIZE] = ADD_EVIDENCE "see 'Unconfirmed L1 reorg' in emergencies.md";
@@ -115,7 +115,7 @@ static void report_unproven_reorg(struct doctor_report *r, const struct node_sta
                s->consensus_head.number, s->unproven.number, cost_of(s));
 }
 
-void doctor_check_recovery(struct doctor_report *r, const struct node_status *s)
+void doctor_check_recovery(struct doctor_report *r, const struct conductor_status *s)
 {
     if (s->unproven.is_known)
         report_unproven_reorg(r, s);

@@ -47,7 +47,7 @@ static const struct remedy {
 };
 
 /* op-node does not say why it builds nothing, so this lists the facts that may explain it. */
-static void describe_stall(const struct node_status *s, char ret[DOCTOR_TEXT_SIZE])
+static void describe_stall(const struct conductor_status *s, char ret[DOCTOR_TEXT_SIZE])
 {
     const char *comma = "";
     if (s->safe_head.is_known && s->node_head.number >= s->safe_head.number)
@@ -66,7 +66,7 @@ static void describe_stall(const struct node_status *s, char ret[DOCTOR_TEXT_SIZ
     }
 }
 
-static void check_wait(struct doctor_report *r, const struct node_status *s)
+static void check_wait(struct doctor_report *r, const struct conductor_status *s)
 {
     const struct remedy *remedy = &remedies[s->wait];
     char facts[DOCTOR_TEXT_SIZE] = "";
@@ -83,7 +83,7 @@ static void check_wait(struct doctor_report *r, const struct node_status *s)
                s->is_leader ? s->node : "this node", s->is_leader ? " leads, and" : "", s->wait_text, facts);
 }
 
-static void check_hold_down(struct doctor_report *r, const struct node_status *s)
+static void check_hold_down(struct doctor_report *r, const struct conductor_status *s)
 {
     char fix[DOCTOR_FIX_SIZE], times[48] = "";
     if (s->readiness != READY_HELD_DOWN)
@@ -98,7 +98,7 @@ static void check_hold_down(struct doctor_report *r, const struct node_status *s
                "this node is in hold-down: it gave up leadership%s, so other voters are preferred", times);
 }
 
-void doctor_check_waits(struct doctor_report *r, const struct node_status *s)
+void doctor_check_waits(struct doctor_report *r, const struct conductor_status *s)
 {
     check_wait(r, s);
     check_hold_down(r, s);

@@ -3,7 +3,7 @@
 #ifndef OC_RPCD_FINDINGS_EXPECTED_H
 #define OC_RPCD_FINDINGS_EXPECTED_H
 
-#include "rpcd/report/node_status.h"
+#include "rpcd/report/conductor_status.h"
 
 /* The health checks that fail merely because the newest block is old. rollup-boost checks the age of its head, too. */
 #define HEALTH_BITS_OF_AGE                                                                                             \
@@ -17,14 +17,14 @@ struct sequencer_counts {
     unsigned paused;    /* of those available */
 };
 
-struct sequencer_counts expected_count_sequencers(const struct node_status *s);
+struct sequencer_counts expected_count_sequencers(const struct conductor_status *s);
 /* Whether the chain is stalled only because every available sequencer is drained. */
-bool expected_stall_by_drain(const struct node_status *s);
+bool expected_stall_by_drain(const struct conductor_status *s);
 /* Whether no blocks are due, because of a halt or of drains. */
-bool expected_no_blocks(const struct node_status *s);
+bool expected_no_blocks(const struct conductor_status *s);
 /* Whether an old head on this member only means that the leader is still building the blocks that it missed. */
-bool expected_catch_up(const struct node_status *s, const struct member_status *m);
+bool expected_catch_up(const struct conductor_status *s, const struct member_status *m);
 /* Whether the member is ready, or would be without a halt, a drain or a catch-up. */
-bool expected_ready(const struct node_status *s, const struct member_status *m);
+bool expected_ready(const struct conductor_status *s, const struct member_status *m);
 
 #endif

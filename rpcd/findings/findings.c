@@ -102,7 +102,7 @@ cJSON *doctor_report_to_json(const struct doctor_report *r)
     return list;
 }
 
-struct doctor_report *doctor_check_status(const struct node_status *s)
+struct doctor_report *doctor_check_status(const struct conductor_status *s)
 {
     struct doctor_report *r = malloc(sizeof *r); /* not zeroed, so that only the findings in use take memory */
     if (r == NULL)

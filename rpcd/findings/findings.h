@@ -3,7 +3,7 @@
 #ifndef OC_RPCD_FINDINGS_FINDINGS_H
 #define OC_RPCD_FINDINGS_FINDINGS_H
 
-#include "rpcd/report/node_status.h"
+#include "rpcd/report/conductor_status.h"
 
 #define DOCTOR_FINDINGS_MAX 512
 #define DOCTOR_TEXT_SIZE 896
@@ -54,29 +54,29 @@ cJSON *doctor_finding_to_json(const struct doctor_finding *f);
 cJSON *doctor_report_to_json(const struct doctor_report *r);
 
 /* Runs all checks. The caller frees the report, which is NULL without memory. */
-struct doctor_report *doctor_check_status(const struct node_status *s);
+struct doctor_report *doctor_check_status(const struct conductor_status *s);
 
 /* Halts, drains, and pauses that stall the chain. */
-void doctor_check_halt(struct doctor_report *r, const struct node_status *s);
+void doctor_check_halt(struct doctor_report *r, const struct conductor_status *s);
 /* The node itself: processes, op-node, health, certificates. */
-void doctor_check_node(struct doctor_report *r, const struct node_status *s);
+void doctor_check_node(struct doctor_report *r, const struct conductor_status *s);
 /* The kind of client, and whether blocks can be replayed to it. */
-void doctor_check_client(struct doctor_report *r, const struct node_status *s);
+void doctor_check_client(struct doctor_report *r, const struct conductor_status *s);
 /* Leader, quorum and members. */
-void doctor_check_cluster(struct doctor_report *r, const struct node_status *s);
+void doctor_check_cluster(struct doctor_report *r, const struct conductor_status *s);
 /* The safe head, the op-nodes' L1 heads, and forks. */
-void doctor_check_l1(struct doctor_report *r, const struct node_status *s);
+void doctor_check_l1(struct doctor_report *r, const struct conductor_status *s);
 /* Whether the voters could confirm an L1 reorg. */
-void doctor_check_evidence(struct doctor_report *r, const struct node_status *s);
+void doctor_check_evidence(struct doctor_report *r, const struct conductor_status *s);
 /* The members' fsync latency. */
-void doctor_check_disks(struct doctor_report *r, const struct node_status *s);
+void doctor_check_disks(struct doctor_report *r, const struct conductor_status *s);
 /* Parts of doctor_check_node. */
-void doctor_check_waits(struct doctor_report *r, const struct node_status *s);
-void doctor_check_retention(struct doctor_report *r, const struct node_status *s);
+void doctor_check_waits(struct doctor_report *r, const struct conductor_status *s);
+void doctor_check_retention(struct doctor_report *r, const struct conductor_status *s);
 /* Parts of doctor_check_cluster. */
-void doctor_check_recovery(struct doctor_report *r, const struct node_status *s);
-void doctor_check_members(struct doctor_report *r, const struct node_status *s);
+void doctor_check_recovery(struct doctor_report *r, const struct conductor_status *s);
+void doctor_check_members(struct doctor_report *r, const struct conductor_status *s);
 /* Returns whether the node is a member. */
-bool doctor_check_membership(struct doctor_report *r, const struct node_status *s);
+bool doctor_check_membership(struct doctor_report *r, const struct conductor_status *s);
 
 #endif

@@ -14,7 +14,7 @@ const char *verdict_level_name(enum verdict_level level)
     return names[level];
 }
 
-struct member_verdict verdict_of_member(const struct node_status *s, const struct member_status *m)
+struct member_verdict verdict_of_member(const struct conductor_status *s, const struct member_status *m)
 {
     const enum ready_reason own = !m->is_current                              ? READY_UNKNOWN
                                   : m->readiness == READY_OK && m->is_drained ? READY_DRAINED
@@ -43,7 +43,7 @@ static const struct doctor_finding *find_headline(const struct doctor_report *r)
 }
 
 /* Adds the first sentence of the finding. A member's name keeps its case. */
-static void say_finding(const struct node_status *s, const struct doctor_finding *f, struct verdict *v)
+static void say_finding(const struct conductor_status *s, const struct doctor_finding *f, struct verdict *v)
 {
     const char *end = strstr(f->text, ". ");
     bool starts_with_name = false;
@@ -54,7 +54,7 @@ static void say_finding(const struct node_status *s, const struct doctor_finding
         v->text[0] = (char)toupper((unsigned char)v->text[0]);
 }
 
-static void say_failover_targets(const struct node_status *s, struct verdict *v)
+static void say_failover_targets(const struct conductor_status *s, struct verdict *v)
 {
     char others[512] = "";
     unsigned eligible = 0;
@@ -78,7 +78,7 @@ static void say_failover_targets(const struct node_status *s, struct verdict *v)
         v->level = VERDICT_WARN;
 }
 
-void verdict_summarize(const struct node_status *s, const struct doctor_report *r, struct verdict *ret)
+void verdict_summarize(const struct conductor_status *s, const struct doctor_report *r, struct verdict *ret)
 {
     const struct doctor_finding *headline = find_headline(r);
     *ret = (struct verdict){.level = VERDICT_WARN};

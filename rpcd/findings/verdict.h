@@ -16,7 +16,7 @@ struct verdict {
     char text[1024];
 };
 
-void verdict_summarize(const struct node_status *s, const struct doctor_report *r, struct verdict *ret);
+void verdict_summarize(const struct conductor_status *s, const struct doctor_report *r, struct verdict *ret);
 /* "good", "warn" or "bad". */
 const char *verdict_level_name(enum verdict_level level);
 
@@ -26,6 +26,6 @@ struct member_verdict {
     const char *code, *text;
     bool is_overruled;
 };
-struct member_verdict verdict_of_member(const struct node_status *s, const struct member_status *m);
+struct member_verdict verdict_of_member(const struct conductor_status *s, const struct member_status *m);
 
 #endif

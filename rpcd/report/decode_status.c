@@ -1,7 +1,7 @@
 /* Decodes the JSON of conductor_status from any release. Every read goes through `get`, which records absent keys. A
  * test checks that none is absent from this release's own status, so a misspelled key cannot pass as a zero. */
 #include "rpcd/fields/json_field.h"
-#include "rpcd/report/node_status.h"
+#include "rpcd/report/conductor_status.h"
 #include "rpcd/report/status_names.h"
 
 #include <string.h>
@@ -10,7 +10,7 @@
 #define LEVEL_WITH_L1_ENDPOINT 3
 
 /* Returns NULL unless the key has a value of one of these cJSON types. */
-static const cJSON *get(struct node_status *s, const cJSON *parent, const char *key, int types)
+static const cJSON *get(struct conductor_status *s, const cJSON *parent, const char *key, int types)
 {
     const cJSON *item = field_get(parent, key);
     if (item != NULL && (item->type & types) != 0)
@@ -22,45 +22,45 @@ static const cJSON *get(struct node_status *s, const cJSON *parent, const char *
     return NULL;
 }
 
-static const cJSON *object(struct node_status *s, const cJSON *parent, const char *key)
+static const cJSON *object(struct conductor_status *s, const cJSON *parent, const char *key)
 {
     return get(s, parent, key, cJSON_Object);
 }
 
 /* The first element of an array, or NULL. */
-static const cJSON *first(struct node_status *s, const cJSON *parent, const char *key)
+static const cJSON *first(struct conductor_status *s, const cJSON *parent, const char *key)
 {
     return cJSON_GetArrayItem(get(s, parent, key, cJSON_Array), 0);
 }
 
-static const char *text(struct node_status *s, const cJSON *parent, const char *key)
+static const char *text(struct conductor_status *s, const cJSON *parent, const char *key)
 {
     return get(s, parent, key, cJSON_String) != NULL ? field_text(parent, key) : "";
 }
 
-static uint64_t number(struct node_status *s, const cJSON *parent, const char *key)
+static uint64_t number(struct conductor_status *s, const cJSON *parent, const char *key)
 {
     return get(s, parent, key, cJSON_Number) != NULL ? field_number(parent, key) : 0;
 }
 
-static enum node_tristate tristate(struct node_status *s, const cJSON *parent, const char *key)
+static enum node_tristate tristate(struct conductor_status *s, const cJSON *parent, const char *key)
 {
     const cJSON *item = get(s, parent, key, cJSON_True | cJSON_False);
     return item == NULL ? NODE_DONT_KNOW : cJSON_IsTrue(item) ? NODE_YES : NODE_NO;
 }
 
-static bool flag(struct node_status *s, const cJSON *parent, const char *key)
+static bool flag(struct conductor_status *s, const cJSON *parent, const char *key)
 {
     return tristate(s, parent, key) == NODE_YES;
 }
 
-static struct status_block block(struct node_status *s, const cJSON *parent, const char *key)
+static struct status_block block(struct conductor_status *s, const cJSON *parent, const char *key)
 {
     const cJSON *json = object(s, parent, key);
     return (struct status_block){json != NULL, number(s, json, "number"), text(s, json, "hash")};
 }
 
-static struct status_chain chain(struct node_status *s, const cJSON *parent)
+static struct status_chain chain(struct conductor_status *s, const cJSON *parent)
 {
     const cJSON *json = object(s, parent, "chain");
     return (struct status_chain){json != NULL, number(s, json, "l1_id"), number(s, json, "l2_id"),
@@ -75,7 +75,7 @@ static enum reason_code membership_reason(const char *name, const char *sentence
 
 /* ---- members ---- */
 
-static void decode_fitness(struct node_status *s, const cJSON *json, struct member_status *m)
+static void decode_fitness(struct conductor_status *s, const cJSON *json, struct member_status *m)
 {
     m->ability = status_value_of(NAMES_OF_ABILITY, text(s, json, "ability"), ABILITY_UNTOLD);
     m->failures = number(s, json, "failures");
@@ -86,7 +86,7 @@ static void decode_fitness(struct node_status *s, const cJSON *json, struct memb
             m->failing |= HEALTH_BIT(status_value_of(NAMES_OF_HEALTH, check->valuestring, HEALTH_UNKNOWN));
 }
 
-static void decode_report(struct node_status *s, const cJSON *json, struct member_status *m)
+static void decode_report(struct conductor_status *s, const cJSON *json, struct member_status *m)
 {
     const cJSON *l1 = m->is_self || m->level >= LEVEL_WITH_L1_ENDPOINT ? object(s, json, "l1_endpoint") : NULL;
     const uint64_t age_ms = number(s, json, "age_ms"), wall_ms = number(s, json, "wall_ms");
@@ -108,7 +108,7 @@ static void decode_report(struct node_status *s, const cJSON *json, struct membe
     decode_fitness(s, object(s, json, "fitness"), m);
 }
 
-static void decode_member(struct node_status *s, const cJSON *json, struct member_status *m)
+static void decode_member(struct conductor_status *s, const cJSON *json, struct member_status *m)
 {
     const bool is_connected = tristate(s, json, "connected") != NODE_NO; /* 0.1.0 does not say */
     const bool was_seen = get(s, json, "contact_age_ms", cJSON_Number) != NULL;
@@ -131,7 +131,7 @@ static void decode_member(struct node_status *s, const cJSON *json, struct membe
     decode_report(s, object(s, json, "record"), m);
 }
 
-static void decode_members(struct node_status *s, const cJSON *json)
+static void decode_members(struct conductor_status *s, const cJSON *json)
 {
     for (const cJSON *at = first(s, json, "servers"); at != NULL && s->member_count < CLUSTER_SERVERS_MAX;
          at = at->next) {
@@ -148,7 +148,7 @@ static void decode_members(struct node_status *s, const cJSON *json)
 
 /* ---- the node ---- */
 
-static void decode_processes(struct node_status *s, const cJSON *json)
+static void decode_processes(struct conductor_status *s, const cJSON *json)
 {
     for (const cJSON *at = first(s, json, "children"); at != NULL && s->process_count < STATUS_PROCESSES_MAX;
          at = at->next) {
@@ -164,7 +164,7 @@ static void decode_processes(struct node_status *s, const cJSON *json)
     }
 }
 
-static void decode_conductor(struct node_status *s, const cJSON *json)
+static void decode_conductor(struct conductor_status *s, const cJSON *json)
 {
     s->node = text(s, json, "node");
     s->version = text(s, json, "version");
@@ -181,7 +181,7 @@ static void decode_conductor(struct node_status *s, const cJSON *json)
     s->wait = s->wait_name[0] != '\0' ? status_value_of(NAMES_OF_WAIT, s->wait_name, WAIT_REASON_COUNT) : WAIT_NONE;
 }
 
-static void decode_flashblocks(struct node_status *s, const cJSON *json)
+static void decode_flashblocks(struct conductor_status *s, const cJSON *json)
 {
     struct status_flashblocks *f = &s->flashblocks;
     const char *state = text(s, json, "state");
@@ -200,7 +200,7 @@ static void decode_flashblocks(struct node_status *s, const cJSON *json)
     f->silence_ms = number(s, json, "silence_ms");
 }
 
-static void decode_op_node(struct node_status *s, const cJSON *json)
+static void decode_op_node(struct conductor_status *s, const cJSON *json)
 {
     const cJSON *client = object(s, json, "client");
     const enum client_kind kind = client_kind_parse(text(s, client, "kind"));
@@ -225,7 +225,7 @@ static void decode_op_node(struct node_status *s, const cJSON *json)
     s->client.block = block(s, client, "block");
 }
 
-static void decode_raft(struct node_status *s, const cJSON *json)
+static void decode_raft(struct conductor_status *s, const cJSON *json)
 {
     const cJSON *leader = object(s, json, "leader");
     s->leader_id = text(s, leader, "id");
@@ -248,7 +248,7 @@ static void decode_raft(struct node_status *s, const cJSON *json)
     s->outside_reason = membership_reason(text(s, json, "outside_reason"), s->outside);
 }
 
-static void decode_state(struct node_status *s, const cJSON *json)
+static void decode_state(struct conductor_status *s, const cJSON *json)
 {
     const cJSON *halt = object(s, json, "halt"), *kept = object(s, json, "kept");
     s->halt.kind = halt == NULL ? HALT_NONE : strcmp(text(s, halt, "kind"), "paused") == 0 ? HALT_PAUSED : HALT_ORDERED;
@@ -275,7 +275,7 @@ static void decode_state(struct node_status *s, const cJSON *json)
             (struct status_range){number(s, at, "first"), number(s, at, "last"), text(s, at, "last_hash")};
 }
 
-static void decode_recovery(struct node_status *s, const cJSON *json)
+static void decode_recovery(struct conductor_status *s, const cJSON *json)
 {
     const cJSON *recovery = object(s, json, "recovery"), *cost = object(s, recovery, "cost");
     struct status_recovery *r = &s->recovery;
@@ -296,9 +296,9 @@ static void decode_recovery(struct node_status *s, const cJSON *json)
     r->cost = text(s, cost, "text");
 }
 
-void node_status_decode(const cJSON *json, struct node_status *ret)
+void conductor_status_decode(const cJSON *json, struct conductor_status *ret)
 {
-    *ret = (struct node_status){
+    *ret = (struct conductor_status){
         .json = json, .has_answered = json != NULL, .can_forward = field_get(json, "halt") != NULL};
     decode_conductor(ret, json);
     decode_processes(ret, json);
@@ -310,9 +310,9 @@ void node_status_decode(const cJSON *json, struct node_status *ret)
     decode_recovery(ret, json);
 }
 
-void node_status_decode_membership(const cJSON *json, struct node_status *ret)
+void conductor_status_decode_membership(const cJSON *json, struct conductor_status *ret)
 {
-    node_status_decode(NULL, ret);
+    conductor_status_decode(NULL, ret);
     ret->json = json;
     ret->has_answered = json != NULL;
     ret->membership_version = number(ret, json, "version");

@@ -1,5 +1,5 @@
 /* Writes the shared pages as JSON. rpcd/methods/descriptions.toml describes the fields. */
-#include "rpcd/report/node_status.h"
+#include "rpcd/report/conductor_status.h"
 #include "rpcd/report/status_names.h"
 #include "rpcd/status/flashblocks.h"
 #include "rpcd/status/heads.h"

@@ -1,6 +1,6 @@
 #include "rpcd/status_page/event_stream.h"
 
-#include "rpcd/report/node_status.h"
+#include "rpcd/report/conductor_status.h"
 #include "rpcd/status/events_json.h"
 #include "rpcd/status_page/status_page.h"
 #include "shared/base/clock.h"

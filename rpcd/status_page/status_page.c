@@ -41,7 +41,7 @@ static void put_next_step(const struct doctor_finding *next, struct text *o)
     cJSON_Delete(json);
 }
 
-static void put_verdict(const struct node_status *s, const struct doctor_report *report, struct text *o)
+static void put_verdict(const struct conductor_status *s, const struct doctor_report *report, struct text *o)
 {
     struct verdict v;
     verdict_summarize(s, report, &v);
@@ -60,12 +60,12 @@ static void put_verdict(const struct node_status *s, const struct doctor_report 
 /* Decodes the JSON that conductorctl would get, so that both reach the same verdict. */
 void page_put_summary(const struct status *s, struct text *o)
 {
-    struct node_status decoded;
+    struct conductor_status decoded;
     text_put(o, "{\"time_ms\":%" PRIu64 ",\"status\":", clock_wall_ms());
     const size_t status_at = o->len;
     status_put_json(s, o);
     cJSON *json = o->failed ? NULL : cJSON_ParseWithLength(o->at + status_at, o->len - status_at);
-    node_status_decode(json, &decoded);
+    conductor_status_decode(json, &decoded);
     struct doctor_report *report = json != NULL ? doctor_check_status(&decoded) : NULL;
     if (report != NULL)
         put_verdict(&decoded, report, o);

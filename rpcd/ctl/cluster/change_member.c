@@ -6,9 +6,9 @@
 
 /* Like the Go op-conductor, rpcd reports success for changes of the membership that change nothing. Says so, so that
  * the operator does not read "done". `before` is the membership before the change. */
-static bool explain_no_effect(const struct ctl_request *req, const struct node_status *before)
+static bool explain_no_effect(const struct ctl_request *req, const struct conductor_status *before)
 {
-    struct node_status *now = NULL;
+    struct conductor_status *now = NULL;
     const char *name = req->words[0];
     bool is_same = ctl_ask_membership(NULL, req, CALL_TIMEOUT_SHORT_MS, &now) == CTL_OK &&
                    now->membership_version == before->membership_version;
@@ -25,7 +25,7 @@ static bool explain_no_effect(const struct ctl_request *req, const struct node_s
 }
 
 /* For a member that is known. NULL after a message. */
-static char *add_address(const struct ctl_request *req, const struct node_status *members)
+static char *add_address(const struct ctl_request *req, const struct conductor_status *members)
 {
     const struct member_status *member = member_find(members, req->words[0]);
     if (!member->exists) {
@@ -43,7 +43,7 @@ static char *add_address(const struct ctl_request *req, const struct node_status
 }
 
 /* NULL: a status cannot show that this change has worked, because it showed the same before. */
-static cluster_goal_fn find_goal(const struct ctl_request *req, const struct node_status *before)
+static cluster_goal_fn find_goal(const struct ctl_request *req, const struct conductor_status *before)
 {
     const struct member_status *member = member_find(before, req->words[0]);
     if (strcmp(req->command, "remove") == 0)
@@ -54,7 +54,7 @@ static cluster_goal_fn find_goal(const struct ctl_request *req, const struct nod
 }
 
 /* The answer gets lost if leadership moves, or if one end of the call is removed. So look whether it has worked. */
-static int change(const struct ctl_request *req, const char *params, const struct node_status *before)
+static int change(const struct ctl_request *req, const char *params, const struct conductor_status *before)
 {
     struct call call = {.rpc = req->rpc,
                         .member = req->node,
@@ -67,7 +67,7 @@ static int change(const struct ctl_request *req, const char *params, const struc
     const bool is_open = call.failure == CALL_NOT_REACHED || call.reason == REASON_LEADERSHIP_LOST;
     bool is_done = call.failure == CALL_FINE;
     if (is_open && has_worked != NULL) {
-        struct node_status *status = cluster_wait(req, has_worked, req->words[0], CLUSTER_SETTLE_MS);
+        struct conductor_status *status = cluster_wait(req, has_worked, req->words[0], CLUSTER_SETTLE_MS);
         is_done = has_worked(status, req->words[0]);
         ctl_status_free(status);
     }
@@ -86,7 +86,7 @@ static int change(const struct ctl_request *req, const char *params, const struc
 
 int ctl_change_member(const struct ctl_request *req)
 {
-    struct node_status *before = NULL;
+    struct conductor_status *before = NULL;
     char *params = NULL;
     int code = ctl_ask_membership(stderr, req, CALL_TIMEOUT_LONG_MS, &before);
     if (code != CTL_OK)

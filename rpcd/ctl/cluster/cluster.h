@@ -17,15 +17,15 @@
 
 /* The leader's status, else that of the node asked, which may not have answered. route_check says why. The caller frees
  * it. */
-struct node_status *cluster_look(const struct ctl_request *req);
+struct conductor_status *cluster_look(const struct ctl_request *req);
 /* Polls that until `is_reached`, and returns the last one. */
-typedef bool (*cluster_goal_fn)(const struct node_status *status, const char *name);
-struct node_status *cluster_wait(const struct ctl_request *req, cluster_goal_fn is_reached, const char *name,
-                                 uint64_t timeout_ms);
+typedef bool (*cluster_goal_fn)(const struct conductor_status *status, const char *name);
+struct conductor_status *cluster_wait(const struct ctl_request *req, cluster_goal_fn is_reached, const char *name,
+                                      uint64_t timeout_ms);
 /* A goal: a leader is ready for commands, or waiting would not help. */
-bool cluster_is_settled(const struct node_status *status, const char *unused);
+bool cluster_is_settled(const struct conductor_status *status, const char *unused);
 /* Prints "conductorctl: ", `lead_in`, why the leader is not reached, and the next step. */
-void cluster_explain_route(const char *lead_in, const struct node_status *status);
+void cluster_explain_route(const char *lead_in, const struct conductor_status *status);
 
 /* A JSON array of one or two texts, and `true` if `is_forced`. The caller frees it. Never NULL. */
 char *cluster_make_params(const char *first, const char *second, bool is_forced);
@@ -37,7 +37,7 @@ void cluster_print_done(const struct ctl_request *req);
 
 /* All members and the node that was asked, each with its latest call. */
 struct survey {
-    struct node_status *status; /* of the node that was asked */
+    struct conductor_status *status; /* of the node that was asked */
     unsigned count, self;
     const char *names[CLUSTER_NODES_MAX];
     struct call calls[CLUSTER_NODES_MAX];
@@ -53,7 +53,7 @@ void survey_send(struct survey *s);
 /* Asks every node that has not failed yet. */
 void survey_ask_all(struct survey *s, const char *method, const char *params, long timeout_ms);
 /* Decodes the answer of a node to conductor_status. The caller frees it. */
-struct node_status *survey_take_status(struct survey *s, unsigned node);
+struct conductor_status *survey_take_status(struct survey *s, unsigned node);
 /* Names each node that failed, on stderr. Returns CTL_REFUSED if there is one. */
 int survey_explain(const struct survey *s, const char *command);
 /* Prints {"members": [{"node", "result", "error"}]}. */

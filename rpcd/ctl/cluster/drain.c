@@ -6,24 +6,24 @@
 
 #define HANDOVER_TIMEOUT_S 30
 
-static bool is_led_by_other(const struct node_status *status, const char *name)
+static bool is_led_by_other(const struct conductor_status *status, const char *name)
 {
     return status->is_leader && strcmp(status->leader_id, name) != 0;
 }
 
 /* A paused conductor leaves its sequencer alone, so it hands nothing over. */
-static bool leads_paused(const struct node_status *status, const char *name)
+static bool leads_paused(const struct conductor_status *status, const char *name)
 {
     return status->is_leader && strcmp(status->leader_id, name) == 0 && status->is_paused;
 }
 
-static bool is_decided(const struct node_status *status, const char *name)
+static bool is_decided(const struct conductor_status *status, const char *name)
 {
     return is_led_by_other(status, name) || leads_paused(status, name);
 }
 
 /* The leader refuses by itself what is wrong in other ways. */
-static bool can_do_without(const struct node_status *status, const char *name)
+static bool can_do_without(const struct conductor_status *status, const char *name)
 {
     const struct member_status *member = member_find(status, name);
     return !status->is_leader || !member->is_voter || member->is_drained || preflight_has_other_eligible(status, name);
@@ -42,7 +42,7 @@ static int order(const struct ctl_request *req, const char *method)
 int ctl_drain(const struct ctl_request *req)
 {
     const char *name = req->words[0];
-    struct node_status *status = cluster_wait(req, can_do_without, name, req->is_forced ? 0 : CLUSTER_SETTLE_MS);
+    struct conductor_status *status = cluster_wait(req, can_do_without, name, req->is_forced ? 0 : CLUSTER_SETTLE_MS);
     const bool is_allowed = req->is_forced || can_do_without(status, name);
     const bool has_target = preflight_has_other_eligible(status, name);
     ctl_status_free(status);

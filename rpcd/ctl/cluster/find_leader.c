@@ -5,7 +5,7 @@
 #include <string.h>
 
 /* NULL if the node asked leads itself, or cannot reach a leader. */
-static struct node_status *ask_leader(const struct ctl_request *req, struct node_status *own)
+static struct conductor_status *ask_leader(const struct ctl_request *req, struct conductor_status *own)
 {
     struct call call = {.rpc = req->rpc,
                         .member = own->leader_id,
@@ -15,7 +15,7 @@ static struct node_status *ask_leader(const struct ctl_request *req, struct node
     if (call.member[0] == '\0' || own->is_leader || !own->can_forward)
         return NULL;
     call_all(&call, 1);
-    struct node_status *leaders = ctl_status_take(call.result);
+    struct conductor_status *leaders = ctl_status_take(call.result);
     if (leaders->is_leader)
         return leaders;
     route_note_failure(own, &call);
@@ -23,25 +23,25 @@ static struct node_status *ask_leader(const struct ctl_request *req, struct node
     return NULL;
 }
 
-struct node_status *cluster_look(const struct ctl_request *req)
+struct conductor_status *cluster_look(const struct ctl_request *req)
 {
-    struct node_status *own = NULL;
+    struct conductor_status *own = NULL;
     (void)ctl_call_status(NULL, req->rpc, CALL_TIMEOUT_SHORT_MS, &own);
-    struct node_status *leaders = ask_leader(req, own);
+    struct conductor_status *leaders = ask_leader(req, own);
     if (leaders == NULL)
         return own;
     ctl_status_free(own);
     return leaders;
 }
 
-struct node_status *cluster_wait(const struct ctl_request *req, cluster_goal_fn is_reached, const char *name,
-                                 uint64_t timeout_ms)
+struct conductor_status *cluster_wait(const struct ctl_request *req, cluster_goal_fn is_reached, const char *name,
+                                      uint64_t timeout_ms)
 {
     const uint64_t begin_ms = clock_mono_ms();
     for (;;) {
         /* A look at a leader that hangs takes long, and ends with old news. So the last one begins after the time. */
         const bool is_last = clock_mono_ms() - begin_ms >= timeout_ms;
-        struct node_status *status = cluster_look(req);
+        struct conductor_status *status = cluster_look(req);
         if ((status->has_answered && is_reached(status, name)) || is_last)
             return status;
         ctl_status_free(status);
@@ -49,7 +49,7 @@ struct node_status *cluster_wait(const struct ctl_request *req, cluster_goal_fn 
     }
 }
 
-bool cluster_is_settled(const struct node_status *status, const char *unused)
+bool cluster_is_settled(const struct conductor_status *status, const char *unused)
 {
     (void)unused;
     const enum route route = route_check(status, NULL);
@@ -58,7 +58,7 @@ bool cluster_is_settled(const struct node_status *status, const char *unused)
     return route == ROUTE_OPEN ? status->has_lease : route != ROUTE_NO_LEADER;
 }
 
-void cluster_explain_route(const char *lead_in, const struct node_status *status)
+void cluster_explain_route(const char *lead_in, const struct conductor_status *status)
 {
     char text[ROUTE_TEXT_SIZE];
     route_explain(status, text);
@@ -66,11 +66,11 @@ void cluster_explain_route(const char *lead_in, const struct node_status *status
     fprintf(stderr, "conductorctl: %s%s\n", lead_in, text);
 }
 
-static int aim_at_leader(struct ctl_request *req, const struct node_status *own)
+static int aim_at_leader(struct ctl_request *req, const struct conductor_status *own)
 {
     if (route_check(own, NULL) == ROUTE_OPEN)
         return CTL_OK;
-    struct node_status *status = cluster_wait(req, cluster_is_settled, NULL, CLUSTER_SETTLE_MS);
+    struct conductor_status *status = cluster_wait(req, cluster_is_settled, NULL, CLUSTER_SETTLE_MS);
     const bool is_open = route_check(status, NULL) == ROUTE_OPEN;
     if (!is_open) {
         cluster_explain_route("refused: ", status);
@@ -84,7 +84,7 @@ static int aim_at_leader(struct ctl_request *req, const struct node_status *own)
 
 void ctl_hint_leader(const struct ctl_request *req)
 {
-    struct node_status *status = NULL;
+    struct conductor_status *status = NULL;
     if (req->is_for_leader)
         status = cluster_look(req);
     else if (ctl_ask_status(NULL, req, CALL_TIMEOUT_LONG_MS, &status) != CTL_OK)
@@ -97,7 +97,7 @@ void ctl_hint_leader(const struct ctl_request *req)
     ctl_status_free(status);
 }
 
-static int aim_at_node(struct ctl_request *req, const struct node_status *own)
+static int aim_at_node(struct ctl_request *req, const struct conductor_status *own)
 {
     const struct member_status *member = member_find(own, req->node);
     char why[PREFLIGHT_WHY_SIZE];
@@ -105,7 +105,7 @@ static int aim_at_node(struct ctl_request *req, const struct node_status *own)
         req->node = NULL;
     } else if (!member->exists && own->member_count == 0) {
         fprintf(stderr, "conductorctl: cannot reach %s: %s %s\n", req->node, own->node,
-                node_status_explain_no_leader(own));
+                conductor_status_explain_no_leader(own));
         return CTL_UNREACHABLE;
     } else if (!member->exists) {
         fprintf(stderr, "conductorctl: refused: %s is not a member (see conductorctl members)\n", req->node);
@@ -119,7 +119,7 @@ static int aim_at_node(struct ctl_request *req, const struct node_status *own)
 
 int ctl_aim(struct ctl_request *req)
 {
-    struct node_status *own = NULL;
+    struct conductor_status *own = NULL;
     if (req->node == NULL && !req->is_for_leader)
         return CTL_OK;
     const bool can_wait = req->run == ctl_wait_ready;

@@ -11,19 +11,19 @@
 #define TRIES 3
 #define RETRY_MS 300
 
-static bool is_ordered(const struct node_status *status)
+static bool is_ordered(const struct conductor_status *status)
 {
     return status->halt.kind == HALT_ORDERED;
 }
 
-static bool has_stopped(const struct node_status *status, const char *unused)
+static bool has_stopped(const struct conductor_status *status, const char *unused)
 {
     (void)unused;
-    return is_ordered(status) && node_status_find_sequencer(status) == NULL;
+    return is_ordered(status) && conductor_status_find_sequencer(status) == NULL;
 }
 
 /* An earlier release is asked at once, and says that it lacks the method. */
-static bool can_be_asked(const struct node_status *status)
+static bool can_be_asked(const struct conductor_status *status)
 {
     return status->has_answered &&
            (!status->can_forward || (route_check(status, NULL) == ROUTE_OPEN && status->has_lease));
@@ -43,7 +43,7 @@ static bool is_final(const struct call *call)
 }
 
 /* `last` is the latest call, if one was made. is_pending: one of the calls may still take effect. */
-static void explain_failure(const struct node_status *status, const struct call *last, bool is_pending)
+static void explain_failure(const struct conductor_status *status, const struct call *last, bool is_pending)
 {
     static const char by_pausing[] = "To halt the chain anyway, run conductorctl pause on every node, then call "
                                      "admin_stopSequencer on the leader's op-node";
@@ -81,7 +81,7 @@ static bool record(const struct ctl_request *req, const char *self, const char *
     struct call call = {.rpc = req->rpc, .params = params, .timeout_ms = CALL_TIMEOUT_LONG_MS};
     bool is_pending = false;
     for (unsigned tries = 0;; tries++) {
-        struct node_status *status = cluster_wait(req, cluster_is_settled, NULL, CLUSTER_SETTLE_MS);
+        struct conductor_status *status = cluster_wait(req, cluster_is_settled, NULL, CLUSTER_SETTLE_MS);
         bool is_recorded = is_ordered(status) && can_be_asked(status);
         const bool was_halted = is_recorded && !is_pending;
         const bool can_try = can_be_asked(status) && !is_final(&call) && tries < TRIES;
@@ -112,7 +112,7 @@ static bool is_in_doubt(const struct ctl_request *req, const char *self, const c
     struct ctl_request aimed = *req;
     aimed.node = strcmp(name, self) != 0 ? name : NULL;
     for (;;) {
-        struct node_status *own = NULL;
+        struct conductor_status *own = NULL;
         (void)ctl_ask_status(NULL, &aimed, CALL_TIMEOUT_SHORT_MS, &own);
         const bool is_unknown = own->has_answered && own->sequencer_active == NODE_DONT_KNOW;
         ctl_status_free(own);
@@ -123,7 +123,7 @@ static bool is_in_doubt(const struct ctl_request *req, const char *self, const c
 }
 
 /* Returns how many there are. */
-static unsigned name_unseen(const struct ctl_request *req, const struct node_status *status)
+static unsigned name_unseen(const struct ctl_request *req, const struct conductor_status *status)
 {
     unsigned count = 0;
     FOR_EACH_MEMBER (member, status) {
@@ -136,13 +136,13 @@ static unsigned name_unseen(const struct ctl_request *req, const struct node_sta
     return count;
 }
 
-static void print_outcome(const struct ctl_request *req, const struct node_status *status, bool has_doubt)
+static void print_outcome(const struct ctl_request *req, const struct conductor_status *status, bool has_doubt)
 {
     if (req->is_json) {
         cJSON *root = cJSON_CreateObject();
         (void)cJSON_AddItemToObject(root, "halt", cJSON_Duplicate(field_get(status->json, "halt"), true));
         (void)cJSON_AddItemToObject(root, "unsafe_head", cJSON_Duplicate(field_get(status->json, "unsafe_head"), true));
-        (void)cJSON_AddBoolToObject(root, "sequencing", node_status_find_sequencer(status) != NULL);
+        (void)cJSON_AddBoolToObject(root, "sequencing", conductor_status_find_sequencer(status) != NULL);
         ctl_print_json_line(root);
         cJSON_Delete(root);
         (void)name_unseen(req, status);
@@ -152,7 +152,7 @@ static void print_outcome(const struct ctl_request *req, const struct node_statu
     ctl_describe_halt(&status->halt, halt, sizeof halt);
     printf("the chain is halted: %s\n", halt);
     const unsigned unseen = name_unseen(req, status);
-    if (node_status_find_sequencer(status) == NULL && preflight_find_lost_sequencer(status) == NULL && !has_doubt)
+    if (conductor_status_find_sequencer(status) == NULL && preflight_find_lost_sequencer(status) == NULL && !has_doubt)
         printf("the sequencer has stopped%s\n", unseen > 0 ? " on the members that were seen" : "");
     if (status->consensus_head.is_known)
         printf("the last block is %" PRIu64 " %s\n", status->consensus_head.number, status->consensus_head.hash);
@@ -162,7 +162,7 @@ static void print_outcome(const struct ctl_request *req, const struct node_statu
 int ctl_halt(const struct ctl_request *req)
 {
     char self[CTL_NAME_SIZE], leader[CTL_NAME_SIZE];
-    struct node_status *status = NULL;
+    struct conductor_status *status = NULL;
     int code = ctl_call_status(stderr, req->rpc, CALL_TIMEOUT_LONG_MS, &status);
     if (code != CTL_OK) {
         fprintf(stderr, "conductorctl: THE CHAIN IS NOT HALTED: nothing was recorded\n");
@@ -181,7 +181,7 @@ int ctl_halt(const struct ctl_request *req)
     const bool has_doubt = has_stopped(status, NULL) && is_in_doubt(req, self, leader, end_ms);
     if (is_ordered(status))
         print_outcome(req, status, has_doubt);
-    const char *sequencer = node_status_find_sequencer(status), *lost = preflight_find_lost_sequencer(status);
+    const char *sequencer = conductor_status_find_sequencer(status), *lost = preflight_find_lost_sequencer(status);
     (void)fflush(stdout);
     if (!is_ordered(status))
         fprintf(stderr, "conductorctl: the halt was recorded, but it does not show now: see conductorctl status\n");

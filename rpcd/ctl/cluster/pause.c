@@ -55,7 +55,7 @@ int ctl_pause(const struct ctl_request *req)
     return code;
 }
 
-static bool has_no_halt(const struct node_status *status, const char *unused)
+static bool has_no_halt(const struct conductor_status *status, const char *unused)
 {
     (void)unused;
     return status->has_answered && status->halt.kind == HALT_NONE;
@@ -69,8 +69,8 @@ static void ask_until_told(struct survey *s)
         bool are_told = true;
         survey_ask_all(s, "conductor_status", "[]", CALL_TIMEOUT_SHORT_MS);
         for (unsigned i = 0; i < s->count; i++) {
-            struct node_status own;
-            node_status_decode(s->calls[i].result, &own);
+            struct conductor_status own;
+            conductor_status_decode(s->calls[i].result, &own);
             are_told &= own.halt.kind == HALT_NONE;
         }
         if (are_told || clock_mono_ms() - begin_ms >= CLUSTER_SETTLE_MS)
@@ -89,8 +89,8 @@ static int check_sequencers(const struct ctl_request *req)
     ask_until_told(&s);
     for (unsigned i = 0; i < s.count; i++) {
         const struct member_status *member = member_find(s.status, s.names[i]);
-        struct node_status own;
-        node_status_decode(s.calls[i].result, &own);
+        struct conductor_status own;
+        conductor_status_decode(s.calls[i].result, &own);
         const enum ready_reason readiness = own.has_answered ? own.readiness : member->readiness;
         if (!own.has_answered && !member->is_reachable)
             continue;
@@ -129,13 +129,13 @@ static int ask_leader_to_end_halt(const struct ctl_request *req)
     }
 }
 
-static int end_halt(const struct ctl_request *req, const struct node_status *before)
+static int end_halt(const struct ctl_request *req, const struct conductor_status *before)
 {
     const bool is_by_pauses = before->halt.kind == HALT_PAUSED;
     char text[CTL_HALT_SIZE];
     int code;
     if (is_by_pauses && !before->is_leader) { /* the leader takes no call, but it hears of the resume */
-        struct node_status *after = cluster_wait(req, has_no_halt, NULL, CLUSTER_SETTLE_MS);
+        struct conductor_status *after = cluster_wait(req, has_no_halt, NULL, CLUSTER_SETTLE_MS);
         code = has_no_halt(after, NULL) ? CTL_OK : CTL_REFUSED;
         ctl_status_free(after);
     } else {
@@ -152,7 +152,7 @@ static int end_halt(const struct ctl_request *req, const struct node_status *bef
 }
 
 /* Pauses end first, so that the leader is active when the halt ends. */
-static int resume(const struct ctl_request *req, const struct node_status *status)
+static int resume(const struct ctl_request *req, const struct conductor_status *status)
 {
     char why[ROUTE_TEXT_SIZE];
     const enum route route = route_check(status, why);
@@ -182,12 +182,12 @@ static int resume(const struct ctl_request *req, const struct node_status *statu
 
 int ctl_resume(const struct ctl_request *req)
 {
-    struct node_status *status = NULL;
+    struct conductor_status *status = NULL;
     int code = ctl_call_status(stderr, req->rpc, CALL_TIMEOUT_LONG_MS, &status);
     if (code != CTL_OK)
         return code;
     /* Only a leader that has applied its log knows for sure whether there is a halt. */
-    struct node_status *newer = cluster_wait(req, cluster_is_settled, NULL, ELECTION_MS);
+    struct conductor_status *newer = cluster_wait(req, cluster_is_settled, NULL, ELECTION_MS);
     code = resume(req, newer->has_answered ? newer : status);
     if (code == CTL_OK && !req->is_all)
         cluster_print_done(req);

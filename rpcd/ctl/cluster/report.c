@@ -18,8 +18,8 @@
 
 static void add_findings(cJSON *entry)
 {
-    struct node_status decoded;
-    node_status_decode(field_get(entry, "status"), &decoded);
+    struct conductor_status decoded;
+    conductor_status_decode(field_get(entry, "status"), &decoded);
     struct doctor_report *r = decoded.has_answered ? doctor_check_status(&decoded) : NULL;
     if (r != NULL)
         (void)cJSON_AddItemToObject(entry, "doctor", doctor_report_to_json(r));

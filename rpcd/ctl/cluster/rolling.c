@@ -53,10 +53,10 @@ static struct ctl_request aim(const struct rolling *r, const char *name)
     return aimed;
 }
 
-static struct node_status *ask_status(const struct rolling *r, const char *name)
+static struct conductor_status *ask_status(const struct rolling *r, const char *name)
 {
     const struct ctl_request aimed = aim(r, name);
-    struct node_status *own = NULL;
+    struct conductor_status *own = NULL;
     (void)ctl_ask_status(NULL, &aimed, CALL_TIMEOUT_SHORT_MS, &own);
     return own;
 }
@@ -87,7 +87,7 @@ static bool wait_for_return(const struct rolling *r, const char *name, uint64_t 
     const uint64_t begin_ms = clock_mono_ms();
     char why[PREFLIGHT_WHY_SIZE] = "", told[PREFLIGHT_WHY_SIZE] = "";
     while (is_interrupted == 0) {
-        struct node_status *own = ask_status(r, name);
+        struct conductor_status *own = ask_status(r, name);
         const enum rolling_verdict verdict = rolling_check_return(own, incarnation, why);
         const uint64_t waited_ms = clock_mono_ms() - begin_ms;
         ctl_status_free(own);
@@ -108,7 +108,7 @@ static bool wait_for_return(const struct rolling *r, const char *name, uint64_t 
 
 static bool restart(struct rolling *r, struct rolling_member *m)
 {
-    struct node_status *own = ask_status(r, m->name);
+    struct conductor_status *own = ask_status(r, m->name);
     const uint64_t incarnation = rolling_incarnation(own);
     const bool runs = own->op_node != NULL && own->op_node->state == LIFE_RUNNING;
     const char *why = !own->has_answered ? "it does not answer" : "its op-node does not run";
@@ -130,18 +130,18 @@ static bool restart(struct rolling *r, struct rolling_member *m)
     return true;
 }
 
-static bool leads(const struct node_status *status, const char *name)
+static bool leads(const struct conductor_status *status, const char *name)
 {
     return status->is_leader && strcmp(status->leader_id, name) == 0;
 }
 
-static bool can_lead(const struct node_status *status, const char *name)
+static bool can_lead(const struct conductor_status *status, const char *name)
 {
     return is_interrupted != 0 || leads(status, name) ||
            (status->is_leader && member_is_eligible(member_find(status, name)));
 }
 
-static bool transfer(FILE *err, const struct rolling *r, const struct node_status *status, const char *name)
+static bool transfer(FILE *err, const struct rolling *r, const struct conductor_status *status, const char *name)
 {
     char *params = cluster_make_params(name, member_find(status, name)->addr, false);
     const bool is_done = order(err, r, status->leader_id, "conductor_transferLeaderToServer", params);
@@ -157,7 +157,7 @@ static void give_back(const struct rolling *r, const char *name)
     /* A leader that fails may be handing over by itself. */
     for (unsigned tries = 0; tries < TRANSFERS_MAX && !is_back && is_interrupted == 0; tries++) {
         ctl_pause_ms(tries * CLUSTER_SETTLE_MS / 4);
-        struct node_status *status = cluster_wait(r->req, can_lead, name, GIVE_BACK_MS);
+        struct conductor_status *status = cluster_wait(r->req, can_lead, name, GIVE_BACK_MS);
         const bool is_able = can_lead(status, name) && is_interrupted == 0;
         is_back =
             leads(status, name) || (is_able && transfer(tries + 1 == TRANSFERS_MAX ? stderr : NULL, r, status, name));
@@ -174,7 +174,7 @@ static void give_back(const struct rolling *r, const char *name)
                 name);
 }
 
-static bool prove(struct rolling *r, const struct rolling_step *step, const struct node_status *before)
+static bool prove(struct rolling *r, const struct rolling_step *step, const struct conductor_status *before)
 {
     const char *name = r->plan.members[step->member].name;
     struct rolling_proof proof = {.leader = name,
@@ -189,7 +189,7 @@ static bool prove(struct rolling *r, const struct rolling_step *step, const stru
                 r->grace_ms / 1000);
     while (verdict == ROLLING_NOT_YET && is_interrupted == 0) {
         ctl_pause_ms(CLUSTER_POLL_MS);
-        struct node_status *status = cluster_look(r->req);
+        struct conductor_status *status = cluster_look(r->req);
         verdict = rolling_check_proof(&proof, status, clock_mono_ms() - begin_ms, why);
         ctl_status_free(status);
     }
@@ -202,7 +202,7 @@ static bool prove(struct rolling *r, const struct rolling_step *step, const stru
     return verdict == ROLLING_GOOD;
 }
 
-static bool take_step(struct rolling *r, const struct rolling_step *step, const struct node_status *status)
+static bool take_step(struct rolling *r, const struct rolling_step *step, const struct conductor_status *status)
 {
     struct rolling_member *m = &r->plan.members[step->member];
     if (step->action == ROLLING_RESTART)
@@ -223,7 +223,7 @@ static void roll(struct rolling *r)
     uint64_t since_ms = clock_mono_ms();
     char told[PREFLIGHT_WHY_SIZE] = "";
     for (bool goes_on = true; goes_on && is_interrupted == 0;) {
-        struct node_status *status = cluster_look(r->req);
+        struct conductor_status *status = cluster_look(r->req);
         const struct rolling_step step = rolling_choose(&r->plan, status);
         const uint64_t waited_ms = clock_mono_ms() - since_ms;
         if (step.action == ROLLING_FINISH || is_interrupted != 0) {
@@ -261,7 +261,7 @@ static void sort_members(struct rolling *r)
     for (unsigned i = 0; i < s->count; i++) {
         struct rolling_member *m = &r->plan.members[i];
         *m = (struct rolling_member){.name = s->names[i], .state = ROLLING_SKIPPED};
-        struct node_status *own = survey_take_status(s, i);
+        struct conductor_status *own = survey_take_status(s, i);
         if (own->has_answered)
             rolling_sort(m, own);
         ctl_status_free(own);
@@ -275,7 +275,7 @@ static void sort_members(struct rolling *r)
 static int check_start(const struct rolling *r)
 {
     char warning[256], why[PREFLIGHT_WHY_SIZE];
-    struct node_status *status = cluster_wait(r->req, cluster_is_settled, NULL, CLUSTER_SETTLE_MS);
+    struct conductor_status *status = cluster_wait(r->req, cluster_is_settled, NULL, CLUSTER_SETTLE_MS);
     const struct rolling_step step = rolling_choose(&r->plan, status);
     int code = CTL_REFUSED;
     if (!status->is_leader)

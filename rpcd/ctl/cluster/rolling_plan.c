@@ -18,18 +18,18 @@ tell(enum rolling_verdict verdict, char why[PREFLIGHT_WHY_SIZE], const char *fmt
 
 /* ---- one member ---- */
 
-uint64_t rolling_incarnation(const struct node_status *own)
+uint64_t rolling_incarnation(const struct conductor_status *own)
 {
     return own->op_node != NULL ? own->op_node->incarnation : 0;
 }
 
 /* These are an operator's choice, and hide how op-node is. */
-static bool is_set_aside(const struct node_status *own)
+static bool is_set_aside(const struct conductor_status *own)
 {
     return own->readiness == READY_PAUSED || own->readiness == READY_DRAINED || own->readiness == READY_STOPPED;
 }
 
-static enum rolling_verdict check_health(const struct node_status *own, char why[PREFLIGHT_WHY_SIZE])
+static enum rolling_verdict check_health(const struct conductor_status *own, char why[PREFLIGHT_WHY_SIZE])
 {
     const char *text = own->health_text, *colon = text[0] != '\0' ? ": " : "";
     if (own->readiness == READY_OK || own->readiness == READY_HELD_DOWN)
@@ -46,7 +46,7 @@ static enum rolling_verdict check_health(const struct node_status *own, char why
     return ROLLING_GOOD;
 }
 
-void rolling_sort(struct rolling_member *m, const struct node_status *own)
+void rolling_sort(struct rolling_member *m, const struct conductor_status *own)
 {
     const struct status_process *op_node = own->op_node;
     /* A paused witness does not say that it is one, but it has no client. */
@@ -66,7 +66,7 @@ void rolling_sort(struct rolling_member *m, const struct node_status *own)
     }
 }
 
-enum rolling_verdict rolling_check_return(const struct node_status *own, uint64_t incarnation,
+enum rolling_verdict rolling_check_return(const struct conductor_status *own, uint64_t incarnation,
                                           char ret_why[PREFLIGHT_WHY_SIZE])
 {
     const struct status_process *op_node = own->op_node;
@@ -107,7 +107,7 @@ static unsigned find_pending(const struct rolling_plan *plan, const char *leader
 }
 
 /* A restarted voter before one that is not ours to restart, then the higher --raft.priority. */
-static unsigned find_target(const struct rolling_plan *plan, const struct node_status *status)
+static unsigned find_target(const struct rolling_plan *plan, const struct conductor_status *status)
 {
     unsigned best = plan->count;
     uint64_t best_rank = 0;
@@ -133,12 +133,12 @@ static unsigned find_unproven(const struct rolling_plan *plan, const char *leade
 }
 
 /* Then nobody is ready, and nobody has to be. */
-static bool sleeps(const struct node_status *status)
+static bool sleeps(const struct conductor_status *status)
 {
-    return status->halt.kind == HALT_PAUSED && node_status_find_sequencer(status) == NULL;
+    return status->halt.kind == HALT_PAUSED && conductor_status_find_sequencer(status) == NULL;
 }
 
-bool rolling_can_finish(const struct rolling_plan *plan, const struct node_status *status,
+bool rolling_can_finish(const struct rolling_plan *plan, const struct conductor_status *status,
                         char ret_why[PREFLIGHT_WHY_SIZE])
 {
     const struct rolling_member *last = NULL;
@@ -165,7 +165,7 @@ bool rolling_can_finish(const struct rolling_plan *plan, const struct node_statu
     return false;
 }
 
-struct rolling_step rolling_choose(const struct rolling_plan *plan, const struct node_status *status)
+struct rolling_step rolling_choose(const struct rolling_plan *plan, const struct conductor_status *status)
 {
     const char *leader = status->leader_id;
     unsigned pending = 0;
@@ -198,7 +198,7 @@ struct rolling_step rolling_choose(const struct rolling_plan *plan, const struct
 /* ---- the grace period ---- */
 
 /* The new version may accept its own mistakes. So the op-node that was not restarted must take its blocks, too. */
-static enum rolling_verdict ask_untouched(const struct rolling_proof *p, const struct node_status *status,
+static enum rolling_verdict ask_untouched(const struct rolling_proof *p, const struct conductor_status *status,
                                           uint64_t now_ms, char why[PREFLIGHT_WHY_SIZE])
 {
     const struct member_status *member = member_find(status, p->untouched);
@@ -212,8 +212,8 @@ static enum rolling_verdict ask_untouched(const struct rolling_proof *p, const s
     return tell(ROLLING_BAD, why, "%s, whose op-node was not restarted, does not follow it", p->untouched);
 }
 
-enum rolling_verdict rolling_check_proof(struct rolling_proof *p, const struct node_status *status, uint64_t now_ms,
-                                         char ret_why[PREFLIGHT_WHY_SIZE])
+enum rolling_verdict rolling_check_proof(struct rolling_proof *p, const struct conductor_status *status,
+                                         uint64_t now_ms, char ret_why[PREFLIGHT_WHY_SIZE])
 {
     const char *leader = status->leader_id;
     const bool is_seen = strcmp(leader, p->leader) == 0 && status->is_leader;

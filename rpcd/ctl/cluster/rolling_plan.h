@@ -50,17 +50,17 @@ struct rolling_step {
 enum rolling_verdict { ROLLING_GOOD, ROLLING_NOT_YET, ROLLING_BAD };
 
 /* Sets the state of a member from its own status. */
-void rolling_sort(struct rolling_member *m, const struct node_status *own);
+void rolling_sort(struct rolling_member *m, const struct conductor_status *own);
 /* Whether another voter could sequence during each restart. If not, ret_why gets the cause and the next step. */
-bool rolling_can_finish(const struct rolling_plan *plan, const struct node_status *status,
+bool rolling_can_finish(const struct rolling_plan *plan, const struct conductor_status *status,
                         char ret_why[PREFLIGHT_WHY_SIZE]);
 /* `status` is that of the leader, if there is one. */
-struct rolling_step rolling_choose(const struct rolling_plan *plan, const struct node_status *status);
+struct rolling_step rolling_choose(const struct rolling_plan *plan, const struct conductor_status *status);
 
 /* Counts the processes of the managed op-node. 0: there is none. */
-uint64_t rolling_incarnation(const struct node_status *own);
+uint64_t rolling_incarnation(const struct conductor_status *own);
 /* Whether a member has a newer op-node than `incarnation`, which is checked and at the head.  */
-enum rolling_verdict rolling_check_return(const struct node_status *own, uint64_t incarnation,
+enum rolling_verdict rolling_check_return(const struct conductor_status *own, uint64_t incarnation,
                                           char ret_why[PREFLIGHT_WHY_SIZE]);
 
 /* The grace period of a new leader. */
@@ -74,7 +74,7 @@ struct rolling_proof {
 };
 
 /* now_ms counts from the start of the grace period. */
-enum rolling_verdict rolling_check_proof(struct rolling_proof *p, const struct node_status *status, uint64_t now_ms,
-                                         char ret_why[PREFLIGHT_WHY_SIZE]);
+enum rolling_verdict rolling_check_proof(struct rolling_proof *p, const struct conductor_status *status,
+                                         uint64_t now_ms, char ret_why[PREFLIGHT_WHY_SIZE]);
 
 #endif

@@ -55,7 +55,7 @@ void survey_ask_all(struct survey *s, const char *method, const char *params, lo
     survey_send(s);
 }
 
-struct node_status *survey_take_status(struct survey *s, unsigned node)
+struct conductor_status *survey_take_status(struct survey *s, unsigned node)
 {
     cJSON *json = s->calls[node].result;
     s->calls[node].result = NULL;
@@ -76,7 +76,7 @@ int survey_explain(const struct survey *s, const char *command)
     }
     if (s->status->is_consensus_down) {
         fprintf(stderr, "conductorctl: %s reached no other member: %s %s\n", command, s->names[s->self],
-                node_status_explain_no_leader(s->status));
+                conductor_status_explain_no_leader(s->status));
         return CTL_REFUSED;
     }
     if (failed > 0)

@@ -40,7 +40,7 @@ static struct reader *find_reader(struct timeline *t, const struct survey *s, co
     return spare;
 }
 
-static void warn_of_clocks(const struct node_status *status)
+static void warn_of_clocks(const struct conductor_status *status)
 {
     FOR_EACH_MEMBER (member, status) {
         const int64_t ahead_ms = member_clock_ahead_ms(status, member);

@@ -8,12 +8,12 @@
 /* What a member has just become, by a resume or a start, takes a moment to reach the leader. */
 #define NEWS_MS 1000
 
-static bool is_reachable(const struct node_status *status, const char *name)
+static bool is_reachable(const struct conductor_status *status, const char *name)
 {
     return member_find(status, name)->is_reachable;
 }
 
-static bool is_eligible(const struct node_status *status, const char *name)
+static bool is_eligible(const struct conductor_status *status, const char *name)
 {
     return member_is_eligible(member_find(status, name));
 }
@@ -26,7 +26,7 @@ static int check_state(const struct ctl_request *req)
     char why[PREFLIGHT_WHY_SIZE];
     if (req->is_forced)
         return CTL_OK;
-    struct node_status *status = cluster_wait(req, needs_ready ? is_eligible : is_reachable, name, NEWS_MS);
+    struct conductor_status *status = cluster_wait(req, needs_ready ? is_eligible : is_reachable, name, NEWS_MS);
     const bool is_fit = !status->is_leader || preflight_target(status, name, needs_ready, why);
     if (!is_fit && member_find(status, name)->is_drained)
         fprintf(stderr, "conductorctl: refused: %s. First run: conductorctl undrain %s\n", why, name);
@@ -43,7 +43,7 @@ static void wait_for_news(const struct ctl_request *req)
 {
     const uint64_t begin_ms = clock_mono_ms();
     for (bool is_known = req->node == NULL; !is_known && clock_mono_ms() - begin_ms < CLUSTER_SETTLE_MS;) {
-        struct node_status *own = NULL;
+        struct conductor_status *own = NULL;
         (void)ctl_call_status(NULL, req->rpc, CALL_TIMEOUT_SHORT_MS, &own);
         is_known = own->has_leader && strcmp(own->leader_id, req->node) != 0 && (!own->is_leader || own->has_lease);
         ctl_status_free(own);
@@ -64,7 +64,7 @@ static int hand_over(const struct ctl_request *req, const char *params)
     return code;
 }
 
-static bool has_target(const struct node_status *status, const char *unused)
+static bool has_target(const struct conductor_status *status, const char *unused)
 {
     char why[PREFLIGHT_WHY_SIZE];
     (void)unused;
@@ -72,14 +72,14 @@ static bool has_target(const struct node_status *status, const char *unused)
 }
 
 /* A member's report may be older than a pause that was just ordered, so each is asked. */
-static void refresh_reasons(const struct ctl_request *req, struct node_status *status)
+static void refresh_reasons(const struct ctl_request *req, struct conductor_status *status)
 {
     struct survey s;
     if (!status->can_forward || survey_begin(NULL, req, &s) != CTL_OK)
         return;
     survey_ask_all(&s, "conductor_status", "[]", NEWS_MS / 4);
     for (unsigned i = 0; i < s.count; i++) {
-        struct node_status *own = survey_take_status(&s, i);
+        struct conductor_status *own = survey_take_status(&s, i);
         for (unsigned k = 0; k < status->member_count; k++)
             if (own->has_answered && strcmp(status->members[k].id, s.names[i]) == 0)
                 status->members[k].readiness = own->readiness;
@@ -93,7 +93,7 @@ static int check_targets(const struct ctl_request *req, char ret_leader[CTL_NAME
 {
     char why[PREFLIGHT_WHY_SIZE];
     int code = CTL_REFUSED;
-    struct node_status *status = cluster_wait(req, has_target, NULL, req->is_forced ? 0 : NEWS_MS);
+    struct conductor_status *status = cluster_wait(req, has_target, NULL, req->is_forced ? 0 : NEWS_MS);
     if (!req->is_forced)
         refresh_reasons(req, status);
     if (!status->is_leader)
@@ -107,7 +107,7 @@ static int check_targets(const struct ctl_request *req, char ret_leader[CTL_NAME
     return code;
 }
 
-static bool has_moved(const struct node_status *status, const char *old)
+static bool has_moved(const struct conductor_status *status, const char *old)
 {
     return status->has_leader && strcmp(status->leader_id, old) != 0;
 }
@@ -123,7 +123,7 @@ static int transfer_to_best(const struct ctl_request *req)
     if (code != CTL_OK)
         return code;
     wait_for_news(req);
-    struct node_status *status = cluster_wait(req, has_moved, old, CLUSTER_SETTLE_MS);
+    struct conductor_status *status = cluster_wait(req, has_moved, old, CLUSTER_SETTLE_MS);
     code = has_moved(status, old) ? CTL_OK : CTL_REFUSED;
     if (code == CTL_OK)
         ctl_print(req, result);
@@ -139,7 +139,7 @@ static int transfer_to_best(const struct ctl_request *req)
 
 static bool leads(const struct ctl_request *req, const char *name)
 {
-    struct node_status *status = NULL;
+    struct conductor_status *status = NULL;
     (void)ctl_ask_status(NULL, req, CALL_TIMEOUT_LONG_MS, &status);
     const bool is_leader = status->is_leader && strcmp(status->leader_id, name) == 0;
     ctl_status_free(status);
@@ -148,7 +148,7 @@ static bool leads(const struct ctl_request *req, const char *name)
 
 int ctl_transfer(const struct ctl_request *req)
 {
-    struct node_status *members = NULL;
+    struct conductor_status *members = NULL;
     if (req->word_count == 0)
         return transfer_to_best(req);
     int code = ctl_ask_membership(stderr, req, CALL_TIMEOUT_LONG_MS, &members);

@@ -52,11 +52,11 @@ static struct call ask_member(const struct ctl_request *req, const char *name, c
 }
 
 /* `word` is the name of a member, or a URL. */
-static void check_peer(struct doctor_report *r, const struct ctl_request *req, const struct node_status *status,
+static void check_peer(struct doctor_report *r, const struct ctl_request *req, const struct conductor_status *status,
                        const char *word)
 {
     const struct member_status *member = member_find(status, word);
-    struct node_status *peer = NULL;
+    struct conductor_status *peer = NULL;
     if (member->is_self)
         return;
     if (member->exists) {
@@ -75,7 +75,8 @@ static void check_peer(struct doctor_report *r, const struct ctl_request *req, c
     ctl_status_free(peer);
 }
 
-static void check_settings(struct doctor_report *r, const struct ctl_request *req, const struct node_status *status)
+static void check_settings(struct doctor_report *r, const struct ctl_request *req,
+                           const struct conductor_status *status)
 {
     struct doctor_settings members[CLUSTER_SERVERS_MAX] = {0};
     unsigned count = 0;
@@ -109,7 +110,7 @@ static uint64_t find_block_time_ms(const struct ctl_request *req)
     return ms != 0 ? ms : BENCH_BLOCK_TIME_DEFAULT_MS;
 }
 
-static void check_disk(struct doctor_report *r, const struct ctl_request *req, const struct node_status *status)
+static void check_disk(struct doctor_report *r, const struct ctl_request *req, const struct conductor_status *status)
 {
     struct bench_result bench;
     const struct pace pace = {.block_ms = find_block_time_ms(req),
@@ -134,7 +135,7 @@ int doctor_exit_code(enum doctor_severity worst)
 
 int ctl_doctor(const struct ctl_request *req)
 {
-    struct node_status *status = NULL;
+    struct conductor_status *status = NULL;
     int code = ctl_call_status(stderr, req->rpc, CALL_TIMEOUT_MS, &status);
     if (code != CTL_OK)
         return code;

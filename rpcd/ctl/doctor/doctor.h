@@ -7,8 +7,8 @@
 #include "rpcd/findings/findings.h"
 
 /* Checks another conductor by its own status, and whether it is in this node's cluster. */
-void doctor_check_peer(struct doctor_report *r, const struct node_status *status, const char *url,
-                       const struct node_status *peer);
+void doctor_check_peer(struct doctor_report *r, const struct conductor_status *status, const char *url,
+                       const struct conductor_status *peer);
 
 /* What one member has answered to conductor_settings. */
 struct doctor_settings {

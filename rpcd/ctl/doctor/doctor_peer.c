@@ -8,7 +8,8 @@
 /* Release 0.1.0-alpha shows more of the id than later ones. */
 #define CLUSTER_NAME_DIGITS 16
 
-static void check_membership(struct doctor_report *r, const struct node_status *status, const struct node_status *peer)
+static void check_membership(struct doctor_report *r, const struct conductor_status *status,
+                             const struct conductor_status *peer)
 {
     const char *own = status->cluster_id, *other = peer->cluster_id;
     const uint64_t own_version = status->membership_version;
@@ -28,8 +29,8 @@ static void check_membership(struct doctor_report *r, const struct node_status *
                    own_version);
 }
 
-void doctor_check_peer(struct doctor_report *r, const struct node_status *status, const char *url,
-                       const struct node_status *peer)
+void doctor_check_peer(struct doctor_report *r, const struct conductor_status *status, const char *url,
+                       const struct conductor_status *peer)
 {
     const char *own_version = status->version, *version = peer->version;
     const unsigned first = r->count;

@@ -9,8 +9,8 @@
 #include <string.h>
 #include <strings.h>
 
-const char *ctl_check_ancestry(const struct ctl_request *req, const struct node_status *status, const char *at_wanted,
-                               const char *at_head)
+const char *ctl_check_ancestry(const struct ctl_request *req, const struct conductor_status *status,
+                               const char *at_wanted, const char *at_head)
 {
     const struct status_block *head = &status->consensus_head;
     const char *wanted = req->words[1];
@@ -38,7 +38,7 @@ static void ask_hash(const struct ctl_request *req, uint64_t number, char *ret, 
 }
 
 /* Up to 0.2.0, a leader takes a stall of 5 s as proof of loss, and then rewinds even below the finalized block. */
-static bool is_unchecked_rewind(const struct ctl_request *req, const struct node_status *status)
+static bool is_unchecked_rewind(const struct ctl_request *req, const struct conductor_status *status)
 {
     return !status->recovery.is_reported && !status->refused_block.is_known &&
            strcasecmp(status->majority_head.hash, req->words[1]) == 0;
@@ -47,7 +47,7 @@ static bool is_unchecked_rewind(const struct ctl_request *req, const struct node
 int ctl_check_head(const struct ctl_request *req)
 {
     char at_wanted[80], at_head[80];
-    struct node_status *status = NULL;
+    struct conductor_status *status = NULL;
     if (strncmp(req->command, "adopt-head", strlen("adopt-head")) != 0 || req->is_forced)
         return CTL_OK;
     int code = ctl_ask_status(stderr, req, CALL_TIMEOUT_LONG_MS, &status);
@@ -76,7 +76,7 @@ int ctl_check_head(const struct ctl_request *req)
 int ctl_resolve_head(struct ctl_request *req)
 {
     char params[128];
-    struct node_status *status = NULL;
+    struct conductor_status *status = NULL;
     if (strcmp(req->command, "adopt-head majority") != 0)
         return CTL_OK;
     int code = ctl_ask_status(stderr, req, CALL_TIMEOUT_LONG_MS, &status);

@@ -8,7 +8,7 @@
 #include <string.h>
 
 struct impact {
-    const struct node_status *status;
+    const struct conductor_status *status;
     unsigned voters, reachable; /* without the node that stops or loses its vote */
     char unreachable[256];      /* "b, c" */
     char ready[256];            /* the voters that can take over: "b or c" */
@@ -42,7 +42,7 @@ static void say_who_takes_over(struct impact *o)
         SAY(o, " Sequencing continues on %s.", o->ready);
 }
 
-static void say_this_node_stops(struct impact *o, const struct node_status *status)
+static void say_this_node_stops(struct impact *o, const struct conductor_status *status)
 {
     if (status->is_leader || status->sequencer_active == NODE_YES)
         say_who_takes_over(o);
@@ -64,7 +64,7 @@ static void say_margin(struct impact *o)
         SAY(o, ". The chain survives the loss of %u more.", o->reachable - needed);
 }
 
-static bool describe_member_change(struct impact *o, const struct node_status *status, const char *command,
+static bool describe_member_change(struct impact *o, const struct conductor_status *status, const char *command,
                                    const char *id)
 {
     if (!member_find(status, id)->is_voter)
@@ -79,7 +79,7 @@ static bool describe_member_change(struct impact *o, const struct node_status *s
 }
 
 /* Without --force, consensus refuses a rewind that it has not advised, so no confirmation is needed. */
-static bool describe_head(struct impact *o, const struct ctl_request *req, const struct node_status *status)
+static bool describe_head(struct impact *o, const struct ctl_request *req, const struct conductor_status *status)
 {
     const struct status_block *present = &status->consensus_head;
     const bool is_rewind = present->is_known && strtoull(req->words[0], NULL, 10) <= present->number;
@@ -88,7 +88,7 @@ static bool describe_head(struct impact *o, const struct ctl_request *req, const
     return !is_rewind || req->is_forced || status->majority_head.is_known;
 }
 
-bool ctl_describe_impact(const struct ctl_request *req, const struct node_status *status, char *ret, size_t size)
+bool ctl_describe_impact(const struct ctl_request *req, const struct conductor_status *status, char *ret, size_t size)
 {
     struct impact o = {.status = status, .out = ret, .size = size};
     const char *command = req->command, *word = req->word_count > 0 ? req->words[0] : "";

@@ -38,7 +38,7 @@ static int print_range(const struct ctl_request *req, const struct status_range 
 
 int ctl_discarded(const struct ctl_request *req)
 {
-    struct node_status *status = NULL;
+    struct conductor_status *status = NULL;
     int code = ctl_ask_status(stderr, req, CALL_TIMEOUT_LONG_MS, &status);
     if (code == CTL_OK && status->discarded_count == 0)
         fprintf(stderr, "this node knows of no discarded blocks\n");

@@ -32,7 +32,7 @@ static void ask_cost(const struct ctl_request *req, struct call *call)
 /* ret_impact is "" if the command needs no confirmation. */
 static int ask_impact(const struct ctl_request *req, char ret_impact[IMPACT_SIZE])
 {
-    struct node_status *status = NULL;
+    struct conductor_status *status = NULL;
     const int code = ctl_ask_status(stderr, req, CALL_TIMEOUT_LONG_MS, &status);
     if (code != CTL_OK || !ctl_describe_impact(req, status, ret_impact, IMPACT_SIZE))
         ret_impact[0] = '\0';

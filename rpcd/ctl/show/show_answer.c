@@ -17,15 +17,15 @@ static const char *text(const cJSON *object, const char *key)
 
 static void print_status(const cJSON *result)
 {
-    struct node_status *status = ctl_status_take(cJSON_Duplicate(result, true));
+    struct conductor_status *status = ctl_status_take(cJSON_Duplicate(result, true));
     ctl_print_status(stdout, status);
     ctl_status_free(status);
 }
 
 static void print_members(const cJSON *result)
 {
-    struct node_status s;
-    node_status_decode_membership(result, &s);
+    struct conductor_status s;
+    conductor_status_decode_membership(result, &s);
     FOR_EACH_MEMBER (m, &s)
         printf("%-*s %-*s %s\n", ctl_column_width(&s, false, 20), m->id, ctl_column_width(&s, true, 28), m->addr,
                member_suffrage(m));

@@ -10,7 +10,7 @@
 #define STATE_COLUMNS_MIN 26
 #define STATE_SIZE 96
 
-static void describe_member(const struct node_status *s, const struct member_status *m, char ret[STATE_SIZE])
+static void describe_member(const struct conductor_status *s, const struct member_status *m, char ret[STATE_SIZE])
 {
     const struct member_verdict verdict = verdict_of_member(s, m);
     const char *readiness = verdict.is_overruled ? verdict.text : m->readiness_name;
@@ -38,10 +38,10 @@ void ctl_describe_halt(const struct status_halt *halt, char *ret, size_t size)
                  halt->by[0] != '\0' ? " by " : "", halt->by, when);
 }
 
-static void print_halt(FILE *out, const struct node_status *s)
+static void print_halt(FILE *out, const struct conductor_status *s)
 {
     char text[CTL_HALT_SIZE];
-    const char *sequencer = node_status_find_sequencer(s);
+    const char *sequencer = conductor_status_find_sequencer(s);
     ctl_describe_halt(&s->halt, text, sizeof text);
     if (s->halt.kind == HALT_PAUSED && sequencer != NULL) {
         fprintf(out,
@@ -59,7 +59,7 @@ static void print_halt(FILE *out, const struct node_status *s)
                 sequencer);
 }
 
-static void print_notices(FILE *out, const struct node_status *s)
+static void print_notices(FILE *out, const struct conductor_status *s)
 {
     if (s->outside_reason != REASON_NONE)
         fprintf(out, "this node is not a member, so what follows may be out of date: ask a member\n");
@@ -70,7 +70,7 @@ static void print_notices(FILE *out, const struct node_status *s)
             fprintf(out, "%s is drained. To let it lead again: conductorctl undrain %s\n", m->id, m->id);
 }
 
-int ctl_column_width(const struct node_status *status, bool is_address, int least)
+int ctl_column_width(const struct conductor_status *status, bool is_address, int least)
 {
     uint64_t width = (uint64_t)least;
     FOR_EACH_MEMBER (m, status)
@@ -78,12 +78,12 @@ int ctl_column_width(const struct node_status *status, bool is_address, int leas
     return (int)width;
 }
 
-static void print_names(FILE *out, const struct node_status *s, char mark, const char *id, const char *addr)
+static void print_names(FILE *out, const struct conductor_status *s, char mark, const char *id, const char *addr)
 {
     fprintf(out, "%c %-*s %-*s ", mark, ctl_column_width(s, false, 20), id, ctl_column_width(s, true, 24), addr);
 }
 
-static void print_member(FILE *out, const struct node_status *s, const struct member_status *m, int state_width,
+static void print_member(FILE *out, const struct conductor_status *s, const struct member_status *m, int state_width,
                          uint64_t highest)
 {
     char state[STATE_SIZE], head[24] = "-", lag[24] = "-", contact[24] = "-";
@@ -98,11 +98,11 @@ static void print_member(FILE *out, const struct node_status *s, const struct me
     fprintf(out, "%-8s %-*s %10s %5s %9s\n", member_suffrage(m), state_width, state, head, lag, contact);
 }
 
-void ctl_print_cluster(FILE *out, const struct node_status *status)
+void ctl_print_cluster(FILE *out, const struct conductor_status *status)
 {
     uint64_t highest = 0, width = STATE_COLUMNS_MIN;
     if (status->member_count == 0) {
-        fprintf(out, "this node %s\n", node_status_explain_no_leader(status));
+        fprintf(out, "this node %s\n", conductor_status_explain_no_leader(status));
         return;
     }
     FOR_EACH_MEMBER (m, status) {

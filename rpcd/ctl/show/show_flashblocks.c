@@ -126,7 +126,7 @@ static void print_relay(const struct status_flashblocks *relay, const char *url)
 int ctl_flashblocks(const struct ctl_request *req)
 {
     char url[URL_SIZE];
-    struct node_status *status = NULL;
+    struct conductor_status *status = NULL;
     if (req->word_count > 0)
         return follow_given_urls(req);
     int code = ctl_call_status(stderr, req->rpc, CALL_TIMEOUT_LONG_MS, &status);

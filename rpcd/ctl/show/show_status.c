@@ -14,7 +14,7 @@ static const char *yes_no(bool value)
     return value ? "yes" : "no";
 }
 
-static void print_verdict(FILE *out, const struct node_status *s)
+static void print_verdict(FILE *out, const struct conductor_status *s)
 {
     struct doctor_report *report = doctor_check_status(s);
     struct verdict verdict;
@@ -37,7 +37,7 @@ static void print_head(FILE *out, const char *label, const struct status_block *
         fprintf(out, LABEL "none\n", label);
 }
 
-static void print_endpoints(FILE *out, const struct node_status *s)
+static void print_endpoints(FILE *out, const struct conductor_status *s)
 {
     const char *label = "L1 endpoints";
     FOR_EACH_MEMBER (m, s) {
@@ -51,7 +51,7 @@ static void print_endpoints(FILE *out, const struct node_status *s)
     }
 }
 
-static void print_abilities(FILE *out, const struct node_status *s)
+static void print_abilities(FILE *out, const struct conductor_status *s)
 {
     const char *label = "ability";
     FOR_EACH_MEMBER (m, s) {
@@ -70,7 +70,7 @@ static void print_abilities(FILE *out, const struct node_status *s)
     }
 }
 
-static void print_chain(FILE *out, const struct node_status *s)
+static void print_chain(FILE *out, const struct conductor_status *s)
 {
     print_head(out, "unsafe head", &s->consensus_head);
     print_head(out, "op-node's head", &s->node_head);
@@ -92,7 +92,7 @@ static void print_chain(FILE *out, const struct node_status *s)
                 s->retained.is_capped ? ", at the limit" SEE_DOCTOR : "");
 }
 
-static void print_conductor(FILE *out, const struct node_status *s)
+static void print_conductor(FILE *out, const struct conductor_status *s)
 {
     const struct member_verdict own = verdict_of_member(s, s->self);
     const bool is_overruled = s->readiness == READY_OK && s->self->exists && own.is_overruled,
@@ -115,7 +115,7 @@ static void print_conductor(FILE *out, const struct node_status *s)
         fprintf(out, LABEL "%s\n", "waits for", s->wait_text);
 }
 
-void ctl_print_status(FILE *out, const struct node_status *s)
+void ctl_print_status(FILE *out, const struct conductor_status *s)
 {
     print_verdict(out, s);
     ctl_print_cluster(out, s);

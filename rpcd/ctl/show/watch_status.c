@@ -75,8 +75,8 @@ static void print_view(FILE *out, const char *rpc, const struct view *v)
     const cJSON *events = field_get(v->events, "events");
     fprintf(out, "op-conductor at %s   q ends\n%s\n", SHOWN(SECRET_IN_URL, rpc),
             v->is_lost ? "DOES NOT ANSWER; this is what it said last" : "");
-    struct node_status decoded;
-    node_status_decode(v->status, &decoded);
+    struct conductor_status decoded;
+    conductor_status_decode(v->status, &decoded);
     ctl_print_status(out, &decoded);
     fprintf(out, "\nevents, newest first\n");
     for (int i = cJSON_GetArraySize(events); i-- > 0;)

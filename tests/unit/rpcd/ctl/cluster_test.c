@@ -73,7 +73,7 @@ static void targets_of_a_transfer(void **state)
     for (size_t i = 0; i < COUNT(rows); i++) {
         char text[512], why[PREFLIGHT_WHY_SIZE] = "";
         snprintf(text, sizeof text, "{" LED_BY("a") ",'servers':[" READY("a") ",%s]}", rows[i].b);
-        struct node_status *status = ctl_status_take(parse(text));
+        struct conductor_status *status = ctl_status_take(parse(text));
         assert_int_equal(preflight_target(status, "b", true, why), rows[i].by_name == NULL);
         assert_has(i, why, rows[i].by_name);
         assert_int_equal(preflight_target(status, "b", false, why), rows[i].with_address == NULL);
@@ -84,17 +84,17 @@ static void targets_of_a_transfer(void **state)
 
 static void who_else_is_ready_and_who_sequences(void **state)
 {
-    struct node_status *status = ctl_status_take(parse(
+    struct conductor_status *status = ctl_status_take(parse(
         CLUSTER(LED_BY("a"), READY("a"), SILENT("b"), SERVER("c", "'suffrage':1,", "10", "'ready_reason':'ready'"))));
     (void)state;
     assert_false(preflight_has_other_eligible(status, "a"));
     assert_true(preflight_has_other_eligible(status, "b"));
-    assert_null(node_status_find_sequencer(status)); /* what b said is old */
+    assert_null(conductor_status_find_sequencer(status)); /* what b said is old */
     assert_string_equal(preflight_find_lost_sequencer(status), "b");
     ctl_status_free(status);
     status = ctl_status_take(
         parse(CLUSTER(LED_BY("a"), READY("a"), READY("b"), SERVER("c", "", "10", "'sequencing':true"))));
-    assert_string_equal(node_status_find_sequencer(status), "c");
+    assert_string_equal(conductor_status_find_sequencer(status), "c");
     assert_null(preflight_find_lost_sequencer(status));
     ctl_status_free(status);
 }
@@ -122,7 +122,7 @@ static void a_transfer_without_a_name(void **state)
     (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
         char why[PREFLIGHT_WHY_SIZE] = "";
-        struct node_status *status = ctl_status_take(parse(rows[i][0]));
+        struct conductor_status *status = ctl_status_take(parse(rows[i][0]));
         if (preflight_transfer(status, why) != (rows[i][1] == NULL))
             fail_msg("row %zu: %s", i, why);
         assert_has(i, why, rows[i][1]);
@@ -159,7 +159,7 @@ static void why_the_leader_is_not_reached(void **state)
     (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
         char text[ROUTE_TEXT_SIZE];
-        struct node_status *status = ctl_status_take(parse(rows[i].status));
+        struct conductor_status *status = ctl_status_take(parse(rows[i].status));
         struct call call = {.failure = rows[i].failure};
         if (rows[i].problem != NULL) {
             snprintf(call.problem, sizeof call.problem, "%s", rows[i].problem);
@@ -185,7 +185,7 @@ static void status_says_what_a_halt_means(void **state)
     };
     (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
-        struct node_status *status = ctl_status_take(parse(rows[i][0]));
+        struct conductor_status *status = ctl_status_take(parse(rows[i][0]));
         char *text = NULL;
         size_t len;
         FILE *out = open_memstream(&text, &len);
@@ -221,12 +221,12 @@ static void a_rolling_restart_that_cannot_finish(void **state)
         struct rolling_plan plan = {.count = 3, .first_leader = "a"};
         char why[PREFLIGHT_WHY_SIZE] = "";
         for (unsigned k = 0; k < 3; k++) {
-            struct node_status *own = ctl_status_take(parse(rows[i].own[k]));
+            struct conductor_status *own = ctl_status_take(parse(rows[i].own[k]));
             plan.members[k].name = names[k];
             rolling_sort(&plan.members[k], own);
             ctl_status_free(own);
         }
-        struct node_status *status = ctl_status_take(parse(rows[i].status));
+        struct conductor_status *status = ctl_status_take(parse(rows[i].status));
         if (rolling_can_finish(&plan, status, why) != (rows[i].why == NULL))
             fail_msg("row %zu: %s", i, why);
         assert_has(i, why, rows[i].why);
@@ -249,7 +249,7 @@ static void a_removal_is_seen(void **state)
     };
     (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
-        struct node_status *status = ctl_status_take(parse(rows[i].status));
+        struct conductor_status *status = ctl_status_take(parse(rows[i].status));
         assert_int_equal(confirmed_removed(status, rows[i].name), rows[i].is_removed);
         ctl_status_free(status);
     }
@@ -271,7 +271,7 @@ static void other_changes_of_members_are_seen(void **state)
     };
     (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
-        struct node_status *status = ctl_status_take(parse(rows[i].status));
+        struct conductor_status *status = ctl_status_take(parse(rows[i].status));
         assert_int_equal(confirmed_voter(status, rows[i].name), rows[i].is_voter);
         assert_int_equal(confirmed_nonvoter(status, rows[i].name), rows[i].is_standby);
         ctl_status_free(status);
@@ -280,7 +280,7 @@ static void other_changes_of_members_are_seen(void **state)
 
 static void clocks_are_compared_at_one_moment(void **state)
 {
-    struct node_status *status = ctl_status_take(
+    struct conductor_status *status = ctl_status_take(
         parse(CLUSTER(LED_BY("a"), SERVER("a", "", "100", "'wall_ms':50000"), SERVER("b", "", "300", "'wall_ms':47800"),
                       SERVER("c", "", "9000", "'wall_ms':1"))));
     (void)state;
@@ -291,7 +291,7 @@ static void clocks_are_compared_at_one_moment(void **state)
 
 static void status_shows_orders(void **state)
 {
-    struct node_status *status = ctl_status_take(parse(CLUSTER(
+    struct conductor_status *status = ctl_status_take(parse(CLUSTER(
         LED_BY("a") ",'halt':{'kind':'ordered','reason':'exploit\\u001b','by':'alice','wall_ms':1},'drained':['b']",
         READY("a"), SERVER("b", "'drained':true,", "10", "'ready_reason':'paused'"), READY("c"))));
     char *text = NULL;
@@ -363,7 +363,7 @@ static void members_are_sorted_before_the_start(void **state)
     (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
         struct rolling_member m = {0};
-        struct node_status *own = ctl_status_take(parse(rows[i].own));
+        struct conductor_status *own = ctl_status_take(parse(rows[i].own));
         rolling_sort(&m, own);
         if (m.state != rows[i].state)
             fail_msg("row %zu: state %d: %s", i, (int)m.state, m.why);
@@ -396,7 +396,7 @@ static void an_op_node_is_back(void **state)
     (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
         char why[PREFLIGHT_WHY_SIZE] = "";
-        struct node_status *own = ctl_status_take(parse(rows[i].own));
+        struct conductor_status *own = ctl_status_take(parse(rows[i].own));
         if (rolling_check_return(own, 1, why) != rows[i].verdict)
             fail_msg("row %zu: %s", i, why);
         assert_has(i, why, rows[i].why);
@@ -449,7 +449,7 @@ static void the_next_step(void **state)
         for (unsigned k = 0; k < 3; k++)
             plan.members[k] = (struct rolling_member){
                 .name = names[k], .state = (enum rolling_state)(strchr(letters, rows[i].states[k]) - letters)};
-        struct node_status *status = ctl_status_take(parse(rows[i].status));
+        struct conductor_status *status = ctl_status_take(parse(rows[i].status));
         const struct rolling_step step = rolling_choose(&plan, status);
         if (step.action != rows[i].action || step.member != rows[i].member)
             fail_msg("row %zu: action %d, member %u: %s", i, (int)step.action, step.member, step.why);
@@ -493,8 +493,8 @@ static void the_grace_period(void **state)
     for (size_t i = 0; i < COUNT(rows); i++) {
         struct rolling_proof proof = {.leader = "b", .untouched = "a", .grace_ms = 5000, .stall_ms = 8000};
         char why[PREFLIGHT_WHY_SIZE] = "";
-        struct node_status *first = ctl_status_take(parse(AT("70", ""))),
-                           *status = ctl_status_take(parse(rows[i].status));
+        struct conductor_status *first = ctl_status_take(parse(AT("70", ""))),
+                                *status = ctl_status_take(parse(rows[i].status));
         assert_int_equal(rolling_check_proof(&proof, first, 0, why), ROLLING_NOT_YET);
         if (rolling_check_proof(&proof, status, rows[i].now_ms, why) != rows[i].verdict)
             fail_msg("row %zu: %s", i, why);

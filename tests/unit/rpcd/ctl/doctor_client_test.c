@@ -35,7 +35,7 @@ static void look(const struct client_report *client, bool is_managed, uint64_t l
                                     share(&s, roles[2], &consensus, sizeof consensus)};
     status_put_json(&s, &json);
     char *text = text_finish(&json, &len);
-    struct node_status *status = ctl_status_take(cJSON_ParseWithLength(text, len));
+    struct conductor_status *status = ctl_status_take(cJSON_ParseWithLength(text, len));
     assert_true(status->has_answered);
     report.count = 0;
     doctor_check_client(&report, status);

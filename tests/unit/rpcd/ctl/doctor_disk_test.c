@@ -25,7 +25,7 @@ static void test_members(void **state)
             "{\"id\":\"b\",\"contact_age_ms\":1,\"record\":{\"disk_ms\":%u,\"age_ms\":%u}},{\"id\":\"c\",\"record\":"
             "null}]}",
             cases[i].election_ms, cases[i].own_ms, cases[i].other_ms, cases[i].other_age_ms);
-        struct node_status *status = ctl_status_take(cJSON_Parse(json));
+        struct conductor_status *status = ctl_status_take(cJSON_Parse(json));
         assert_true(status->has_answered);
         report.count = 0;
         doctor_check_disks(&report, status);

@@ -75,7 +75,7 @@ static void look(void)
     metrics_put_pages(&s, &cpu, &numbers);
     metrics = finish(&numbers);
     char *text = finish(&json);
-    struct node_status *status = ctl_status_take(cJSON_Parse(text));
+    struct conductor_status *status = ctl_status_take(cJSON_Parse(text));
     assert_true(status->has_answered);
     report.count = 0;
     doctor_check_evidence(&report, status);
@@ -234,7 +234,7 @@ static void an_unproven_reorg_gets_its_check_and_its_command(void **state)
 
 static void a_known_cause_gets_no_advice_for_another(void **state)
 {
-    struct node_status *status = ctl_status_take(
+    struct conductor_status *status = ctl_status_take(
         cJSON_Parse("{\"node\":\"a\",\"role\":\"leader\",\"leader_ready\":true,\"leader\":{\"id\":\"a\"},\"unsafe_"
                     "head\":{\"number\":14},\"servers\":["
                     "{\"id\":\"a\",\"record\":{\"sequencing\":true,\"ready_reason\":\"other_branch\","

@@ -46,7 +46,7 @@ static void expect_part(const char *text, const char *part)
 /* problems: the checks of all findings that are not "ok". next: a part of "TEXT; FIX" of the next step. */
 static void expect(const char *json, const char *problems, const char *next)
 {
-    struct node_status *status = ctl_status_take(parse(json));
+    struct conductor_status *status = ctl_status_take(parse(json));
     char found[2048] = "";
     report.count = 0;
     struct doctor_report *all = doctor_check_status(status);

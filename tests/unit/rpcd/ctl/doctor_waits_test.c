@@ -80,7 +80,7 @@ static void look(void)
     json = finish(&answer);
     metrics_put_pages(&s, &(struct metrics_cpu){0}, &numbers);
     metrics = finish(&numbers);
-    struct node_status *status = ctl_status_take(cJSON_Parse(json));
+    struct conductor_status *status = ctl_status_take(cJSON_Parse(json));
     assert_true(status->has_answered);
     report.count = 0;
     doctor_check_halt(&report, status);
@@ -199,7 +199,7 @@ static void test_a_new_cluster_gets_one_advice_about_a_rival(void **state)
 
 static void test_a_reason_of_a_later_release(void **state)
 {
-    struct node_status *status =
+    struct conductor_status *status =
         ctl_status_take(cJSON_Parse("{\"waits_for\":\"new\",\"waits_for_text\":\"some\\u001bthing\"}"));
     (void)state;
     report.count = 0;

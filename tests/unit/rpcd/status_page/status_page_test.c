@@ -35,7 +35,7 @@ static void make_cluster(struct page_consensus *c)
 }
 
 static cJSON *json;
-static struct node_status decoded;
+static struct conductor_status decoded;
 
 static void share(struct status *s, enum proc_role owner, const void *body, size_t bytes)
 {
@@ -63,7 +63,7 @@ static void summarize(const struct page_consensus *c, const struct page_supervis
     status_put_json(&s, &out);
     cJSON_Delete(json);
     json = cJSON_ParseWithLength(out.at, out.len);
-    node_status_decode(json, &decoded);
+    conductor_status_decode(json, &decoded);
     struct doctor_report *report = doctor_check_status(&decoded);
     verdict_summarize(&decoded, report, ret);
     assert_true(ret->level != VERDICT_GOOD || doctor_worst(report) == DOCTOR_OK);
@@ -97,7 +97,7 @@ static void test_the_decoder_reads_only_keys_that_exist(void **state)
         fail_msg("%s", decoded.missing_key != NULL ? decoded.missing_key : decoded.invalid_key);
     cJSON_DeleteItemFromObject(json, "term");
     assert_true(cJSON_ReplaceItemInObject(json, "paused", cJSON_CreateString("true")));
-    node_status_decode(json, &decoded);
+    conductor_status_decode(json, &decoded);
     assert_string_equal(decoded.missing_key, "term");
     assert_string_equal(decoded.invalid_key, "paused");
 }

@@ -3,8 +3,8 @@
  *
  * No string is NULL, and none contains control characters. A `…_name` beside an enum is the value as it was sent, which
  * may come from a later release. rpcd/methods/descriptions.toml describes the fields. */
-#ifndef OC_RPCD_REPORT_NODE_STATUS_H
-#define OC_RPCD_REPORT_NODE_STATUS_H
+#ifndef OC_RPCD_REPORT_CONDUCTOR_STATUS_H
+#define OC_RPCD_REPORT_CONDUCTOR_STATUS_H
 
 #include "shared/base/time_limits.h"
 #include "shared/clients/client_kinds.h"
@@ -88,7 +88,7 @@ struct status_range {
 };
 
 /* It points into itself and into the JSON, so it must not be copied. */
-struct node_status {
+struct conductor_status {
     const cJSON *json;
     bool has_answered;
     bool can_forward;        /* it has conductor_onMember, halts and drains: since 0.2.0 */
@@ -155,17 +155,17 @@ struct node_status {
     for (const struct member_status *m = (status)->members; (m) < (status)->members + (status)->member_count; (m)++)
 
 /* Borrows `json`, and replaces control characters in its strings. NULL gives a status without has_answered. */
-void node_status_decode(const cJSON *json, struct node_status *ret);
+void conductor_status_decode(const cJSON *json, struct conductor_status *ret);
 /* The same for the result of conductor_clusterMembership, which has only the members' names, addresses and suffrage. */
-void node_status_decode_membership(const cJSON *json, struct node_status *ret);
+void conductor_status_decode_membership(const cJSON *json, struct conductor_status *ret);
 
 /* Explains why no leader is known, as a phrase that follows the node's name. Returns NULL if one is known. */
-const char *node_status_explain_no_leader(const struct node_status *s);
+const char *conductor_status_explain_no_leader(const struct conductor_status *s);
 /* Returns the name of a node that is known to sequence now, or NULL. */
-const char *node_status_find_sequencer(const struct node_status *s);
+const char *conductor_status_find_sequencer(const struct conductor_status *s);
 
 /* Never returns NULL: for an unknown name, `exists` and all other flags of the result are false. */
-const struct member_status *member_find(const struct node_status *s, const char *id);
+const struct member_status *member_find(const struct conductor_status *s, const char *id);
 /* The one definition of "reachable" for everything that operators see. */
 static inline bool member_counts_as_reachable(bool is_connected, uint64_t contact_age_ms)
 {
@@ -179,7 +179,7 @@ const char *member_suffrage(const struct member_status *m);
 #define MEMBER_ABSENCE_SIZE 64
 void member_describe_absence(const struct member_status *m, char ret[MEMBER_ABSENCE_SIZE]);
 /* How far its clock is ahead of that of the node that answered; 0 if unknown. */
-int64_t member_clock_ahead_ms(const struct node_status *s, const struct member_status *m);
+int64_t member_clock_ahead_ms(const struct conductor_status *s, const struct member_status *m);
 /* From this offset on, clocks are reported as skewed. */
 #define MEMBER_CLOCK_SKEW_MS 500
 

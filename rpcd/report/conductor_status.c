@@ -1,10 +1,10 @@
-#include "rpcd/report/node_status.h"
+#include "rpcd/report/conductor_status.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
-const char *node_status_explain_no_leader(const struct node_status *s)
+const char *conductor_status_explain_no_leader(const struct conductor_status *s)
 {
     if (s->is_consensus_down)
         return "knows neither members nor leader while its consensus process is down";
@@ -13,7 +13,7 @@ const char *node_status_explain_no_leader(const struct node_status *s)
     return s->has_leader ? NULL : "knows no leader";
 }
 
-const char *node_status_find_sequencer(const struct node_status *s)
+const char *conductor_status_find_sequencer(const struct conductor_status *s)
 {
     if (s->sequencer_active == NODE_YES)
         return s->node;
@@ -23,7 +23,7 @@ const char *node_status_find_sequencer(const struct node_status *s)
     return NULL;
 }
 
-const struct member_status *member_find(const struct node_status *s, const char *id)
+const struct member_status *member_find(const struct conductor_status *s, const char *id)
 {
     FOR_EACH_MEMBER (m, s)
         if (strcmp(m->id, id) == 0)
@@ -55,7 +55,7 @@ void member_describe_absence(const struct member_status *m, char ret[MEMBER_ABSE
         snprintf(ret, MEMBER_ABSENCE_SIZE, "unreachable (not connected)");
 }
 
-int64_t member_clock_ahead_ms(const struct node_status *s, const struct member_status *m)
+int64_t member_clock_ahead_ms(const struct conductor_status *s, const struct member_status *m)
 {
     return s->self->clock_ms != 0 && m->clock_ms != 0 ? (int64_t)m->clock_ms - (int64_t)s->self->clock_ms : 0;
 }
