@@ -59,7 +59,8 @@ bool preflight_transfer(const struct conductor_status *status, char ret_why[PREF
         can_lead++;
         /* Other faults may be transient, or leave it able to build blocks. */
         can_sequence += m->readiness != READY_PAUSED && m->readiness != READY_NODE_DOWN &&
-                        m->readiness != READY_CONDUCTOR_DISABLED && m->readiness != READY_OTHER_CHAIN;
+                        m->readiness != READY_CONDUCTOR_DISABLED && m->readiness != READY_OTHER_CHAIN &&
+                        m->readiness != READY_REFUSES;
     }
     if (status->voters == 1 && status->self->is_voter)
         snprintf(ret_why, PREFLIGHT_WHY_SIZE, "%.128s is the only voter. Add one with conductorctl add-voter",

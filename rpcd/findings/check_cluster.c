@@ -12,13 +12,13 @@ static void check_quorum(struct doctor_report *r, const struct conductor_status 
 {
     const unsigned voters = s->voters, reachable = s->reachable_voters;
     if (reachable < s->quorum)
-        doctor_add(
-            r, DOCTOR_ERROR, FINDING_QUORUM_LOST,
-            "start the missing voters, or repair the network between them. The chain then continues by itself. If they "
-            "are running, run conductorctl members on one of them: this node may be partitioned, or may have been "
-            "removed while it was down. If the chain cannot wait, or their disks are lost, see emergencies.md",
-            "no quorum: this node reaches %u of %u voters and needs %u, so no block can be committed here", reachable,
-            voters, s->quorum);
+        doctor_add(r, DOCTOR_ERROR, FINDING_QUORUM_LOST,
+                   "start the missing voters, or repair the network between them. Unless it is halted, the chain then "
+                   "continues by itself. If they are running, run conductorctl members on one of them: this node may "
+                   "be partitioned, or may have been removed while it was down. If the chain cannot wait, or their "
+                   "disks are lost, see emergencies.md",
+                   "no quorum: this node reaches %u of %u voters and needs %u, so no block can be committed here",
+                   reachable, voters, s->quorum);
     else if (reachable == s->quorum && reachable < voters)
         doctor_add(r, DOCTOR_WARNING, FINDING_QUORUM_AT_RISK, "start the missing voter, or replace it",
                    "only %u of %u voters are reachable: one more failure loses the quorum", reachable, voters);
@@ -80,6 +80,25 @@ static void check_commits(struct doctor_report *r, const struct conductor_status
                    leader->id, leader->unsafe_head.number, s->consensus_head.number);
 }
 
+/* Only the leader knows what it waits for, so a follower would otherwise describe a stalled chain as running. The age
+ * alone proves nothing, because the status does not have the block time. */
+static void check_progress(struct doctor_report *r, const struct conductor_status *s)
+{
+    const struct member_status *leader = s->leader;
+    const bool is_overdue = leader->ability == ABILITY_TRIED || (leader->failing & HEALTH_BIT(HEALTH_UNSAFE_LAG)) != 0;
+    char fix[DOCTOR_FIX_SIZE] = "conductorctl timeline shows failed starts and commits, and op-node's log shows why";
+    if (!is_overdue || s->head_unchanged_ms <= LIMIT_TRY_MS || expected_no_blocks(s) || expected_catch_up(s, leader) ||
+        doctor_find_outage(r) != NULL)
+        return;
+    if (!s->is_leader)
+        snprintf(fix, sizeof fix, "conductorctl doctor %.128s says what the leader waits for%s", leader->id,
+                 (leader->failing & HEALTH_BIT(HEALTH_SAFE_LAG)) != 0 ? ". Its safe head lags, so check op-batcher"
+                                                                      : "");
+    doctor_add(r, DOCTOR_ERROR, FINDING_CHAIN_STALLED, fix,
+               "the chain is stalled: %s leads, but no block was committed for %" PRIu64 " s", leader->id,
+               s->head_unchanged_ms / 1000);
+}
+
 /* A leader replicates the missing entries again. Without a leader, they may be the reason why there is none. */
 static void check_log_tail(struct doctor_report *r, const struct conductor_status *s)
 {
@@ -134,6 +153,7 @@ void doctor_check_cluster(struct doctor_report *r, const struct conductor_status
     doctor_check_recovery(r, s);
     check_log_tail(r, s);
     check_quorum(r, s);
+    check_progress(r, s);
     check_failover_targets(r, s);
     FOR_EACH_MEMBER (m, s)
         check_feature_level(r, s, m);

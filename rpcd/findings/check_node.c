@@ -63,7 +63,11 @@ static void check_health_with_old_head(struct doctor_report *r, const struct con
     else
         doctor_add(r, DOCTOR_WARNING, FINDING_CHAIN_CATCHING_UP,
                    "wait: after a halt or a stall, the leader builds the missed blocks as fast as it can",
-                   "the chain is catching up with the clock: %s", s->health_text);
+                   "%s. The last health check said: %s",
+                   s->leader->is_sequencing
+                       ? "the chain is catching up with the clock"
+                       : "the chain is behind the clock, and the leader has yet to start its sequencer",
+                   s->health_text);
 }
 
 static void check_health(struct doctor_report *r, const struct conductor_status *s)

@@ -91,8 +91,8 @@ static void report_rejected_block(struct doctor_report *r, const struct conducto
     doctor_add(r, DOCTOR_ERROR, FINDING_BLOCK_REJECTED,
                s->majority_head.is_known
                    ? "read their logs. If they are only slow, wait. If they call the block invalid, compare the "
-                     "clients' versions. Only if the leader's are wrong, look at conductorctl adopt-head majority "
-                     "--dry-run, and repeat it without the last option"
+                     "clients' versions. Only if the leader's clients are at fault, look at conductorctl adopt-head "
+                     "majority --dry-run, and repeat it without --dry-run"
                    : "wait until they derive the block, or repair their execution clients: its batch is already on L1",
                "most op-nodes reject block %" PRIu64 " (%s), so they cannot take over: %s. If you rewind: %s",
                s->refused_block.number, s->refused_block.hash, names, cost_of(s));
@@ -107,7 +107,7 @@ static void report_unproven_reorg(struct doctor_report *r, const struct conducto
                  ADD_EVIDENCE "ask an L1 node that you trust for block %" PRIu64 " (0x%" PRIx64
                               "). If its hash is %.66s, do not rewind: repair op-node's L1 endpoint. Only if L1 has "
                               "another hash, look at conductorctl adopt-head %" PRIu64
-                              " %.66s --force --dry-run, and repeat it without the last option",
+                              " %.66s --force --dry-run, and repeat it without --dry-run",
                  origin->number, origin->number, origin->hash, s->unproven.number, s->unproven.hash);
     doctor_add(r, DOCTOR_ERROR, FINDING_UNPROVEN_REORG, fix,
                "the chain is stalled at block %" PRIu64 ": an op-node rewound to block %" PRIu64

@@ -77,6 +77,15 @@ const struct doctor_finding *doctor_next_step(const struct doctor_report *r)
     return next;
 }
 
+const struct doctor_finding *doctor_find_outage(const struct doctor_report *r)
+{
+    const struct doctor_finding *outage = NULL;
+    for (const struct doctor_finding *f = r->findings; f < r->findings + r->count; f++)
+        if (f->is_outage && (outage == NULL || f->id < outage->id))
+            outage = f;
+    return outage;
+}
+
 cJSON *doctor_finding_to_json(const struct doctor_finding *f)
 {
     cJSON *item = cJSON_CreateObject();

@@ -49,6 +49,8 @@ enum doctor_severity doctor_worst(const struct doctor_report *r);
 const char *doctor_severity_name(enum doctor_severity severity);
 /* Of the most severe findings, the one that most likely causes the others. NULL if nothing is wrong. */
 const struct doctor_finding *doctor_next_step(const struct doctor_report *r);
+/* The same among the findings with is_outage. */
+const struct doctor_finding *doctor_find_outage(const struct doctor_report *r);
 /* The caller deletes the results, which are NULL without memory. */
 cJSON *doctor_finding_to_json(const struct doctor_finding *f);
 cJSON *doctor_report_to_json(const struct doctor_report *r);

@@ -32,14 +32,10 @@ struct member_verdict verdict_of_member(const struct conductor_status *s, const 
 /* An override is the operator's answer to an outage, and a stopped node serves nobody, so both go first. */
 static const struct doctor_finding *find_headline(const struct doctor_report *r)
 {
-    const struct doctor_finding *outage = NULL;
-    for (const struct doctor_finding *f = r->findings; f < r->findings + r->count; f++) {
+    for (const struct doctor_finding *f = r->findings; f < r->findings + r->count; f++)
         if (f->id == FINDING_CONDUCTOR_STOPPED || f->id == FINDING_OVERRIDDEN)
             return f;
-        if (f->is_outage && (outage == NULL || f->id < outage->id))
-            outage = f;
-    }
-    return outage;
+    return doctor_find_outage(r);
 }
 
 /* Adds the first sentence of the finding. A member's name keeps its case. */
@@ -70,7 +66,8 @@ static void say_failover_targets(const struct conductor_status *s, struct verdic
     if (s->voters == 1)
         SAY(v, "; it is the only voter.");
     else if (eligible == 0)
-        SAY(v, ", but no other node could take over: %s.", others[0] != '\0' ? others : "the others are witnesses");
+        SAY(v, ", but no other node could take over: %s.",
+            others[0] != '\0' ? others : "the other voters are witnesses");
     else
         SAY(v, "; %u other%s could take over%s%s.", eligible, eligible == 1 ? "" : "s",
             others[0] != '\0' ? ", but not " : "", others);

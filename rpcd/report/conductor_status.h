@@ -134,7 +134,7 @@ struct conductor_status {
     struct status_halt halt;
     struct status_chain chain;
     struct status_block consensus_head, refused_block, majority_head, unproven, last_good;
-    uint64_t safe_mark, finalized_mark, state_mismatches, commits, commits_failed, last_commit_us;
+    uint64_t head_unchanged_ms, safe_mark, finalized_mark, state_mismatches, commits, commits_failed, last_commit_us;
     struct status_recovery recovery;
     struct {
         bool is_reported, is_capped;

@@ -257,6 +257,7 @@ static void decode_state(struct conductor_status *s, const cJSON *json)
     s->halt.by = text(s, halt, "by");
     s->chain = chain(s, json);
     s->consensus_head = block(s, json, "unsafe_head");
+    s->head_unchanged_ms = number(s, json, "head_unchanged_ms");
     s->safe_mark = number(s, json, "safe_mark");
     s->finalized_mark = number(s, json, "finalized_mark");
     s->state_mismatches = number(s, json, "state_mismatches");

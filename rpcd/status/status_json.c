@@ -295,9 +295,11 @@ static void put_orders(struct text *o, const struct page_consensus *p, const str
 
 static void put_block_age(struct text *o, const struct page_consensus *p, const struct page_health *h)
 {
+    const uint64_t now_ms = clock_mono_ms();
+    text_put(o, ",\"head_unchanged_ms\":%" PRIu64,
+             p->head_valid != 0 ? now_ms - limit_shorter(p->head_changed_ms, now_ms) : 0);
     if (p->head_valid != 0)
-        text_put(o, ",\"last_block_age_ms\":%" PRIu64,
-                 heads_block_age_ms(p, &h->last, clock_mono_ms(), clock_wall_ms()));
+        text_put(o, ",\"last_block_age_ms\":%" PRIu64, heads_block_age_ms(p, &h->last, now_ms, clock_wall_ms()));
     else
         text_put(o, ",\"last_block_age_ms\":null");
 }

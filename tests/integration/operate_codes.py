@@ -69,6 +69,13 @@ def check_errors(leader, follower):
     assert error_of(follower, "conductor_removeServer", "x", 0) == {"code": -32000, "message": "node is not the leader"}
 
 
+def check_override(c, leader, follower):
+    follower.ctl("override", "true", "--yes")
+    assert problems(c, leader)["overridden"] == "error"
+    leader.ctl("override", "false", "--node", follower.name)
+    assert "overridden" not in problems(c, leader)
+
+
 def check_resume(c, leader):
     assert "\u202e" not in leader.ctl("halt", "--yes", "--reason", "a\u202eb") + leader.ctl("status")
     cl.wait_for(lambda: all("unsafe_lag" in m["record"]["fitness"]["failing"] for n in c.nodes
@@ -99,6 +106,7 @@ def cluster(bin_dir):
         leader = c.leader()
         followers = [n for n in c.nodes if n is not leader]
         check_errors(leader, followers[0])
+        check_override(c, leader, followers[0])
         check_resume(c, leader)
         check_lost_quorum(c, leader, followers)
 

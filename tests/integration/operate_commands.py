@@ -89,7 +89,7 @@ def halting(c):
     assert asked.ctl("call", "conductor_endHalt", rpc=reader, code=1).count("\n") == 1
     asked.ctl("pause", "--all")
     text = third.ctl("resume")
-    assert "the halt has ended: an exploit" in text and text.count("stays paused") == 2, text
+    assert "the halt has ended. Its reason: an exploit" in text and text.count("stays paused") == 2, text
     third.ctl("resume", "--all")
     text = asked.ctl("halt", "--yes", rpc=reader, code=1)
     assert "NOT HALTED" in text and "another token" in text and "pause" not in text, text

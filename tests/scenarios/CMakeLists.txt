@@ -32,7 +32,7 @@ oc_add_scenarios(orders an_ordered_halt_outlasts_everything a_halt_by_pauses_out
                  a_halt_by_pauses_that_the_leader_has_not_seen)
 oc_add_scenarios(halts a_halt_is_cancelled_by_an_unpaused_voter_of_three the_only_unpaused_voter_dies_then_a_stop
                  no_conductor_is_active_in_a_halt_ordered bootstrap_does_not_end_a_halt_paused
-                 a_resume_that_causes_a_failover_paused)
+                 a_resume_that_causes_a_failover_paused persistent_conditions_do_not_flood_the_log)
 oc_add_scenarios(elections election_on_slow_disks transfer_on_slow_disks leader_answer_after_a_freeze
                  reset_connections_on_a_long_link)
 oc_add_scenarios(lease delayed_replies_do_not_extend_the_lease lease_holds_on_a_long_link)

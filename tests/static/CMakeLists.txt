@@ -16,6 +16,7 @@ add_test(NAME static.rpc_docs COMMAND python3 ${CMAKE_SOURCE_DIR}/packaging/gene
 add_test(NAME static.state_diagram COMMAND python3 ${CMAKE_SOURCE_DIR}/packaging/generate-state-diagram --check)
 add_test(NAME static.rpc_docs_test COMMAND python3 -B ${here}/rpc_docs_test.py)
 add_test(NAME static.documents COMMAND python3 ${here}/documents.py)
+add_test(NAME static.runbook_links COMMAND python3 ${here}/runbook_links.py)
 add_test(NAME static.packaging COMMAND python3 ${here}/packaging.py ${CMAKE_SOURCE_DIR}/build/release/bin)
 add_test(NAME static.version COMMAND python3 ${here}/version.py)
 add_test(NAME static.chart COMMAND python3 ${here}/chart.py)

@@ -147,7 +147,7 @@ static int end_halt(const struct ctl_request *req, const struct conductor_status
                 is_by_pauses ? " It ends when a leader learns of this resume." : "");
         return code;
     }
-    cluster_say(req, "the halt has ended: %s", text);
+    cluster_say(req, "the halt has ended. Its reason: %s", text);
     return check_sequencers(req);
 }
 

@@ -75,6 +75,31 @@ static void check_peer(struct doctor_report *r, const struct ctl_request *req, c
     ctl_status_free(peer);
 }
 
+/* Status reports do not carry the override, so each member is asked. */
+static void check_overrides(struct doctor_report *r, const struct ctl_request *req,
+                            const struct conductor_status *status)
+{
+    struct call calls[CLUSTER_SERVERS_MAX];
+    unsigned count = 0;
+    FOR_EACH_MEMBER (m, status)
+        if (status->can_forward && m->is_current && !m->is_self)
+            calls[count++] = (struct call){.rpc = req->rpc,
+                                           .member = m->id,
+                                           .method = "conductor_leaderOverridden",
+                                           .params = "[]",
+                                           .timeout_ms = CALL_TIMEOUT_SHORT_MS};
+    call_all(calls, count);
+    for (const struct call *call = calls; call < calls + count; call++) {
+        char fix[DOCTOR_FIX_SIZE];
+        snprintf(fix, sizeof fix, "once the quorum is restored, run conductorctl override false --node %s",
+                 call->member);
+        if (cJSON_IsTrue(call->result))
+            doctor_add(r, DOCTOR_ERROR, FINDING_OVERRIDDEN, fix,
+                       "%s has the leader override on, so it claims to be the leader regardless of Raft", call->member);
+        cJSON_Delete(call->result);
+    }
+}
+
 static void check_settings(struct doctor_report *r, const struct ctl_request *req,
                            const struct conductor_status *status)
 {
@@ -145,6 +170,7 @@ int ctl_doctor(const struct ctl_request *req)
         code = CTL_REFUSED;
         goto out;
     }
+    check_overrides(r, req, status);
     check_settings(r, req, status);
     for (unsigned i = 0; i < req->word_count; i++)
         check_peer(r, req, status, req->words[i]);

@@ -111,6 +111,7 @@ static void a_transfer_without_a_name(void **state)
         {ALL_PAUSED(RUNS), "the chain would stop"},
         {ALL_PAUSED(RUNS ",'halt':{'kind':'paused'}"), "A halt is in force"},
         {CLUSTER(RUNS, READY("a"), IS("b", "node_down"), IS("c", "witness")), "the chain would stop"},
+        {CLUSTER(RUNS, READY("a"), IS("b", "refuses_block"), IS("c", "refuses_block")), "the chain would stop"},
         /* No chain runs that it could stop. */
         {ALL_PAUSED(LED_BY("a")), NULL},
         {ALL_PAUSED(LED_BY("a") ",'sequencer_active':true,'unsafe_head':null"), NULL},

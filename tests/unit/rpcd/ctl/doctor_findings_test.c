@@ -157,13 +157,27 @@ static void catching_up_is_no_error_unless_it_makes_no_progress(void **state)
         CATCHES_UP("", "'failing':['unsafe_lag','safe_lag'],"),
     };
     (void)state;
-    expect(CATCHES_UP("'is_behind':true,", ""), "health", "the chain is catching up");
+    expect(CATCHES_UP("'is_behind':true,", ""), "health", "the chain is behind the clock");
     assert_int_equal(doctor_worst(&report), DOCTOR_WARNING);
     for (size_t i = 0; i < sizeof faults / sizeof faults[0]; i++)
         expect(faults[i], "health successor ready ready", "not healthy (unsafe_lag)");
     expect(CATCHES_UP("'failing':['unsafe_lag','peers'],", ""), "health", "not healthy (peers)");
     /* The leader has caught up, but this node has not. */
     expect(CATCHES_UP("'is_behind':true,", "'failing':[],"), "health successor ready", "not healthy (unsafe_lag)");
+}
+
+#define UNCHANGED(more, leader)                                                                                        \
+    "{" WELL more "'head_unchanged_ms':20000," SERVERS(READY("a"), AGED("b", leader), READY("c")) "}"
+
+static void a_follower_sees_a_stall(void **state)
+{
+    (void)state;
+    expect(UNCHANGED("", "'failing':['unsafe_lag','safe_lag'],"), "leader ready", "check op-batcher");
+    expect(UNCHANGED("", "'ability':'tried','failing':[],"), "leader ready", "no block was committed for 20 s");
+    assert_non_null(doctor_find_outage(&report));
+    expect(UNCHANGED("'head_unchanged_ms':900,", "'is_behind':true,"), "ready", "b is not ready"); /* only slow */
+    expect(UNCHANGED(HALT, "'ability':'tried',"), "halt", "halted");
+    expect(UNCHANGED("", ""), "", ""); /* the moment after a resume */
 }
 
 #define FORKED(discarded)                                                                                              \
@@ -258,6 +272,7 @@ int main(void)
         cmocka_unit_test(drained_members_are_named),
         cmocka_unit_test(what_holds_the_chain_is_the_next_step),
         cmocka_unit_test(catching_up_is_no_error_unless_it_makes_no_progress),
+        cmocka_unit_test(a_follower_sees_a_stall),
         cmocka_unit_test(a_fork_is_not_blamed_on_l1),
         cmocka_unit_test(the_cause_comes_first),
         cmocka_unit_test(each_wait_outside_has_its_step),
