@@ -2,6 +2,7 @@
 
 #include "shared/base/err.h"
 
+#include <errno.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
@@ -80,6 +81,7 @@ enum reason_code reason_from_rc(int rc)
     case OC_EUNKNOWN:
         return REASON_NOT_FOUND;
     case OC_EVERSION:
+    case -ENOTSUP:
         return REASON_UNSUPPORTED;
     default:
         return REASON_OTHER;
