@@ -33,3 +33,6 @@ oc_conductor_sim_scenario(deep_loss "a deep loss" 4)
 # Like the models, the seeded campaigns explore states in virtual time, so tests/check runs them.
 get_directory_property(campaigns TESTS)
 set_tests_properties(${campaigns} PROPERTIES LABELS check TIMEOUT 3600)
+if(OC_SANITIZE) # tests/run does not need it, and tests/check builds the target `simulators`
+  set_target_properties(conductor_sim PROPERTIES EXCLUDE_FROM_ALL TRUE)
+endif()
