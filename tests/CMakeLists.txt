@@ -4,6 +4,7 @@ endif()
 
 # These test properties control how a test is run (see tests/runner/main.py):
 #   LABELS check   tests/check runs it, after the release build. tests/run runs every test without this label.
+#   LABELS live    With `check`: it runs real processes, so tests/check keeps it apart from those that only compute.
 #   LABELS quiet   It runs before the other tests, during the sanitizer build, so it can use only the release build.
 #   COST           The approximate duration in seconds. ctest starts the longest tests first.
 #   PROCESSORS     The number of job slots that it takes. There are eight per processor, since most tests mostly wait.
@@ -70,7 +71,7 @@ endif()
 add_subdirectory(bench)
 add_subdirectory(sandbox)
 if(BUILD_TESTING)
-  add_custom_target(simulators) # the only programs of this build that tests/check needs
+  add_custom_target(simulators) # what the seeded simulator campaigns need
   foreach(dir static model raft_simulator conductor_simulator unit/shared unit/consensus unit/supervisor unit/healthd
               unit/rpcd integration flashblocks page monitoring contract scenarios conformance chaos fuzz upgrade systems
               installer)
@@ -81,5 +82,10 @@ if(BUILD_TESTING)
   add_test(NAME static.runbooks COMMAND python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/real_stack/runbooks_test.py)
   set_tests_properties(static.runbooks PROPERTIES LABELS check)
   add_test(NAME runner.commands COMMAND python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/runner/runner_test.py)
-  set_tests_properties(runner.commands PROPERTIES TIMEOUT 300 COST 30)
+  set_tests_properties(runner.commands PROPERTIES TIMEOUT 300 COST 30 LABELS "check;live")
+  # tests/run has a time budget, so tests/check also takes the chaos campaigns, the compatibility checks against Go and
+  # earlier releases, and the tests of the test tools.
+  foreach(dir chaos conformance upgrade op_node_simulator contract bench)
+    set_property(DIRECTORY ${dir} PROPERTY LABELS check live)
+  endforeach()
 endif()

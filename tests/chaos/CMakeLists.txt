@@ -8,5 +8,3 @@ add_test(NAME chaos.rules COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/rules_test.py)
 set_tests_properties(chaos.fixed_seed chaos.allocations chaos.rules PROPERTIES TIMEOUT 600 ENVIRONMENT "PYTHONDONTWRITEBYTECODE=1")
 set_tests_properties(chaos.fixed_seed PROPERTIES COST 200)
 set_tests_properties(chaos.allocations PROPERTIES COST 30)
-# These two inject faults by seed and by allocation number. Like the other campaigns, tests/check runs them.
-set_tests_properties(chaos.fixed_seed chaos.allocations PROPERTIES LABELS check)

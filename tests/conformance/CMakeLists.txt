@@ -1,4 +1,4 @@
-# The outer surface of the Go op-conductor, row by row (cases/*.json), against the release build that tests/run
+# The outer surface of the Go op-conductor, row by row (cases/*.json), against the release build that tests/check
 # makes first.
 foreach(group configuration rpc payloads cluster)
   add_test(NAME conformance.${group} COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/run.py

@@ -20,6 +20,8 @@ QUIET_SLOTS = min(2 * PROCESSORS, 4)
 CTEST = ("ctest", "--test-dir", "build/asan")
 SELECTIONS = {"run": ("-LE", "^check$"), "check": ("-L", "^check$")}
 QUIET = (*SELECTIONS["run"], "-L", "^quiet$")
+LIVE = (*SELECTIONS["check"], "-L", "^live$")
+NOT_LIVE = (*SELECTIONS["check"], "-LE", "^live$")
 NOT_QUIET = ("-LE", "^(check|quiet)$")
 # The compiler is faster if malloc grows the heap in large steps and uses huge pages.
 COMPILER_TUNABLES = "glibc.malloc.hugetlb=1:glibc.malloc.top_pad=16777216"
@@ -90,7 +92,13 @@ def run_checks(regex):
         require(build("asan", "simulators"))
     if "monitoring.rules" in names:
         require(Job("getting promtool", "tests/monitoring/get-promtool"))
-    return run_ctest("checking", SELECTIONS["check"], regex, PROCESSORS)
+    passed = run_ctest("checking", NOT_LIVE, regex, PROCESSORS)
+    if list_tests(LIVE, regex):
+        require(build("asan"))
+    live_passed = run_ctest("checking (live stage)", LIVE, regex, TEST_SLOTS)
+    if not passed:
+        report("checks of the first stage FAILED; their output is further up")
+    return passed and live_passed
 
 
 def main(command, *arguments):
