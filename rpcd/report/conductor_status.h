@@ -152,7 +152,7 @@ struct conductor_status {
 };
 
 #define FOR_EACH_MEMBER(m, status)                                                                                     \
-    for (const struct member_status *m = (status)->members; (m) < (status)->members + (status)->member_count; (m)++)
+    for (const struct member_status *(m) = (status)->members; (m) < (status)->members + (status)->member_count; (m)++)
 
 /* Borrows `json`, and replaces control characters in its strings. NULL gives a status without has_answered. */
 void conductor_status_decode(const cJSON *json, struct conductor_status *ret);
