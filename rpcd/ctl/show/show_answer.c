@@ -2,6 +2,7 @@
 #include "rpcd/ctl/conductorctl.h"
 #include "rpcd/fields/json_field.h"
 #include "shared/base/control_char.h"
+#include "shared/base/utf8.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -67,24 +68,18 @@ int ctl_flush(void)
     return CTL_REFUSED;
 }
 
-static unsigned decode_utf8(const unsigned char *bytes, size_t len)
-{
-    unsigned code = len == 1 ? bytes[0] : bytes[0] & (0x7fU >> len);
-    for (size_t i = 1; i < len; i++)
-        code = code << 6 | (bytes[i] & 0x3fU);
-    return code;
-}
-
 void ctl_print_json_text(const char *json)
 {
     for (const char *at = json, *end = json + strlen(json); at < end;) {
         /* cJSON escapes the controls below U+0020, so those are white space here. The others occur only in strings. */
-        const size_t len = (unsigned char)*at < 0x20 ? 0 : control_char_length(at, (size_t)(end - at));
-        if (len > 0)
-            printf("\\u%04x", decode_utf8((const unsigned char *)at, len));
+        int32_t code;
+        const size_t len = utf8_decode(at, (size_t)(end - at), &code);
+        if (code >= 0x20 && control_char_length(at, len) > 0)
+            printf("\\u%04x", (unsigned)code);
         else
-            (void)putchar(*at);
-        at += len > 0 ? len : 1;
+            for (size_t i = 0; i < len; i++)
+                (void)putchar(at[i]);
+        at += len;
     }
     printf("\n");
 }
