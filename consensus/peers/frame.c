@@ -202,6 +202,19 @@ static void recovery_fields(struct layout *l, struct msg_self_record *r)
     block_fields(l, &r->unacknowledged);
 }
 
+static void failover_fields(struct layout *l, struct failover_report *r)
+{
+    block_fields(l, &r->deadline.head);
+    u64(l, &r->deadline.timeouts);
+    u64(l, &r->deadline.slow_ms);
+    u64(l, &r->deadline.slow_number);
+    u64(l, &r->gossip);
+    u64(l, &r->gossip_term);
+    u64(l, &r->suspected_term);
+    u64(l, &r->sequencers);
+    u64(l, &r->empty_blocks);
+}
+
 static void member_fields(struct layout *l, struct member *m)
 {
     uint32_t role = m->role;
@@ -367,6 +380,7 @@ void frame_put_record(struct frame_out *out, const struct frame_record *record)
     fitness_fields(&l, &r.record);
     pause_fields(&l, &r.record);
     recovery_fields(&l, &r.record);
+    failover_fields(&l, &r.record.failover);
     finish_small(out, (struct frame_fields){.kind = FRAME_RECORD}, &l);
 }
 
@@ -481,6 +495,11 @@ int frame_get_record(const uint8_t *data, size_t len, struct frame_record *ret)
            sizeof ret->record.unacknowledged;
     if (len >= end)
         recovery_fields(&l, &ret->record);
+    end += sizeof ret->record.failover;
+    if (len >= end)
+        failover_fields(&l, &ret->record.failover);
+    if (ret->record.failover.gossip > GOSSIP_MISSING)
+        ret->record.failover.gossip = GOSSIP_UNKNOWN; /* from a later version */
     if (ret->record.pause_word >= WORD_COUNT)
         ret->record.pause_word = WORD_UNTOLD; /* from a later version */
     if (ret->record.fitness.ability >= ABILITY_COUNT)

@@ -5,6 +5,7 @@
 
 #include "shared/base/time_limits.h"
 #include "shared/proto/chain_facts.h"
+#include "shared/proto/failover_report.h"
 #include "shared/proto/orders.h"
 
 #include <stdbool.h>
@@ -273,6 +274,7 @@ struct msg_self_record {
     struct derivation_report derivation;
     uint64_t retained_from, applied_index; /* consensus fills them in: see kept_report() */
     struct block_id unacknowledged; /* from consensus: the head, if this member proposed but never acknowledged it */
+    struct failover_report failover;
     /* Not for peers: */
     uint64_t asks_for_halt;   /* see pause_watch.h */
     uint64_t is_building;     /* see facts_is_building() */
@@ -373,6 +375,7 @@ struct msg_health {
     uint64_t block_time_ms; /* as its rollup config has it, in whole seconds; 0: not known */
     struct block_id el_head;
     uint64_t peer_count;
+    uint64_t empty_blocks; /* consecutive blocks without user transactions while the pool grew; 0: no cause to warn */
     /* The last time that op-node left blocks that its client had not lost: the newest, and where it went back to. */
     uint64_t left_count; /* how often; 0: never */
     struct block_id left_head, left_for;

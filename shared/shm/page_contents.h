@@ -62,7 +62,8 @@ struct page_consensus {
     uint64_t head_changed_ms; /* CLOCK_MONOTONIC */
     uint64_t commits_total;
     uint64_t commits_failed_total;
-    uint64_t last_commit_us; /* from taken to applied (struct commit_stamps) */
+    uint64_t future_blocks_total; /* commits that were rejected for a timestamp ahead of the quorum's clocks */
+    uint64_t last_commit_us;      /* from taken to applied (struct commit_stamps) */
     uint64_t elections_total;
     uint64_t rewinds_total;        /* how often acknowledged blocks were given up … */
     uint64_t rewound_blocks_total; /* … and how many */
@@ -175,6 +176,8 @@ struct page_supervisor {
     uint64_t state_changes_total[8];                                 /* index: leader*4 + healthy*2 + active */
     uint64_t last_handover_us; /* from gaining leadership to starting the sequencer; 0 = never */
     uint64_t last_handover_wall_ms;
+    uint64_t progress_deadline_ms;  /* the time that a leader currently has for a block */
+    uint64_t replayed_blocks_total; /* that this node gave to its op-node as a follower */
     uint64_t log_dropped_total;
     uint64_t log_queued_bytes;        /* not yet written to standard output */
     struct page_histogram handovers;  /* see last_handover_us */

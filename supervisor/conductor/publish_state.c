@@ -77,6 +77,7 @@ void report_record(struct conductor *c)
         .safe_head = f->node.health.safe_head,
         .derivation = {.local_safe = f->node.health.local_safe_head,
                        .current_l1 = f->node.health.el_syncing != NODE_YES ? f->node.health.derived_l1 : 0},
+        .failover.empty_blocks = f->node.health.empty_blocks,
         .late_ms = facts_late_ns(f) / MS_NS,
     };
     place_report(&f->place, &f->node.health, &r);
