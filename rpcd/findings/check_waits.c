@@ -85,16 +85,13 @@ static void check_wait(struct doctor_report *r, const struct conductor_status *s
 
 static void check_hold_down(struct doctor_report *r, const struct conductor_status *s)
 {
-    char fix[DOCTOR_FIX_SIZE], times[48] = "";
+    char times[48] = "";
     if (s->readiness != READY_HELD_DOWN)
         return;
     if (s->self->failures > 1)
         snprintf(times, sizeof times, " %" PRIu64 " times in a row", s->self->failures);
-    snprintf(fix, sizeof fix,
-             "conductorctl events shows why. The hold-down ends by itself: it lasts %" PRIu64
-             " s, and twice as long after each consecutive failure, up to %" PRIu64 " minutes",
-             LIMIT_DOUBT_FIRST_MS / 1000, LIMIT_DOUBT_MAX_MS / 60000);
-    doctor_add(r, DOCTOR_WARNING, FINDING_HELD_DOWN, fix,
+    doctor_add(r, DOCTOR_WARNING, FINDING_HELD_DOWN,
+               "conductorctl events shows why. The hold-down ends when a leader commits five consecutive blocks",
                "this node is in hold-down: it gave up leadership%s, so other voters are preferred", times);
 }
 
