@@ -15,7 +15,7 @@ import socketserver
 import threading
 import time
 
-from network import SEQUENCERS, SOURCE, block, call, need, port, until
+from network import REPLICA, SEQUENCERS, SOURCE, block, call, need, port, until
 
 ZERO = "0x" + "00" * 32
 SAFE_DEPTH, FINAL_DEPTH = 32, 64
@@ -41,7 +41,8 @@ class Beacon:
         self.lock = threading.Lock()
         self.settled = threading.Event()  # nobody may see half a reorg
         self.settled.set()
-        for number, handler in [(port("beacon"), Api), *((port("l1_gate", n), Gate) for n in (*SEQUENCERS, SOURCE))]:
+        gates = [(port("l1_gate", n), Gate) for n in (*SEQUENCERS, SOURCE, REPLICA)]
+        for number, handler in [(port("beacon"), Api), *gates]:
             server = Server(("127.0.0.1", number), handler)
             server.beacon = self
             in_background(server.serve_forever, 60)

@@ -3,7 +3,7 @@ import shlex
 import subprocess
 
 import keys
-from network import L1_ID, L2_ID, SEQUENCERS, SOURCE, port, url
+from network import L1_ID, L2_ID, REPLICA, SEQUENCERS, SOURCE, port, url
 
 APIS = "eth,net,web3,debug,admin,txpool,miner"
 
@@ -36,7 +36,7 @@ class Commands:
         return shlex.quote(str(self.dir / name))
 
     def nodes(self):
-        return (*SEQUENCERS, SOURCE) if self.s.follow else SEQUENCERS
+        return SEQUENCERS + ((SOURCE,) if self.s.follow else ()) + ((REPLICA,) if self.s.replica else ())
 
     def is_managed(self, n):
         return bool(self.s.conductor == "ours" and self.s.managed and n in SEQUENCERS)
@@ -119,13 +119,22 @@ class Commands:
 
     def either_node(self, n):
         """The flags that op-node and kona-node share."""
-        line = f"""--l1={url("l1_gate", n)} --l1.beacon={url("beacon")} --l2={self.via_boost("engine", n)}
+        engine = url("engine_proxy", n) if self.s.engine_proxy and n in SEQUENCERS else self.via_boost("engine", n)
+        line = f"""--l1={url("l1_gate", n)} --l1.beacon={url("beacon")} --l2={engine}
             --l2.jwt-secret={self.file("jwt")} --rpc.addr=127.0.0.1 --rpc.port={port("node", n)} --rpc.enable-admin
             --p2p.listen.ip=127.0.0.1 --p2p.listen.tcp={port("node_p2p", n)}
             --p2p.priv.raw={keys.FIRST_PEER + n:064x}"""
         if n in SEQUENCERS:
-            line += f" --sequencer.l1-confs={self.s.l1_confs} --p2p.sequencer.key={keys.SIGNER:064x}"
+            line += f" --sequencer.l1-confs={self.s.l1_confs} {self.signer_flags(n)}"
         return line
+
+    def signer_flags(self, n):
+        if not self.s.signer:
+            return f"--p2p.sequencer.key={keys.SIGNER:064x}"
+        if self.s.is_kona():
+            raise ValueError("the remote signer supports only op-node: set signer=0")
+        return f"""--signer.endpoint={url("signer", n)} --signer.address={keys.address(keys.SIGNER)}
+            --signer.tls.enabled=false"""
 
     def op_node(self, n):
         # Without a bootnode, op-node looks the public ones up in DNS, even with --p2p.no-discovery.
@@ -136,6 +145,8 @@ class Commands:
             --p2p.no-discovery --p2p.nat=false --p2p.bootnodes={bootnode} --p2p.netrestrict=127.0.0.0/8
             --p2p.static={",".join(self.peer_address(other) for other in self.nodes() if other != n)}
             --p2p.peerstore.path=memory --p2p.discovery.path=memory --log.format=logfmtms"""
+        if n == REPLICA:
+            return f"{line} --syncmode=execution-layer"
         if n not in SEQUENCERS:
             return line
         if self.s.follow:

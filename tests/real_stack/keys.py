@@ -69,9 +69,14 @@ def rlp(item):
     return (bytes([tag + len(body)]) if len(body) < 56 else bytes([tag + 55 + len(size)]) + size) + body
 
 
-def transaction(key, chain_id, nonce, data, digest=keccak):
-    fields = [chain_id, nonce, 10**9, 10**11, 21000 + 40 * len(data), b"\x11" * 20, 1, data, []]
+def sign(key, digest):
+    """Returns the y parity, r and s."""
     k = secrets.randbits(32) + 2
     r, y = public(k)
-    s = (int.from_bytes(digest(b"\2" + rlp(fields)), "big") + r * key) * pow(k, -1, ORDER) % ORDER
-    return "0x02" + rlp(fields + [y & 1 ^ (s > ORDER // 2), r, min(s, ORDER - s)]).hex()
+    s = (int.from_bytes(digest, "big") + r * key) * pow(k, -1, ORDER) % ORDER
+    return y & 1 ^ (s > ORDER // 2), r, min(s, ORDER - s)
+
+
+def transaction(key, chain_id, nonce, data, digest=keccak):
+    fields = [chain_id, nonce, 10**9, 10**11, 21000 + 40 * len(data), b"\x11" * 20, 1, data, []]
+    return "0x02" + rlp([*fields, *sign(key, digest(b"\2" + rlp(fields)))]).hex()

@@ -1,5 +1,7 @@
 """What can be chosen about a stack. `run --set NAME=VALUE` changes one of these."""
 import dataclasses
+import os
+import shutil
 
 
 def setting(default, text):
@@ -19,6 +21,9 @@ class Settings:
     boost: int = setting(0, "rollup-boost before each execution client, with one more of its kind as its builder")
     boost_poll: int = setting(1, "rollup-boost's --health-check-interval. With its own 60, a follower heals that late")
     flashblocks: int = setting(0, "with boost=1: op-rbuilder, the conductors' relays, and flashblocks-websocket-proxy")
+    replica: int = setting(0, "adds a replica outside the cluster, whose execution client syncs from peers")
+    signer: int = setting(0, "each sequencer's op-node uses a remote signer; not supported with kona-node")
+    engine_proxy: int = setting(0, "each sequencer calls the Engine API through a proxy that can delay responses")
     by_hand: int = setting(0, "the runner starts the first sequencer itself, as it does for the Go conductor")
     batcher: int = setting(1, "0: op-batcher starts only after the last play")
     block_time: int = setting(1, "seconds")
@@ -62,6 +67,18 @@ def parse(text):
     if not equals or name not in types or value not in CHOICES.get(name, (value,)):
         raise ValueError(text)
     return name, types[name](value)
+
+
+def what_is_missing(programs, bin_dir, stacks):
+    """Returns an error message if a stack with any of these settings cannot start."""
+    wanted = sorted({name for chosen in stacks for name in chosen.programs()})
+    if programs is None:
+        return f"name a directory with {', '.join(wanted)}: --programs DIR. This runner builds none of them"
+    if absent := [name for name in wanted if not os.access(programs / name, os.X_OK)]:
+        return f"{programs} lacks {', '.join(absent)}. This runner builds none of them"
+    if not (bin_dir / "op-conductor").exists():
+        return f"{bin_dir} lacks op-conductor: run cmake --preset release && cmake --build --preset release"
+    return None if shutil.which("setpriv") else "setpriv is missing: install util-linux"
 
 
 def describe():

@@ -11,9 +11,11 @@ import keys
 import traffic
 from beacon import Beacon, in_background
 from commands import Commands, member
+from engine_proxy import EngineProxy
 from flashblocks import Flashblocks
 from network import NO_ANSWER, SEQUENCERS, ask, block, call, hash_at, head, need, sync_status, until
 from processes import Processes
+from signer import Signer
 from watch import Watch
 
 MACHINE = ("con", "node", "boost", "builder", "el")
@@ -27,6 +29,7 @@ class Stack:
         self.processes = Processes(self.commands)
         self.nodes = self.commands.nodes()
         self.beacon = self.watch = self.flashblocks = self.first_block_s = None
+        self.signers, self.engine_proxies = {}, {}  # by node
 
     # ---- coming up ----
 
@@ -70,15 +73,19 @@ class Stack:
             self.write_secrets(os.urandom(32).hex())
             self.make_tokens()
 
-    def up(self):
-        """Returns when the first blocks are there."""
+    def up(self, watched=True):
+        """Returns when the first blocks exist. With watched=False, the caller observes them and sends transactions."""
         for name in "data", "log":
-            (self.dir / name).mkdir()
+            (self.dir / name).mkdir(exist_ok=True)
         self.make_keys()
         genesis.write_chains(self.dir, self.settings)
         self.processes.start("l1")
         self.beacon = Beacon(self.settings.l1_period, bytes.fromhex((self.dir / "jwt").read_text(encoding="ascii")),
                              self.settings.l1_finality)
+        if self.settings.signer:
+            self.signers = {n: Signer(n) for n in SEQUENCERS}
+        if self.settings.engine_proxy:
+            self.engine_proxies = {n: EngineProxy(n, "boost" if self.settings.boost else "engine") for n in SEQUENCERS}
         self.start_clients(self.nodes)
         need("L1 to reach the present", self.beacon.is_at_present, 600)
         genesis.write_rollup(self.dir, self.settings)
@@ -86,7 +93,8 @@ class Stack:
         self.start_machines(self.nodes, lambda n: "" if is_ours else "--paused" if n else "--raft.bootstrap")
         need("a leader, and all nodes", lambda: self.leaders() and all(
             ask("node", n, "optimism_version") and self.ask(n, "conductor_leader") is not None for n in SEQUENCERS))
-        self.watch = Watch(self.committed if self.settings.is_kona() and is_ours else None)
+        if watched:
+            self.watch = Watch(self.committed if self.settings.is_kona() and is_ours else None)
         if self.settings.is_kona():
             in_background(self.keep_introducing)
         if is_ours:
@@ -96,7 +104,8 @@ class Stack:
         resumed = time.monotonic()
         need("the first blocks", lambda: max(map(head, SEQUENCERS)) > 2, 60)
         self.first_block_s = time.monotonic() - resumed
-        in_background(traffic.send, 0.5, 20, math.inf)
+        if watched:
+            in_background(traffic.send, 0.5, 20, math.inf)
         self.resume_batches()
         if self.settings.flashblocks:
             self.processes.start("proxy")

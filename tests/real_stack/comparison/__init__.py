@@ -1,0 +1,1 @@
+"""The modules of tests/real_stack/compare, which measures faults at a replica outside the cluster."""

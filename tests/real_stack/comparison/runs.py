@@ -1,0 +1,88 @@
+"""The named runs: their faults, their sides, the settings of their stacks, and their limits."""
+import dataclasses
+import random
+import typing
+
+from comparison import limits
+from comparison.kinds import KINDS
+from settings import Settings
+
+SIDES = ("ours", "go", "no_failover")
+# op-node is unmanaged, so that a fault affects the same processes for the same time with either conductor.
+STACK = {"replica": 1, "signer": 1, "engine_proxy": 1, "managed": 0, "batcher": 0, "channel": 1, "l1_period": 12,
+         "l1_poll": "4s"}
+UNSAFE_INTERVAL_BLOCKS = 5
+# Without this flag, two unhealthy Go conductors can pass leadership back and forth and never try the third.
+GO_FLAGS = "--raft.round-robin-leader-transfer"
+
+
+@dataclasses.dataclass(frozen=True)
+class Step:
+    kind: str
+    phase: float  # when the fault begins, as a fraction of the block time
+    seconds: int = 20
+    delay_s: float = 3
+    backlog: int = 0  # the height that the chain must reach first
+    counts_commits: bool = False
+    diagnoses: bool = False  # runs doctor and checks the replica before the repair
+
+
+@dataclasses.dataclass(frozen=True)
+class Run:
+    text: str
+    kinds: list
+    limits: typing.Callable
+    sides: tuple = ("ours",)
+    faults: int = 1
+    patience_s: int = 120
+    step: dict = dataclasses.field(default_factory=dict)
+    stack: dict = dataclasses.field(default_factory=dict)
+
+    def steps(self, seed, **overrides):
+        """Shuffled rounds of all kinds. With the same seed, a shorter sequence is a prefix of a longer one."""
+        generator, steps = random.Random(seed), []
+        while len(steps) < self.faults:
+            steps += [Step(kind, round(generator.random(), 2), **(self.step | overrides))
+                      for kind in generator.sample(self.kinds, len(self.kinds))]
+        return steps[:self.faults]
+
+    def settings(self, side, overrides):
+        chosen = STACK | self.stack | overrides
+        chosen.setdefault("unsafe_interval", UNSAFE_INTERVAL_BLOCKS * Settings(**chosen).block_time)
+        return Settings(**(chosen | ({"conductor": "go", "con_flags": GO_FLAGS} if side == "go" else {})))
+
+
+def slowdown(kind, stack=None, **step):
+    return Run(KINDS[kind].text, [kind], limits.throughput, ("ours", "no_failover"), stack=stack or {},
+               step={"seconds": 300, "counts_commits": True, **step})
+
+
+def gray_failure(kind, check, seconds):
+    return Run(KINDS[kind].text, [kind], check, step={"seconds": seconds, "diagnoses": True})
+
+
+def each_once(prefix, check):
+    kinds = [kind for kind in KINDS if kind.startswith(prefix)]
+    return Run(f"Each kind of {prefix} occurs once, with no slow block before it.", kinds, check, faults=len(kinds))
+
+
+RUNS = {
+    # No conductor can publish a block without a signer, so all_signers would compare nothing.
+    "sequence": Run("Crashes, hangs, gray failures and shared slowdowns occur in a seeded order.",
+                    [kind for kind in KINDS if kind != "all_signers"], limits.sequence, ("ours", "go"), faults=50,
+                    patience_s=30),
+    "crashes": each_once("crash", limits.crashes),
+    "hangs": each_once("hang", limits.hangs),
+    "heavy": Run("Every tenth block takes 3 s longer.", ["heavy_blocks"], limits.heavy, ("ours", "go"),
+                 step={"seconds": 600}),
+    "heavy_2s": Run("With 2 s blocks, every tenth takes 5 s longer.", ["heavy_blocks"], limits.heavy, ("ours", "go"),
+                    step={"seconds": 600, "delay_s": 5}, stack={"block_time": 2}),
+    "heavy_blocks": slowdown("heavy_blocks"),
+    "slow_blocks": slowdown("slow_blocks"),
+    # With 12 s between L1 blocks, the sequencer would catch up after each one, which hides lost time.
+    "slow_l1": slowdown("slow_l1", {"l1_period": 3, "l1_poll": "1s"}),
+    "late_batch": slowdown("late_batch", {"genesis_age": 280}, backlog=300),
+    **{kind: gray_failure(kind, limits.signer, 45) for kind in KINDS if kind.startswith("signer")},
+    "all_signers": gray_failure("all_signers", limits.all_signers, 120),
+    "empty_blocks": gray_failure("empty_blocks", limits.empty_blocks, 120),
+}
