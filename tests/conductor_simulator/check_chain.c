@@ -221,15 +221,18 @@ static bool is_overtaken(const struct opnode *o)
 }
 
 /* On the consensus head, unless leadership has moved on without this node knowing. */
-void check_started(struct opnode *o)
+void check_started(struct opnode *o, struct host *caller)
 {
     struct host *h = o->host;
     struct world *w = h->world;
     o->is_started_astray = false;
+    /* A leader with a wrong --node.rpc can start the kona-node of a host that has lost its disk and is in no cluster.
+     * The start belongs to the caller's cluster. check_head_moved() checks the cluster that commits the blocks. */
+    if (caller->cons.up)
+        check_one_cluster(caller);
     if (!h->cons.up) /* only a client that asks nobody starts then */
         return;
     const struct block_id *head = state_head(h->node->state);
-    check_one_cluster(h);
     if (is_deposed(h) || !node_view(h->node).leader_ready || head == NULL ||
         block_id_equal(head, &w->blocks[o->head].id))
         return;

@@ -307,7 +307,7 @@ void opnode_activate(struct opnode *o, uint64_t id)
 {
     struct world *w = o->host->world;
     world_log(w, o->host, "sequencer starts on %u", (unsigned)opnode_head(o)->id.number);
-    check_started(o);
+    check_started(o, &w->hosts[id % HOSTS_MAX]);
     w->starts++;
     o->start_count++;
     o->active = o->is_just_started = true;

@@ -474,8 +474,8 @@ void check_reset(struct opnode *o);
 void check_leaving(struct opnode *o);
 /* op-node is told that its commit has failed. */
 void check_refused(struct opnode *o, int rc);
-/* op-node begins to sequence on its head. */
-void check_started(struct opnode *o);
+/* op-node begins to sequence on its head, at the request of the conductor on `caller`. */
+void check_started(struct opnode *o, struct host *caller);
 
 /* ---- operator.c ---- */
 /* Perhaps begins a change of the membership that leaves a majority. */
