@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#define SKIP_BLOCKS 128
 #define MAGIC UINT32_C(0x0b10c0de)
 
 uint32_t block_new(struct world *w, uint32_t parent, uint64_t slot_ms, uint32_t origin)
@@ -15,6 +16,7 @@ uint32_t block_new(struct world *w, uint32_t parent, uint64_t slot_ms, uint32_t 
     if (index > 0) {
         b->id.number = w->blocks[parent].id.number + 1;
         b->origin = origin;
+        b->skip = b->id.number % SKIP_BLOCKS == 0 ? parent : w->blocks[parent].skip;
         b->sequence = b->origin == w->blocks[parent].origin ? w->blocks[parent].sequence + 1 : 0;
     }
     memcpy(b->id.hash, &magic, sizeof magic);
@@ -39,7 +41,7 @@ bool block_is_ancestor(const struct world *w, uint32_t ancestor, uint32_t of)
 uint32_t block_at(const struct world *w, uint32_t head, uint64_t number)
 {
     while (w->blocks[head].id.number > number)
-        head = w->blocks[head].parent;
+        head = w->blocks[head].id.number - number >= SKIP_BLOCKS ? w->blocks[head].skip : w->blocks[head].parent;
     return head;
 }
 

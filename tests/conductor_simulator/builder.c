@@ -20,7 +20,8 @@ long builder_answer(struct host *h)
     }
     if (b->saw_old_head || b->down_until_ms > w->now_ms)
         return BUILDER_DOWN;
-    return b->partial_until_ms > w->now_ms ? BUILDER_PARTIAL : BUILDER_HEALTHY;
+    bool is_overloaded = b->overloaded_until_ms > w->now_ms && h->opnode.active;
+    return is_overloaded || b->partial_until_ms > w->now_ms ? BUILDER_PARTIAL : BUILDER_HEALTHY;
 }
 
 /* As status_leading_term does. */

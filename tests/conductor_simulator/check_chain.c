@@ -109,6 +109,7 @@ void check_head_moved(struct host *h, uint64_t index, struct entry *e)
     w->chain_head = head;
     if (is_commit) {
         check_orders_block(h);
+        deadline_note_commit(h);
         check_handover_note_commit(w);
     }
     if (is_commit && w->last_sent == 0) /* op-batcher has read the older blocks from the first sequencer */

@@ -17,7 +17,7 @@
 #define LATE_SLACK_MS 50
 /* A node that gave way pauses this long, twice as long each further time, and at most so long. */
 #define PAUSE_FIRST_MS 5000
-#define PAUSE_MAX_MS 60000
+#define PAUSE_MAX_MS 15000
 
 static bool is_recent(const struct world *w, uint64_t at_ms, uint64_t life_ms)
 {
@@ -51,6 +51,17 @@ static bool is_worse(const struct host *from, const struct host *to, bool commit
     return false;
 }
 
+/* The target reaches a possible sequencer that the leader does not, so it need not be able to sequence itself. */
+static bool is_intermediary(const struct host *from, const struct host *to)
+{
+    const struct world *w = from->world;
+    for (const struct host *h = w->hosts; h < w->hosts + w->host_count; h++)
+        if (h != to && !h->witness && is_recent(w, from->truth.cut_ms[h->index], STALE_MS) &&
+            (world_is_connected(w, to->index, h->index) || is_recent(w, w->truth.fault_ms, STALE_MS)))
+            return true;
+    return false;
+}
+
 static void check_target(const struct host *from, const struct host *to)
 {
     struct world *w = from->world;
@@ -59,6 +70,8 @@ static void check_target(const struct host *from, const struct host *to)
     /* A new healthd must find out anew that op-node does not answer. */
     bool is_unchecked = !to->witness && is_recent(w, to->truth.last_ms[FLAW_WORKER], STALE_MS);
     unsigned plain = is_unchecked ? FLAWS_PLAIN & ~FLAW(GONE) : FLAWS_PLAIN;
+    if (is_intermediary(from, to))
+        plain &= FLAW(CONSENSUS);
     /* And a new consensus worker, that its disk hangs. */
     if (to->cons.up && is_recent(w, to->truth.consensus_start_ms, STALE_MS))
         plain &= ~FLAW(CONSENSUS);
@@ -88,7 +101,7 @@ static void check_rate(const struct host *from)
 /* A leader counts from its last commit. op-node may hear of that much later. */
 static bool is_overdue(const struct world *w)
 {
-    return w->now_ms + LATE_SLACK_MS >= earlier(w->truth.committed_ms, w->last_acked_ms) + progress_late_ms(w);
+    return w->now_ms + LATE_SLACK_MS >= earlier(w->truth.committed_ms, w->last_acked_ms) + deadline_normal_ms(w);
 }
 
 void check_handover_note_commit(struct world *w)
@@ -113,15 +126,18 @@ void check_handover(struct host *from, const struct host *to)
     bool is_late = is_recent(w, late_ms, late_ms > t->sequencer_since_ms ? STALE_MS : LATE_SLACK_MS);
     bool is_held = (from->truth.flaws & FLAW(HELD)) != 0 && (to == NULL || (to->truth.flaws & FLAW(HELD)) != 0);
     bool is_preferred = !has_committed && to != NULL && to->options.raft_priority > from->options.raft_priority;
+    bool is_suspected = from->truth.suspected_until_ms > w->now_ms;
     if (to != NULL)
         check_target(from, to);
-    if (!is_worse(from, to, has_committed) && !is_preferred && (!is_late || is_held))
+    if (!is_worse(from, to, has_committed) && !is_preferred && !is_suspected && (!is_late || is_held))
         world_fail(w, "%s %s, and hands over to a node that is no better: %s", from->options.server_id,
                    is_held         ? "is at its limit on the safe lag"
                    : has_committed ? "commits blocks on time"
                                    : "has not tried",
                    w->playing);
-    if (from->truth.handed_term != term)
+    if (from->truth.handed_term != term) {
         check_rate(from);
+        deadline_note_transfer(from);
+    }
     from->truth.handed_term = term;
 }

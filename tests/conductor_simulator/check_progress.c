@@ -15,17 +15,13 @@
 #define FLAWS_NEED_TIME (FLAW(RESET) | FLAW(ASTRAY) | FLAW(BEHIND))
 /* Between two tries of one node. */
 #define PAUSE_FIRST_MS 5000
-#define PAUSE_MAX_MS 60000
+#define PAUSE_MAX_MS 15000
+#define PAUSE_LATE_MAX_MS 60000
 /* A candidate and its voters write term and vote, and the leader an entry before its first block. Elections that are
  * too short for this back off, which takes as long again. */
 #define WRITES_PER_TRY 12
 /* One before the missing blocks are posted, and one after it. Each may have to wait for that of a health check. */
 #define STATUSES_PER_START 4
-
-uint64_t progress_late_ms(const struct world *w)
-{
-    return 2 * w->block_time_ms + NODE_ET_MS;
-}
 
 uint64_t progress_statuses_ms(const struct world *w)
 {
@@ -34,9 +30,37 @@ uint64_t progress_statuses_ms(const struct world *w)
 
 /* One block is missed, the next one is overdue, and another node takes over. That is 1 s at 200 ms blocks, and 2.6 s at
  * 1 s blocks. What op-node needs to fill a block comes on top, and so does the wait for a slow status. */
-static uint64_t single_fault_ms(const struct world *w)
+uint64_t progress_single_fault_ms(const struct world *w)
 {
     return 2 * w->block_time_ms + FAILOVER_MS + w->fill_ms + progress_statuses_ms(w);
+}
+
+uint64_t progress_slow_block_ms(const struct world *w, uint64_t delay_ms)
+{
+    uint64_t sum_ms = delay_ms;
+    for (unsigned i = deadline_timeouts_for(w, delay_ms); i-- > 0;)
+        sum_ms += (deadline_normal_ms(w) << i) + FAILOVER_MS + progress_statuses_ms(w);
+    return sum_ms;
+}
+
+static uint64_t find_block_delay_ms(const struct world *w)
+{
+    uint64_t delay_ms = 0;
+    for (const struct host *h = w->hosts; h < w->hosts + w->host_count; h++)
+        if (h->truth.last_ms[FLAW_SLOW_BLOCKS] >= w->last_acked_ms)
+            delay_ms = later(delay_ms, h->opnode.heavy.longest_ms);
+    return delay_ms;
+}
+
+/* Recent slow blocks do not delay the failover after a crash, and delay it after a hang only until that is evident. */
+static uint64_t find_allowance_ms(const struct world *w)
+{
+    const struct host *h = w->truth.sequencer;
+    uint64_t allowance_ms = deadline_extension_ms(w, 0);
+    if (!h->opnode.up || !h->cons.up)
+        return 0;
+    bool hangs = later(h->opnode.hang_until_ms, h->opnode.client_hang_until_ms) > w->now_ms;
+    return hangs ? earlier(allowance_ms, UNRESPONSIVE_MS) : allowance_ms;
 }
 
 /* The cluster was settled, one fault has hit one node, and `able` had no part in it. */
@@ -54,28 +78,40 @@ static bool is_single_fault(const struct world *w, const struct host *able)
 static uint64_t find_pause_end_ms(const struct world *w, const struct host *able)
 {
     uint64_t begin_ms = w->truth.trouble_ms, led_ms = earlier(able->truth.led_ms, able->truth.chance_ms + NOTICE_MS);
-    return able->truth.led_ms < begin_ms ? 0 : led_ms + earlier(PAUSE_FIRST_MS + led_ms - begin_ms, PAUSE_MAX_MS);
+    uint64_t max_ms = able->truth.timeout_ms >= begin_ms ? PAUSE_LATE_MAX_MS : PAUSE_MAX_MS;
+    return able->truth.led_ms < begin_ms ? 0 : led_ms + earlier(PAUSE_FIRST_MS + led_ms - begin_ms, max_ms);
 }
 
 /* Each voter that had a flaw may try once, and each further fault may spoil a try. Then it is the turn of `able`. */
 static uint64_t find_deadline_ms(const struct world *w, const struct host *able)
 {
+    uint64_t slow_ms = progress_slow_block_ms(w, find_block_delay_ms(w));
     if (is_single_fault(w, able))
-        return w->last_acked_ms + single_fault_ms(w);
-    uint64_t try_ms = single_fault_ms(w) + SETBACK_MS + WRITES_PER_TRY * truth_write_ms(w);
-    uint64_t begin_ms = later(w->last_acked_ms, able->truth.chance_ms + NOTICE_MS);
-    uint64_t deadline_ms = later(begin_ms, find_pause_end_ms(w, able)) + try_ms;
+        return truth_head_ms(w) + progress_single_fault_ms(w) + find_allowance_ms(w) + slow_ms;
+    uint64_t try_ms = progress_single_fault_ms(w) + SETBACK_MS + WRITES_PER_TRY * truth_write_ms(w);
+    uint64_t begin_ms = later(truth_head_ms(w), able->truth.chance_ms + NOTICE_MS);
+    uint64_t deadline_ms = later(begin_ms, find_pause_end_ms(w, able));
+    unsigned timeouts = deadline_count_timeouts(w, deadline_ms);
+    uint64_t tries = 1 + w->truth.faults - later(w->truth.block_faults, able->truth.chance_faults);
+    tries += w->truth.cut_ms >= begin_ms; /* leadership may have to pass through another voter */
     for (const struct host *h = w->hosts; h < w->hosts + w->host_count; h++) {
         if (h == able || !world_is_voter(h) || h->truth.unable_ms + NOTICE_MS < begin_ms)
             continue;
-        deadline_ms += try_ms + (truth_last_ms(h, FLAWS_NEED_TIME) + NOTICE_MS >= begin_ms ? NEEDS_TIME_MS : 0);
+        tries++;
+        deadline_ms += truth_last_ms(h, FLAWS_NEED_TIME) + NOTICE_MS >= begin_ms ? NEEDS_TIME_MS : 0;
     }
-    return deadline_ms + try_ms * (w->truth.faults - later(w->truth.block_faults, able->truth.chance_faults));
+    /* The last try succeeds, so it does not use up its deadline. Only timeouts that really happened double the others.
+     */
+    for (; tries > 1; tries--) {
+        deadline_ms += try_ms + deadline_extension_ms(w, timeouts);
+        timeouts += timeouts < w->truth.deadline.timeouts;
+    }
+    return deadline_ms + try_ms + slow_ms;
 }
 
 void check_progress(struct world *w)
 {
-    if (w->now_ms <= w->last_acked_ms + single_fault_ms(w))
+    if (w->now_ms <= w->last_acked_ms + progress_single_fault_ms(w))
         return;
     for (const struct host *h = w->hosts; h < w->hosts + w->host_count; h++) {
         if (h->truth.chance_ms == 0 || w->now_ms <= find_deadline_ms(w, h))

@@ -77,8 +77,10 @@ static uint64_t find_end_of_faults(struct world *w, uint64_t begin)
     }
     begin = later(begin, later(w->l1.believed_ms, w->operator.chose_ms));
     for (unsigned i = 0; i < w->host_count; i++)
-        begin = later(begin, w->hosts[i].opnode.slow_until_ms);
-    return begin;
+        begin = later(begin, later(w->hosts[i].opnode.slow_until_ms, w->hosts[i].opnode.heavy.busy_until_ms));
+    if (truth_head_ms(w) > w->last_acked_ms + w->block_time_ms)
+        w->future_head_ms = truth_head_ms(w);
+    return later(begin, w->future_head_ms);
 }
 
 /* A look at everything costs more than a step, so it is not taken after each. */

@@ -52,6 +52,8 @@ void faults_plan(struct world *w)
     plan.mean_ms[FAULT_FREEZE] = 0;
     for (unsigned i = FAULT_L1_FORK; i <= FAULT_MIX_UP; i++) /* each of these lasts, or hits many */
         plan.mean_ms[i] = dice_chance(&w->dice, 25) ? 4000 : 0;
+    if (dice_chance(&w->dice, 20)) /* it has many kinds */
+        plan.mean_ms[FAULT_SURROUNDINGS] = 2000;
     if (w->l1.is_stable)
         plan.mean_ms[FAULT_L1] = plan.mean_ms[FAULT_L1_FORK] = 0;
     plan.slow_resets = dice_chance(&w->dice, 25);
@@ -85,11 +87,19 @@ void faults_heal_links(struct world *w)
                 consensus_reconnect(&w->hosts[i], &w->hosts[k]);
 }
 
+void faults_cut_link(const struct host *a, const struct host *b)
+{
+    struct world *w = a->world;
+    world_log(w, a, "loses its link to %s", b->options.server_id);
+    w->network.cut[a->index][b->index] = w->network.cut[b->index][a->index] = a != b;
+    truth_note_accident(w);
+}
+
 static void cut_links(struct world *w)
 {
     unsigned alone = (unsigned)dice_below(&w->dice, w->host_count);
     faults_heal_links(w);
-    switch (dice_below(&w->dice, 4)) {
+    switch (dice_below(&w->dice, 5)) {
     case 0: /* healed */
         break;
     case 1: /* one is alone, perhaps in one direction only */
@@ -102,6 +112,9 @@ static void cut_links(struct world *w)
         for (unsigned i = 0; i < w->host_count; i++)
             for (unsigned k = 0; k < w->host_count; k++)
                 w->network.cut[i][k] = (i <= alone) != (k <= alone);
+        break;
+    case 3: /* a partial partition */
+        faults_cut_link(&w->hosts[alone], faults_any_host(w));
         break;
     default: /* here and there, each direction by itself */
         for (unsigned i = 0; i < w->host_count; i++)

@@ -1,11 +1,13 @@
 /* The faults of one host that last for a time. */
-#include "tests/conductor_simulator/world.h"
+#include "tests/conductor_simulator/opnode_internal.h"
 
 #include <inttypes.h>
 #include <stddef.h>
 
 #define WRITE_MIN_MS 100
 #define WRITE_MAX_MS 700
+/* Among other faults, a leader may lack a quorum of clocks. The chain then waits for the length of the jump. */
+#define JUMP_MAX_MS 20000
 
 #define UNTIL(field) offsetof(struct host, field)
 
@@ -22,9 +24,14 @@ static const struct {
     [HOST_BUILDS_NOTHING] = {"op-node builds nothing", UNTIL(opnode.idle_until_ms)},
     [HOST_COMMITS_REFUSED] = {"op-node builds blocks that are refused", UNTIL(opnode.spoiled_until_ms)},
     [HOST_NO_L1] = {"op-node has no L1", UNTIL(opnode.blind_until_ms)},
+    [HOST_CLOCK_JUMPS] = {"op-node's clock jumps", UNTIL(jump.until_ms)},
     [HOST_NO_PEERS] = {"op-node has no peers", UNTIL(opnode.lonely_until_ms)},
     [HOST_BUILDER_PARTIAL] = {"the builder is down", UNTIL(builder.partial_until_ms)},
     [HOST_BUILDER_DOWN] = {"rollup-boost is unhealthy", UNTIL(builder.down_until_ms)},
+    [HOST_BUILDER_OVERLOADED] = {"the builder fails while it leads", UNTIL(builder.overloaded_until_ms)},
+    [HOST_SIGNER_FAILS] = {"the signer fails", UNTIL(opnode.unsigned_until_ms)},
+    [HOST_RECEIVES_NO_GOSSIP] = {"op-node receives no gossip", UNTIL(opnode.no_gossip_until_ms)},
+    [HOST_SLOW_BLOCKS] = {"blocks are slow", UNTIL(opnode.heavy.until_ms)},
     [HOST_LOSES_LARGE_PACKETS] = {"the link loses large packets", UNTIL(loses_large_until_ms)},
     [HOST_SLOW_DISK] = {"the disk is slow", UNTIL(storage.slow_until_ms)},
     [HOST_DISK_HANGS] = {"the disk hangs", UNTIL(storage.hangs_until_ms)},
@@ -40,6 +47,36 @@ static uint64_t *find_until(struct host *h, unsigned fault)
 const char *faults_name(enum host_fault fault)
 {
     return FAULTS[fault].name;
+}
+
+void faults_slow_down(struct host *h, struct slowdown slowdown, uint64_t until_ms)
+{
+    struct opnode *o = &h->opnode;
+    bool overlaps = h->truth.last_ms[FLAW_SLOW_BLOCKS] >= h->world->last_acked_ms;
+    world_log(h->world, h,
+              "block %" PRIu64 " (period %" PRIu64 ") takes %" PRIu64 " ms to build and %" PRIu64 " ms to import",
+              slowdown.first, slowdown.period, slowdown.build_ms, slowdown.import_ms);
+    o->heavy.slowdown = slowdown;
+    o->heavy.until_ms = until_ms;
+    o->heavy.longest_ms = later(overlaps ? o->heavy.longest_ms : 0, slowdown.build_ms + slowdown.import_ms);
+}
+
+static struct slowdown draw_slowdown(struct world *w)
+{
+    static const uint64_t PERIODS[] = {0, 1, 10};
+    struct slowdown s = {.first = w->blocks[w->chain_head].id.number + 2, .period = PERIODS[dice_below(&w->dice, 3)]};
+    s.build_ms = dice_chance(&w->dice, 70) ? dice_below(&w->dice, 4 * w->block_time_ms) : 0;
+    s.import_ms = s.build_ms == 0 || dice_chance(&w->dice, 30) ? dice_below(&w->dice, 4 * w->block_time_ms) : 0;
+    return s;
+}
+
+/* A sequencer that waits for a slot plans again by the corrected clock. */
+static void correct_clock(struct host *h)
+{
+    bool was_behind = h->jump.until_ms > h->world->now_ms && h->jump.by_ms < 0;
+    h->jump.until_ms = 0;
+    if (was_behind && (h->opnode.state == OPNODE_BEGIN || h->opnode.state == OPNODE_BUILD))
+        opnode_schedule(&h->opnode);
 }
 
 void faults_hit(struct host *h, enum host_fault fault, uint64_t until_ms)
@@ -58,6 +95,16 @@ void faults_hit(struct host *h, enum host_fault fault, uint64_t until_ms)
         h->storage.slow_write_ms = WRITE_MIN_MS + dice_below(&w->dice, WRITE_MAX_MS - WRITE_MIN_MS + 1);
         world_log(w, h, "a write takes %" PRIu64 " ms", h->storage.slow_write_ms);
     }
+    if (fault == HOST_SLOW_BLOCKS)
+        faults_slow_down(h, draw_slowdown(w), until_ms);
+    if (fault == HOST_CLOCK_JUMPS) {
+        correct_clock(h);
+        h->jump.by_ms = (int64_t)dice_below(&w->dice, JUMP_MAX_MS);
+        h->jump.by_ms *= dice_chance(&w->dice, 70) ? 1 : -1;
+        h->jump.includes_conductor = dice_chance(&w->dice, 50);
+        world_log(w, h, "it jumps by %" PRId64 " ms, %s the conductor's", h->jump.by_ms,
+                  h->jump.includes_conductor ? "with" : "without");
+    }
     *find_until(h, fault) = until_ms;
     world_wake(w);
 }
@@ -68,12 +115,15 @@ void faults_hit_all(struct world *w, enum host_fault fault, uint64_t until_ms)
         faults_hit(h, fault, until_ms);
         if (fault == HOST_SLOW_DISK)
             h->storage.slow_write_ms = w->hosts[0].storage.slow_write_ms;
+        if (fault == HOST_SLOW_BLOCKS)
+            faults_slow_down(h, w->hosts[0].opnode.heavy.slowdown, until_ms);
     }
 }
 
 /* Writes that are under way take their time. */
 void faults_end_on(struct host *h)
 {
+    correct_clock(h);
     for (unsigned fault = 0; fault < HOST_FAULT_COUNT; fault++)
         if (fault != HOST_DISK_HANGS)
             *find_until(h, fault) = 0;

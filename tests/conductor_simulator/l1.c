@@ -7,8 +7,8 @@
 #include <string.h>
 
 #define MAGIC UINT32_C(0x0b10c011)
-#define L1_BLOCKS_MAX 4096
-#define MOMENTS_MAX 4096
+#define L1_BLOCKS_MAX 32768
+#define MOMENTS_MAX 32768
 #define FIRST_BLOCKS (L1_REORG_MAX + 4)
 #define SLOWEST_MS 6000
 /* So long after a block was built, its batch is sent to L1. */

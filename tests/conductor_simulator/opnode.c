@@ -66,6 +66,34 @@ void opnode_adopt(struct opnode *o, uint32_t block)
     opnode_set_head(o, block);
 }
 
+bool opnode_is_next_heavy(const struct opnode *o)
+{
+    const struct slowdown *s = &o->heavy.slowdown;
+    uint64_t number = opnode_head(o)->id.number + 1;
+    if (o->heavy.until_ms <= now_ms(o) || number < s->first)
+        return false;
+    return s->period == 0 ? number == s->first : (number - s->first) % s->period == 0;
+}
+
+void opnode_import(struct opnode *o, uint32_t block)
+{
+    if (!opnode_is_next_heavy(o) || o->heavy.slowdown.import_ms == 0) {
+        opnode_adopt(o, block);
+        return;
+    }
+    o->heavy.importing = block;
+    o->heavy.busy_until_ms = now_ms(o) + o->heavy.slowdown.import_ms;
+    opnode_schedule(o);
+}
+
+static void finish_import(struct opnode *o)
+{
+    uint32_t block = o->heavy.importing;
+    o->heavy.importing = 0;
+    if (o->host->world->blocks[block].parent == o->head && opnode_is_executed(o))
+        opnode_adopt(o, block);
+}
+
 /* ---- life ---- */
 
 void opnode_init(struct opnode *o)
@@ -90,7 +118,7 @@ void opnode_start(struct opnode *o)
     o->incarnation++;
     o->blank_until_ms = now_ms(o) + dice_below(&w->dice, 500);
     o->hang_until_ms = 0;
-    o->committed = 0;
+    o->committed = o->heavy.importing = 0;
     o->pending_count = o->heard_count = o->told_count = 0;
     o->status_free_ms = 0;
     o->sight = w->like->first_head == FIRST_HEAD_AFTER_WORK                           ? SIGHT_HIDDEN
@@ -159,7 +187,9 @@ static void work(struct opnode *o)
     if (o->poll_ms <= now)
         opnode_poll_l1(o);
     bool client_works = o->client_hang_until_ms <= now;
-    bool is_free = client_works && (!opnode_is_committing(o) || opnode_has_actor(o));
+    if (client_works && o->heavy.importing != 0 && o->heavy.busy_until_ms <= now)
+        finish_import(o);
+    bool is_free = client_works && o->heavy.importing == 0 && (!opnode_is_committing(o) || opnode_has_actor(o));
     if (is_free && !opnode_awaits_block(o))
         opnode_step_derivation(o);
     if (is_free && !opnode_is_resetting(o) && o->deaf_until_ms <= now) {
@@ -168,7 +198,7 @@ static void work(struct opnode *o)
         else if (opnode_is_executed(o))
             opnode_step_following(o);
     }
-    bool is_ready = client_works && opnode_is_executed(o) && !opnode_is_resetting(o);
+    bool is_ready = client_works && o->heavy.importing == 0 && opnode_is_executed(o) && !opnode_is_resetting(o);
     if (o->start.id != 0 && o->start.at_ms <= now)
         opnode_start_as_leader(o);
     if (o->state != OPNODE_IDLE && o->wake_ms <= now && (is_ready || opnode_is_committing(o)))
@@ -178,10 +208,10 @@ static void work(struct opnode *o)
 /* What is overdue waits for something else. That has a time of its own here, or wakes the node. */
 static uint64_t find_due_ms(const struct opnode *o)
 {
-    const uint64_t times[] = {o->hang_until_ms, o->blank_until_ms, o->client_hang_until_ms,
-                              o->deaf_until_ms, o->poll_ms,        o->derive_ms,
-                              o->reset_ms,      o->reset_end_ms,   o->adopt_ms,
-                              o->sync_ms,       o->start.at_ms,    o->wake_ms};
+    const uint64_t times[] = {
+        o->hang_until_ms, o->blank_until_ms, o->client_hang_until_ms, o->deaf_until_ms, o->poll_ms,
+        o->derive_ms,     o->reset_ms,       o->reset_end_ms,         o->adopt_ms,      o->sync_ms,
+        o->start.at_ms,   o->wake_ms,        o->heavy.busy_until_ms};
     uint64_t due_ms = NEVER;
     for (size_t i = 0; i < sizeof times / sizeof *times; i++)
         if (times[i] > now_ms(o))

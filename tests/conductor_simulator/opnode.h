@@ -13,6 +13,7 @@
 #define OPNODE_POSTS_MAX 8
 #define OPNODE_TOLD_MAX 64
 #define OPNODE_CALLS_MAX 64
+#define OPNODE_SEALING_MS 50 /* a block is sealed this long before its timestamp */
 
 struct host;
 
@@ -47,6 +48,12 @@ struct admin_call {
     uint32_t block;
 };
 
+/* Which blocks are heavy, and how much longer they take. */
+struct slowdown {
+    uint64_t first, period; /* in block numbers; period 0: only the first one */
+    uint64_t build_ms, import_ms;
+};
+
 struct opnode {
     struct host *host;
     uint64_t due_ms;
@@ -67,10 +74,19 @@ struct opnode {
     uint64_t status_free_ms; /* until then, earlier callers wait for their status */
     uint64_t blank_until_ms, hang_until_ms, refuse_until_ms, stop_hangs_until_ms, syncing_until_ms, deaf_until_ms;
     uint64_t client_hang_until_ms;
-    uint64_t idle_until_ms;         /* its sequencer builds nothing, and nothing shows that */
-    uint64_t spoiled_until_ms;      /* it commits only blocks that fit nowhere */
-    uint64_t blind_until_ms;        /* it has no L1 */
-    uint64_t lonely_until_ms;       /* it has no peers */
+    uint64_t idle_until_ms;      /* its sequencer builds nothing, and nothing shows that */
+    uint64_t spoiled_until_ms;   /* it commits only blocks that fit nowhere */
+    uint64_t blind_until_ms;     /* it has no L1 */
+    uint64_t lonely_until_ms;    /* it has no peers */
+    uint64_t unsigned_until_ms;  /* its signer fails, so it commits blocks but does not publish them */
+    uint64_t no_gossip_until_ms; /* it has peers, but receives no blocks from them */
+    struct {
+        struct slowdown slowdown;
+        uint64_t until_ms;
+        uint64_t longest_ms;    /* the delay of a block, at most, among slowdowns that overlap */
+        uint64_t busy_until_ms; /* the end of the last slow build or import */
+        uint32_t importing;     /* the block that occupies its engine until then; 0: none */
+    } heavy;
     uint32_t head, safe, finalized; /* blocks */
     uint32_t client_head;           /* of its execution client; see opnode_is_executed */
     uint32_t client_kept;           /* the newest block that its client has, perhaps on a branch that op-node left */

@@ -97,7 +97,7 @@ static void adopt_pending(struct opnode *o)
         o->pending[i] = o->pending[--o->pending_count];
         if (w->blocks[block].parent != o->head || number_of(o, block) <= number_of(o, o->head))
             continue;
-        opnode_adopt(o, block);
+        opnode_import(o, block);
         return;
     }
 }
@@ -145,6 +145,6 @@ void opnode_step_following(struct opnode *o)
     uint64_t now = o->host->world->now_ms;
     if (o->adopt_ms <= now)
         adopt_pending(o);
-    if (o->sync_ms <= now)
+    if (o->sync_ms <= now && o->heavy.importing == 0)
         fill_gap(o);
 }

@@ -31,6 +31,8 @@ static void execute(struct opnode *o, uint32_t block)
     /* op-geth and op-reth leave "latest" alone when they are told to go back to an ancestor. */
     if (block_is_ancestor(o->host->world, block, o->client_head))
         opnode_set_head(o, block);
+    else if (o->sight == SIGHT_SHOWN && o->host->world->blocks[block].parent == o->head && opnode_is_executed(o))
+        opnode_import(o, block);
     else
         opnode_adopt(o, block);
     if (o->sight == SIGHT_FIRST_SYNC)
@@ -102,8 +104,12 @@ void opnode_step_inserting(struct opnode *o)
         unsigned count = o->pending_count;
         o->pending_count = 0;
         o->adopt_ms = NEVER;
-        for (unsigned i = 0; i < count && o->up; i++)
-            insert(o, o->pending[i]);
+        for (unsigned i = 0; i < count && o->up; i++) {
+            if (o->heavy.importing != 0)
+                opnode_receive(o, o->pending[i]);
+            else
+                insert(o, o->pending[i]);
+        }
     }
     if (o->up)
         fetch(o);

@@ -16,6 +16,9 @@ const struct sim_block *opnode_head(const struct opnode *o);
 void opnode_adopt(struct opnode *o, uint32_t block);
 /* The same, but its execution client stays where it is. */
 void opnode_set_head(struct opnode *o, uint32_t block);
+/* Executes a child of the head, and adopts it. If the block is heavy, the engine does nothing else meanwhile. */
+void opnode_import(struct opnode *o, uint32_t block);
+bool opnode_is_next_heavy(const struct opnode *o);
 /* Its engine has built, inserted or derived a block. */
 void opnode_note_work(struct opnode *o);
 

@@ -14,8 +14,8 @@
 #define REPEAT_PAUSE_MS 250
 #define BUILD_MS 5
 #define LOOK_AGAIN_MS 100
-#define SEALING_MS 50
 #define GOSSIP_AGE_MAX_MS 60000
+#define GOSSIP_AHEAD_MAX_MS 5000
 #define BY_HAND_MS 5000
 
 static void try_stops(struct opnode *o, bool is_head_set);
@@ -28,8 +28,9 @@ static uint64_t now_ms(const struct opnode *o)
 /* When the wall clock shows that, or now. */
 static uint64_t when_wall_is(const struct opnode *o, uint64_t wall_ms)
 {
-    uint64_t now_wall_ms = world_true_ms(o->host->world);
-    return now_ms(o) + later(wall_ms, now_wall_ms) - now_wall_ms;
+    uint64_t own_ms = world_op_node_ms(o->host), true_ms = world_true_ms(o->host->world);
+    uint64_t at_ms = now_ms(o) + later(wall_ms, own_ms) - own_ms, corrected_ms = o->host->jump.until_ms;
+    return at_ms < corrected_ms ? at_ms : later(corrected_ms, now_ms(o) + later(wall_ms, true_ms) - true_ms);
 }
 
 bool opnode_is_committing(const struct opnode *o)
@@ -114,19 +115,36 @@ static void begin_block(struct opnode *o)
     o->is_just_started = false;
     opnode_note_work(o);
     o->state = OPNODE_BUILD;
-    o->wake_ms = later(when_wall_is(o, slot_ms - SEALING_MS), now_ms(o) + BUILD_MS + w->fill_ms);
+    o->wake_ms = later(when_wall_is(o, slot_ms - OPNODE_SEALING_MS), now_ms(o) + BUILD_MS + w->fill_ms);
+    if (opnode_is_next_heavy(o)) {
+        o->wake_ms += o->heavy.slowdown.build_ms;
+        o->heavy.busy_until_ms = o->wake_ms;
+    }
     opnode_note_forkchoice(o);
+}
+
+/* The publisher and each receiver validate the timestamp against their own clock (p2p/gossip.go). */
+static bool passes_validation(const struct host *h, uint32_t block)
+{
+    uint64_t slot_ms = h->world->blocks[block].slot_ms, wall_ms = world_op_node_ms(h);
+    return slot_ms + GOSSIP_AGE_MAX_MS >= wall_ms && slot_ms <= wall_ms + GOSSIP_AHEAD_MAX_MS;
 }
 
 static void gossip(struct opnode *o, uint32_t block)
 {
     struct world *w = o->host->world;
-    if (w->blocks[block].slot_ms + GOSSIP_AGE_MAX_MS < world_true_ms(w))
-        return;
-    for (unsigned i = 0; i < w->host_count; i++)
-        if (opnode_are_peers(o, &w->hosts[i].opnode) && !w->network.cut[o->host->index][i] &&
-            !dice_chance(&w->dice, w->gossip_loss_percent))
-            opnode_hear(&w->hosts[i].opnode, block, now_ms(o) + 2 + dice_below(&w->dice, 30));
+    bool is_published = o->unsigned_until_ms <= w->now_ms && passes_validation(o->host, block), is_received = false;
+    for (struct host *h = w->hosts; is_published && h < w->hosts + w->host_count; h++) {
+        if (!opnode_are_peers(o, &h->opnode) || w->network.cut[o->host->index][h->index] ||
+            h->opnode.no_gossip_until_ms > w->now_ms || !passes_validation(h, block) ||
+            dice_chance(&w->dice, w->gossip_loss_percent))
+            continue;
+        opnode_hear(&h->opnode, block, now_ms(o) + 2 + dice_below(&w->dice, 30));
+        is_received |= (h->truth.flaws & FLAWS_UNABLE & ~FLAW(BEHIND)) == 0 && world_member(h) != NULL &&
+                       world_is_connected(w, o->host->index, h->index);
+    }
+    if (w->blocks[block].slot_ms + GOSSIP_AGE_MAX_MS >= world_true_ms(w))
+        truth_note_gossip(o->host, is_received);
 }
 
 /* Its engine has gone on meanwhile, and may have another head. */
@@ -136,7 +154,7 @@ static void end_actors_commit(struct opnode *o)
     bool must_insert = w->like->after_failed_commit == FAILED_REPEATS && w->blocks[o->built].parent == o->head;
     o->state = OPNODE_IDLE;
     if (must_insert && opnode_is_executed(o))
-        opnode_adopt(o, o->built);
+        opnode_import(o, o->built);
     else
         opnode_schedule(o);
     opnode_resume_actor(o);
@@ -151,7 +169,7 @@ static void commit_done(struct opnode *o)
     if (opnode_has_actor(o))
         end_actors_commit(o);
     else if (o->client_head == o->head)
-        opnode_adopt(o, o->built);
+        opnode_import(o, o->built);
     else
         opnode_schedule(o);
     try_stops(o, false);

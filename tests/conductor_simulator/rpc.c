@@ -6,12 +6,14 @@
 #include "tests/l1_attributes.h"
 #include "tests/unit/consensus/head/make_record.h"
 
+#include <endian.h>
 #include <string.h>
 
 #define MS UINT64_C(1000000)
 #define COMMIT_TIMEOUT_NS (1000 * MS)
 #define COMMIT_HOLD_NS (800 * MS)
 #define RETRY_NS (5 * MS)
+#define SSZ_TIMESTAMP_OFFSET 428
 
 static uint64_t now_ns(const struct host *h)
 {
@@ -139,6 +141,18 @@ int rpc_leader(const struct host *h)
     return h->sup_page.overridden != 0 || (page_is_fresh(h) && h->cons_page.body.leader_ready != 0 && is_only);
 }
 
+/* make_record_with() derives the timestamp from the block number, but consensus compares it with the voters' clocks. */
+static void set_timestamp(struct host *h, uint8_t *record, uint64_t timestamp)
+{
+    uint8_t envelope[1024] = {0}, *ssz = envelope + HASH_SIZE;
+    size_t len = make_record_len(L1_ATTRIBUTES_BYTES), ssz_len = len - PAYLOAD_RECORD_HEADER_BYTES;
+    timestamp = htole64(timestamp);
+    memcpy(ssz, record + PAYLOAD_RECORD_HEADER_BYTES, ssz_len);
+    memcpy(ssz + SSZ_TIMESTAMP_OFFSET, &timestamp, sizeof timestamp);
+    if (payload_record_from_ssz(envelope, HASH_SIZE + ssz_len, record, len) != (int64_t)len)
+        world_fail(h->world, "the simulator has built an invalid payload");
+}
+
 static void put_record(struct host *h, const struct sim_block *b, uint8_t *dst)
 {
     const struct world *w = h->world;
@@ -149,6 +163,7 @@ static void put_record(struct host *h, const struct sim_block *b, uint8_t *dst)
     l1_hash(b->origin, attributes.hash);
     l1_attributes_encode(&attributes, tx);
     make_record_with(dst, b->id.number, b->id.hash, w->blocks[b->parent].id.hash, tx, sizeof tx);
+    set_timestamp(h, dst, b->slot_ms / 1000);
 }
 
 static void send_commit(struct host *h, struct rpc_commit *c)

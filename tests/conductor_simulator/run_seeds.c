@@ -2,6 +2,7 @@
  * report through shared memory, which also tells the seed of one that has crashed. */
 #include "tests/conductor_simulator/run_seeds.h"
 
+#include "tests/conductor_simulator/expected_failures.h"
 #include "tests/conductor_simulator/scenarios.h"
 
 #include <ctype.h>
@@ -79,6 +80,12 @@ static void add_totals(struct totals *t, const struct totals *more)
     }
 }
 
+/* --scenario and --stable-l1 change what a seed does, so the list does not apply to them. */
+static const char *find_expected(const struct run_options *options, uint64_t seed)
+{
+    return options->scenario == NULL && !options->stable_l1 ? expected_failures_find(options->like->name, seed) : NULL;
+}
+
 static void run_seed(const struct run_options *options, uint64_t seed, struct totals *totals)
 {
     struct world *w = &world;
@@ -86,6 +93,8 @@ static void run_seed(const struct run_options *options, uint64_t seed, struct to
     uint64_t begin_ms = w->now_ms;
     w->l1.is_stable = options->stable_l1;
     scenarios_run(w, options->scenario != NULL ? scenarios_find(options->scenario) : NULL);
+    if (find_expected(options, seed) != NULL)
+        seed_failed("unexpected pass: remove the seed from expected_failures.c");
     struct totals t = {.seeds = 1,
                        .simulated_ms = w->now_ms - begin_ms,
                        .acked = w->acked_count,
@@ -179,8 +188,13 @@ static uint64_t run_jobs(const struct run_options *options, struct board *board)
         if (job->message[0] == '\0')
             snprintf(job->message, sizeof job->message, "the process ends: %s",
                      WIFSIGNALED(status) ? strsignal(WTERMSIG(status)) : "see what it has printed");
-        note_failure(groups, job);
-        if (!options->keep_going)
+        const char *expected = find_expected(options, job->seed);
+        bool is_expected = expected != NULL && strstr(job->message, expected) != NULL;
+        if (is_expected)
+            printf("expected failure: seed %" PRIu64 ": %s\n", job->seed, job->message);
+        else
+            note_failure(groups, job);
+        if (!options->keep_going && !is_expected)
             board->taken = options->seeds;
         else if (board->taken < options->seeds)
             start_job(options, board, job);
@@ -200,7 +214,10 @@ int run_seeds(const struct run_options *options)
     if (options->scenario != NULL)
         snprintf(scenario_flag, sizeof scenario_flag, " --scenario '%s'", options->scenario);
     is_quiet = options->keep_going && !options->verbose;
-    if (options->jobs == 1 && !options->keep_going)
+    bool must_fork = options->jobs > 1 || options->keep_going;
+    for (uint64_t i = 0; i < options->seeds && !must_fork; i++)
+        must_fork = find_expected(options, options->from + i) != NULL;
+    if (!must_fork)
         work(options, board, board->jobs);
     else
         failed = run_jobs(options, board);

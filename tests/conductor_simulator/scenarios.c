@@ -6,6 +6,10 @@
 #include <stdio.h>
 #include <string.h>
 
+#define SHARES 10000
+#define HOUR_MS UINT64_C(3600000)
+/* A long run ends early at this log index, which takes about an hour at 200 ms blocks. */
+#define LONG_RUN_ENTRIES (AGREEMENT_INDEX_MAX * 3 / 4)
 #define GENTLE_GAP_MS 3000
 /* So soon after a leader has gone, a node that is ready leads. */
 #define ELECTION_MS 4000
@@ -41,6 +45,21 @@ static void scenario_many_faults(struct world *w)
         faults_end(w, round > 1 || dice_chance(&w->dice, 40));
         expect_progress(w, 3);
         expect_good_chain(w);
+    }
+}
+
+/* Backoffs, suspicions and the memory of slow blocks carry over from one incident to the next, or must have expired. */
+static void scenario_hours(struct world *w)
+{
+    uint64_t end_ms = w->now_ms + 2 * HOUR_MS + dice_below(&w->dice, HOUR_MS);
+    while (w->now_ms < end_ms && w->cluster->agreement.max_applied < LONG_RUN_ENTRIES) {
+        if (dice_chance(&w->dice, 30))
+            scenario_many_faults(w);
+        else
+            scenario_single_fault(w);
+        faults_end(w, false);
+        expect_settled(w);
+        run_ms(w, dice_below(&w->dice, dice_chance(&w->dice, 30) ? 700000 : 60000));
     }
 }
 
@@ -433,37 +452,47 @@ static void scenario_freezes(struct world *w)
 struct scenario {
     const char *name;
     void (*play)(struct world *w);
-    unsigned percent;
+    unsigned share; /* out of SHARES */
     bool changes_l1;
 };
 
 /* The last one takes the rest. */
 static const struct scenario SCENARIOS[] = {
-    {"rpcd and healthd crash", scenario_crashes, 4, false},
-    {"supervisors stand still", scenario_freezes, 3, false},
-    {"succession", scenario_succession, 5, false},
-    {"an override", scenario_override, 4, false},
-    {"a useless leader", scenario_useless_leader, 5, false},
-    {"no gossip", scenario_no_gossip, 2, false},
-    {"lost answers", scenario_lost_answers, 4, false},
-    {"lost blocks", scenario_lost_blocks, 3, false},
-    {"a deep loss", scenario_deep_loss, 1, false},
-    {"a wrong op-node", scenario_wrong_op_node, 2, false},
-    {"a reorg", scenario_reorg, 8, true},
-    {"a misleading L1", scenario_misleading_l1, 5, true},
-    {"a single fault", scenario_single_fault, 11, false},
-    {"slow disks", scenario_slow_disks, 2, false},
-    {"a shared fault", scenario_shared_fault, 2, false},
-    {"a stall of all", scenario_shared_stall, 1, false},
-    {"the limit on the safe lag", scenario_safe_lag, 1, false},
-    {"planned handovers", scenario_planned_handovers, 2, false},
-    {"an ordered halt", scenario_ordered_halt, 1, false},
-    {"a halt by pauses", scenario_halt_by_pauses, 1, false},
-    {"an unpaused voter", scenario_unpaused_voter, 1, false},
-    {"a drain", scenario_drain, 1, false},
-    {"orders among faults", scenario_orders_among_faults, 3, false},
-    {"stuck endpoints", scenario_stuck_endpoints, 1, true},
-    {"many faults", scenario_many_faults, 100, false},
+    {"rpcd and healthd crash", scenario_crashes, 400, false},
+    {"supervisors stand still", scenario_freezes, 300, false},
+    {"succession", scenario_succession, 500, false},
+    {"an override", scenario_override, 400, false},
+    {"a useless leader", scenario_useless_leader, 500, false},
+    {"no gossip", scenario_no_gossip, 200, false},
+    {"lost answers", scenario_lost_answers, 400, false},
+    {"lost blocks", scenario_lost_blocks, 300, false},
+    {"a deep loss", scenario_deep_loss, 100, false},
+    {"a wrong op-node", scenario_wrong_op_node, 200, false},
+    {"a reorg", scenario_reorg, 800, true},
+    {"a misleading L1", scenario_misleading_l1, 500, true},
+    {"a single fault", scenario_single_fault, 1100, false},
+    {"slow disks", scenario_slow_disks, 200, false},
+    {"a shared fault", scenario_shared_fault, 200, false},
+    {"a stall of all", scenario_shared_stall, 100, false},
+    {"the limit on the safe lag", scenario_safe_lag, 100, false},
+    {"planned handovers", scenario_planned_handovers, 200, false},
+    {"an ordered halt", scenario_ordered_halt, 100, false},
+    {"a halt by pauses", scenario_halt_by_pauses, 100, false},
+    {"an unpaused voter", scenario_unpaused_voter, 100, false},
+    {"a drain", scenario_drain, 100, false},
+    {"orders among faults", scenario_orders_among_faults, 300, false},
+    {"stuck endpoints", scenario_stuck_endpoints, 100, true},
+    {"a heavy block", scenario_heavy_block, 80, false},
+    {"a shared slowdown", scenario_shared_slowdown, 100, false},
+    {"a slow node", scenario_slow_node, 60, false},
+    {"a failed signer", scenario_failed_signer, 60, false},
+    {"all signers fail", scenario_all_signers_fail, 30, false},
+    {"a follower without gossip", scenario_follower_without_gossip, 40, false},
+    {"a clock jump", scenario_clock_jump, 80, false},
+    {"a partial partition", scenario_partial_partition, 100, false},
+    {"overloaded builders", scenario_overloaded_builders, 20, false},
+    {"hours", scenario_hours, 2, false},
+    {"many faults", scenario_many_faults, SHARES, false},
 };
 
 static bool can_play(const struct world *w, const struct scenario *s)
@@ -474,8 +503,8 @@ static bool can_play(const struct world *w, const struct scenario *s)
 static const struct scenario *choose_scenario(struct world *w)
 {
     const struct scenario *s = SCENARIOS;
-    for (uint64_t left = dice_below(&w->dice, 100); left >= s->percent || !can_play(w, s); s++)
-        left = left >= s->percent ? left - s->percent : 99;
+    for (uint64_t left = dice_below(&w->dice, SHARES); left >= s->share || !can_play(w, s); s++)
+        left = left >= s->share ? left - s->share : SHARES - 1;
     return s;
 }
 
@@ -493,6 +522,10 @@ static void set_flags(struct host *h, const struct scenario *s)
     const struct world *w = h->world;
     if (s->play == scenario_safe_lag) /* the usual lag stays below this limit */
         h->options.max_safe_lag = h->options.safe_interval_ms / w->block_time_ms + w->block_count;
+    if (s->play == scenario_overloaded_builders)
+        h->options.boost_enabled = true;
+    if (s->play == scenario_clock_jump) /* a second wrong clock could leave no quorum of clocks that agree */
+        h->clock_ms = 0;
     if (s->play == scenario_stuck_endpoints) {
         h->endpoint = (struct endpoint){.source = &h->endpoint.own};
         snprintf(h->options.l1_rpc, sizeof h->options.l1_rpc, "http://l1");

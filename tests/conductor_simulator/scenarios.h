@@ -29,6 +29,17 @@ void scenario_shared_stall(struct world *w);
 void scenario_safe_lag(struct world *w);
 void scenario_planned_handovers(struct world *w);
 
+/* ---- scenarios_failover.c: gray failures and shared slowdowns ---- */
+void scenario_heavy_block(struct world *w);
+void scenario_shared_slowdown(struct world *w);
+void scenario_slow_node(struct world *w);
+void scenario_failed_signer(struct world *w);
+void scenario_all_signers_fail(struct world *w);
+void scenario_follower_without_gossip(struct world *w);
+void scenario_clock_jump(struct world *w);
+void scenario_partial_partition(struct world *w);
+void scenario_overloaded_builders(struct world *w);
+
 /* ---- scenarios_orders.c: halts and drains ---- */
 void scenario_ordered_halt(struct world *w);
 void scenario_halt_by_pauses(struct world *w);

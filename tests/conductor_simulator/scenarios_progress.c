@@ -9,6 +9,8 @@
 /* Longer than any other difference must last. */
 #define BRIEF_MS 8000
 #define HANDOVERS 4
+/* The failover delay of a node that has the same fault as leader for the second time. */
+#define REPEATED_MS UINT64_C(30000)
 
 /* ---- every kind of fault, one at a time ---- */
 
@@ -152,6 +154,8 @@ static void make_head_old(struct world *w)
         if (!h->absent)
             faults_power_off(h, NEVER);
     run_ms(w, 20000 + dice_below(&w->dice, 20000));
+    if (dice_chance(&w->dice, 25)) /* gossip drops blocks that are this old */
+        run_ms(w, 60000);
     w->fill_ms = w->block_time_ms / 2;
     faults_end(w, false);
     expect_progress(w, 2);
@@ -198,7 +202,17 @@ void scenario_shared_stall(struct world *w)
     run_ms(w, 10000 + dice_below(&w->dice, dice_chance(&w->dice, 15) ? 200000 : 50000));
     faults_end(w, false);
     w->playing = "a failover after a stall of all";
-    play_failover(w, expect_calm(w));
+    leader = expect_calm(w);
+    if (dice_chance(&w->dice, 60) || scenarios_find_other_sequencer(w, leader) == NULL) {
+        play_failover(w, leader);
+        return;
+    }
+    /* Every follower has failed as leader during the stall. That must not keep a degraded leader in place. */
+    faults_hit(leader, HOST_NO_PEERS, NEVER);
+    run_ms(w, BRIEF_MS + 3 * w->block_time_ms);
+    if (world_find_leader(w) == leader)
+        world_fail(w, "a leader without peers stays after a stall of all");
+    faults_end(w, false);
 }
 
 /* ---- the batcher is down, and op-node stops at --sequencer.max-safe-lag. The conductor must not undo that ---- */
@@ -238,15 +252,15 @@ static void plan_handover(struct world *w, struct host *leader, const struct hos
         break;
     default:
         w->playing = "a handover to a better builder";
-        faults_hit(leader, HOST_BUILDER_PARTIAL, w->now_ms + BRIEF_MS);
+        faults_hit(leader, HOST_BUILDER_PARTIAL, NEVER);
         break;
     }
 }
 
 /* Until the heir has committed two blocks. */
-static void watch_handover(struct world *w, const struct host *leader)
+static void watch_handover(struct world *w, const struct host *leader, uint64_t delay_ms)
 {
-    uint64_t voided = w->voided_count, end_ms = w->now_ms + BRIEF_MS + 3 * w->block_time_ms;
+    uint64_t voided = w->voided_count, end_ms = w->now_ms + delay_ms + BRIEF_MS + 3 * w->block_time_ms;
     for (world_wake(w); w->truth.sequencer == leader || w->truth.blocks_in_a_row < 2; world_step(w)) {
         /* op-node seals a block just before its slot. */
         if (world_true_ms(w) >
@@ -261,13 +275,17 @@ static void watch_handover(struct world *w, const struct host *leader)
 
 void scenario_planned_handovers(struct world *w)
 {
+    uint64_t delays_ms[HOSTS_MAX] = {0};
     for (uint64_t left = 1 + dice_below(&w->dice, HANDOVERS); left > 0; left--) {
         struct host *leader = expect_calm(w), *heir = scenarios_find_other_sequencer(w, leader);
         if (heir == NULL)
             return;
         run_ms(w, dice_below(&w->dice, w->block_time_ms));
         plan_handover(w, leader, heir);
-        watch_handover(w, leader);
+        bool is_degraded = leader->builder.partial_until_ms == NEVER;
+        watch_handover(w, leader, is_degraded ? delays_ms[leader->index] : 0);
+        if (is_degraded)
+            delays_ms[leader->index] = later(REPEATED_MS, 2 * delays_ms[leader->index]);
         faults_end(w, false);
     }
 }

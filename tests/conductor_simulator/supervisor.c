@@ -112,8 +112,7 @@ static void on_stop_finished(void *ctx)
 
 static uint64_t on_wall_ms(void *ctx)
 {
-    const struct host *h = ctx;
-    return world_true_ms(h->world) + (uint64_t)h->clock_ms;
+    return world_conductor_ms(ctx);
 }
 
 /* ---- life ---- */

@@ -8,6 +8,10 @@
 /* By then every member has heard that all are well, and nobody is doubted for a first failure. */
 #define SETTLED_MS 6000
 #define BLOCKS_IN_A_ROW 5
+/* The lower end of "about five" unpublished blocks. */
+#define UNPUBLISHED_MIN 3
+/* Gossip must work for 30 s, and the followers must report that. */
+#define SUSPICION_MS 36000
 
 /* These follow from a fault that was counted before. */
 #define FLAWS_LATER (FLAW(ASTRAY) | FLAW(BEHIND) | FLAW(HELD))
@@ -22,6 +26,7 @@ const char *truth_name_flaw(enum flaw flaw)
         [FLAW_GONE] = "no op-node",
         [FLAW_CLIENT] = "a client that does not work",
         [FLAW_HIDDEN] = "a hidden fault",
+        [FLAW_CLOCK] = "a wrong clock",
         [FLAW_RESET] = "a reset",
         [FLAW_L1] = "a wrong view of L1",
         [FLAW_ASTRAY] = "blocks outside the chain",
@@ -32,6 +37,7 @@ const char *truth_name_flaw(enum flaw flaw)
         [FLAW_BUILDER_DOWN] = "an unhealthy rollup-boost",
         [FLAW_OLD_SAFE_HEAD] = "an old safe head",
         [FLAW_SLOW_DISK] = "a slow disk",
+        [FLAW_SLOW_BLOCKS] = "slow blocks",
     };
     return NAMES[flaw];
 }
@@ -122,7 +128,8 @@ static unsigned find_op_node_flaws(struct host *h)
     return flaw_if(o->hang_until_ms > now, FLAW_GONE) | flaw_if(client_ms > now || is_shared(h), FLAW_CLIENT) |
            flaw_if(hidden_ms > now || opnode_holds_refused(o), FLAW_HIDDEN) | flaw_if(resets, FLAW_RESET) |
            flaw_if(has_wrong_l1(o), FLAW_L1) | flaw_if(opnode_is_at_safe_lag(o), FLAW_HELD) | find_place_flaws(o) |
-           find_health_flaws(h);
+           flaw_if(h->jump.until_ms > now, FLAW_CLOCK) |
+           flaw_if(later(o->heavy.until_ms, o->heavy.busy_until_ms) > now, FLAW_SLOW_BLOCKS) | find_health_flaws(h);
 }
 
 /* ---- the record ---- */
@@ -186,7 +193,7 @@ void truth_note_block(struct host *h)
     struct truth *t = &w->truth;
     uint64_t term = node_view(h->node).term;
     check_progress(w);
-    if (w->now_ms > w->last_acked_ms + progress_late_ms(w))
+    if (w->now_ms > w->last_acked_ms + deadline_normal_ms(w))
         t->late_ms = w->now_ms;
     if (t->sequencer != h || t->sequencer_term != term)
         t->sequencer_since_ms = w->now_ms;
@@ -198,6 +205,22 @@ void truth_note_block(struct host *h)
         return;
     t->trouble_ms = w->now_ms;
     t->trouble_handovers = 0;
+}
+
+void truth_note_gossip(struct host *h, bool is_received)
+{
+    struct host_truth *t = &h->truth;
+    t->unpublished = is_received ? 0 : t->unpublished + 1;
+    if (t->unpublished >= UNPUBLISHED_MIN)
+        t->suspected_until_ms = NEVER;
+    else if (is_received && t->suspected_until_ms == NEVER)
+        t->suspected_until_ms = h->world->now_ms + SUSPICION_MS;
+}
+
+uint64_t truth_head_ms(const struct world *w)
+{
+    uint64_t start_ms = world_true_ms(w) - w->now_ms;
+    return later(start_ms + w->last_acked_ms, w->blocks[w->chain_head].slot_ms - OPNODE_SEALING_MS) - start_ms;
 }
 
 uint64_t truth_last_ms(const struct host *h, unsigned flaws)
@@ -247,12 +270,9 @@ static void find_reach(const struct world *w, struct reach *r)
     }
 }
 
-/* Raft may elect anybody who reaches a majority, and that one can only hand over to a voter that it reaches. */
-static bool can_be_chosen(const struct world *w, const struct reach *r, unsigned index)
+/* Two quorums overlap, so every leader reaches this voter directly or through another one. */
+static bool can_be_chosen(const struct reach *r, unsigned index)
 {
-    for (unsigned i = 0; r->is_cut && i < w->host_count; i++)
-        if ((r->voters & 1U << i) != 0 && is_majority(r, r->heard[i]) && (r->heard[index] & 1U << i) == 0)
-            return false;
     return (r->voters & 1U << index) != 0 && is_majority(r, r->heard[index] & r->working);
 }
 
@@ -278,6 +298,11 @@ static void look_at_host(struct host *h, struct reach *r)
     r->working |= (unsigned)((flaws & (FLAW(CONSENSUS) | FLAW(LINK))) == 0) << h->index;
     if (h->cons.up && node_view(h->node).state == RAFT_ROLE_LEADER)
         h->truth.led_ms = h->world->now_ms;
+    if (h->opnode.active)
+        h->truth.active_ms = h->world->now_ms;
+    for (unsigned i = 0; r->is_cut && i < h->world->host_count; i++)
+        if ((r->heard[h->index] & 1U << i) == 0)
+            h->truth.cut_ms[i] = h->world->truth.cut_ms = h->world->now_ms;
 }
 
 void truth_look(struct world *w)
@@ -292,14 +317,14 @@ void truth_look(struct world *w)
     for (struct host *h = w->hosts; h < w->hosts + w->host_count; h++)
         look_at_host(h, &r);
     for (struct host *h = w->hosts; h < w->hosts + w->host_count; h++) {
-        if (!can_grow || (h->truth.flaws & FLAWS_UNABLE) != 0 || !can_be_chosen(w, &r, h->index)) {
+        if (!can_grow || (h->truth.flaws & FLAWS_UNABLE) != 0 || !can_be_chosen(&r, h->index)) {
             h->truth.chance_ms = 0;
         } else if (h->truth.chance_ms == 0) {
             h->truth.chance_ms = w->now_ms;
             h->truth.chance_faults = t->faults;
         }
     }
-    if (w->now_ms > w->last_acked_ms + progress_late_ms(w))
+    if (w->now_ms > w->last_acked_ms + deadline_normal_ms(w))
         t->late_ms = w->now_ms;
     if (t->is_rough || !can_grow)
         t->unable_hosts = ~0U;

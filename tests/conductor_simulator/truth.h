@@ -5,6 +5,10 @@
 
 #include "tests/raft_simulator/sim_network.h"
 
+#define TIMEOUTS_MAX 24
+/* After this long, a conductor must know that its client does not respond. */
+#define UNRESPONSIVE_MS 6000
+
 struct host;
 struct world;
 
@@ -17,6 +21,7 @@ enum flaw {
     FLAW_GONE,      /* it has no op-node that answers for this chain */
     FLAW_CLIENT,    /* op-node or its client answers, and does not work */
     FLAW_HIDDEN,    /* only a try shows that op-node gets no block through */
+    FLAW_CLOCK,     /* op-node's clock is wrong */
     FLAW_RESET,     /* op-node resets, or is about to */
     FLAW_L1,        /* op-node's L1 is late, or on another branch */
     FLAW_ASTRAY,    /* op-node has blocks that are not in the chain */
@@ -28,6 +33,7 @@ enum flaw {
     FLAW_BUILDER_DOWN,
     FLAW_OLD_SAFE_HEAD,
     FLAW_SLOW_DISK,
+    FLAW_SLOW_BLOCKS,
     FLAW_COUNT
 };
 
@@ -45,6 +51,17 @@ struct host_truth {
     uint64_t asked_ms;      /* when an operator last told it to hand over */
     uint64_t consensus_start_ms;
     uint64_t handed_term;
+    uint64_t elected_ms, active_ms;     /* when it last won an election, and when its sequencer last ran */
+    uint64_t timeout_ms;                /* when it last transferred leadership while it was late */
+    uint64_t cut_ms[NETWORK_NODES_MAX]; /* the last time without a link to each host */
+    unsigned unpublished;               /* its consecutive fresh blocks that gossip brought to no working follower */
+    uint64_t suspected_until_ms;        /* it may be suspected of not publishing until then */
+};
+
+struct true_deadline {
+    uint64_t slow_ms, slow_number; /* the slowest recent block */
+    unsigned timeouts;             /* since the last commit */
+    uint64_t timeout_ms[TIMEOUTS_MAX];
 };
 
 struct truth {
@@ -62,6 +79,8 @@ struct truth {
     uint64_t block_faults;             /* `faults` at the last block */
     uint64_t late_ms;                  /* the last time at which a block was overdue */
     uint64_t committed_ms, overdue_ms; /* when the last block was applied, and the last late one */
+    uint64_t cut_ms;                   /* the last time at which any link was cut */
+    struct true_deadline deadline;
     const struct host *sequencer;
     uint64_t sequencer_term, sequencer_since_ms; /* of the last block, and of the first one in that term */
 };
@@ -77,6 +96,10 @@ void truth_note_accident(struct world *w);
 void truth_note_order(struct host *h);
 /* It is about to acknowledge a new block. */
 void truth_note_block(struct host *h);
+/* Its op-node has committed a fresh block, which gossip brings to at least one working follower, or to none. */
+void truth_note_gossip(struct host *h, bool is_received);
+/* When work on the next block can begin: at the last acknowledgement, unless the head's timestamp is in the future. */
+uint64_t truth_head_ms(const struct world *w);
 /* The last time with any of these flaws. */
 uint64_t truth_last_ms(const struct host *h, unsigned flaws);
 bool truth_is_settled(const struct world *w);
@@ -89,8 +112,23 @@ const char *truth_name_flaw(enum flaw flaw);
 void check_progress(struct world *w);
 /* How long a start waits for a client whose status asks L1. */
 uint64_t progress_statuses_ms(const struct world *w);
-/* After so long without a block, a leader is late. */
-uint64_t progress_late_ms(const struct world *w);
+/* The longest stall that a single fault may cause if no recent block was slow. */
+uint64_t progress_single_fault_ms(const struct world *w);
+/* What a block that takes delay_ms longer on every node adds to a stall, including the attempts that time out. */
+uint64_t progress_slow_block_ms(const struct world *w, uint64_t delay_ms);
+
+/* ---- deadline.c ---- */
+/* The progress deadline without slow blocks, slow disks or timeouts. */
+uint64_t deadline_normal_ms(const struct world *w);
+/* What recent slow blocks and this many timeouts may add to it. */
+uint64_t deadline_extension_ms(const struct world *w, unsigned timeouts);
+/* The timeouts of the current block up to that time. */
+unsigned deadline_count_timeouts(const struct world *w, uint64_t until_ms);
+/* How many leaders may time out on a block that takes delay_ms longer on every node. */
+unsigned deadline_timeouts_for(const struct world *w, uint64_t delay_ms);
+void deadline_note_transfer(struct host *from);
+/* Call it before committed_ms is updated. */
+void deadline_note_commit(struct host *h);
 
 /* ---- check_handover.c ---- */
 /* No handover goes to a node that is no better. `to` is NULL if the leader names nobody. */

@@ -23,7 +23,17 @@ uint64_t world_true_ms(const struct world *w)
 
 uint64_t world_wall_ms(const struct world *w)
 {
-    return world_true_ms(w) + (uint64_t)(w->running != NULL ? w->running->clock_ms : 0);
+    return w->running != NULL ? world_conductor_ms(w->running) : world_true_ms(w);
+}
+
+uint64_t world_op_node_ms(const struct host *h)
+{
+    return world_true_ms(h->world) + (uint64_t)(h->jump.until_ms > h->world->now_ms ? h->jump.by_ms : 0);
+}
+
+uint64_t world_conductor_ms(const struct host *h)
+{
+    return (h->jump.includes_conductor ? world_op_node_ms(h) : world_true_ms(h->world)) + (uint64_t)h->clock_ms;
 }
 
 bool world_is_connected(const struct world *w, unsigned a, unsigned b)
@@ -390,11 +400,13 @@ static void deliver(struct world *w)
     struct packet *p;
     while ((p = network_take(&w->network, w->now_ms)) != NULL) {
         struct host *h = &w->hosts[p->to];
+        w->running = h;
         if (h->cons.up)
             consensus_deliver(h, p);
         else
             packet_free(p);
     }
+    w->running = NULL;
 }
 
 static void restart(struct host *h, const char *why)
@@ -432,7 +444,7 @@ static void step_host(struct host *h)
     if (h->rpc.up && rpc_due_ms(h) <= w->now_ms)
         rpc_step(h);
     if (h->opnode.due_ms <= w->now_ms)
-        opnode_step(&h->opnode); /* its own clock is right: the chain has no blocks of the future */
+        opnode_step(&h->opnode);
     if (is_awake(w, &h->sup))
         supervisor_step(h);
     if (h->left)

@@ -30,7 +30,7 @@
 #include "tests/raft_simulator/sim_network.h"
 
 #define HOSTS_MAX NETWORK_NODES_MAX
-#define BLOCKS_MAX 8192
+#define BLOCKS_MAX 32768
 #define COMMITS_MAX 12
 #define NODE_ET_MS 300
 #define NEVER UINT64_MAX
@@ -59,6 +59,7 @@ static inline uint64_t ms_from_ns(uint64_t ns)
 struct sim_block {
     struct block_id id;
     uint32_t parent;
+    uint32_t skip;     /* a distant ancestor, which keeps searches fast in long runs */
     uint32_t origin;   /* an L1 block */
     uint64_t sequence; /* among the blocks of that origin; the first has 0 */
     uint64_t slot_ms;  /* wall clock */
@@ -172,8 +173,16 @@ struct endpoint {
 enum { BUILDER_HEALTHY = 200, BUILDER_PARTIAL = 206, BUILDER_DOWN = 503 };
 struct builder {
     uint64_t partial_until_ms, down_until_ms;
-    uint64_t look_ms; /* when it next looks at the age of the head */
+    uint64_t overloaded_until_ms; /* it is unhealthy only while its op-node sequences */
+    uint64_t look_ms;             /* when it next looks at the age of the head */
     bool saw_old_head;
+};
+
+/* A temporary step of op-node's wall clock. */
+struct clock_jump {
+    uint64_t until_ms;
+    int64_t by_ms;
+    bool includes_conductor;
 };
 
 /* What the members of one cluster must agree on. While servers look for each other, they may form several. */
@@ -206,6 +215,7 @@ struct host {
     bool may_fork;                 /* it is of the minority that may see a fork of L1 */
     uint64_t loses_large_until_ms; /* its link passes heartbeats, and no blocks */
     struct builder builder;
+    struct clock_jump jump;
     struct host_truth truth;
     struct host_orders orders;
     /* supervisor */
@@ -298,7 +308,8 @@ struct world {
     struct world_orders orders;
     /* The newest block of which users have seen flashblocks, and how many such blocks were never acknowledged. */
     uint64_t job_count, shown_job, shown_number, voided_count;
-    uint64_t leaked_ms; /* when a client last gossiped a block whose commit had failed; 0: never */
+    uint64_t leaked_ms;      /* when a client last gossiped a block whose commit had failed; 0: never */
+    uint64_t future_head_ms; /* when the last head with a future timestamp stopped being ahead */
     bool late_duplicates;
     bool slow_resets;
     enum { BEGIN_FORMED, BEGIN_BOOTSTRAP, BEGIN_LISTED } begin; /* the last: empty disks and --raft.initial-members */
@@ -335,6 +346,8 @@ void world_fail(struct world *w, const char *format, ...) __attribute__((format(
 void world_log(struct world *w, const struct host *h, const char *format, ...) __attribute__((format(printf, 3, 4)));
 uint64_t world_true_ms(const struct world *w); /* of the wall */
 uint64_t world_wall_ms(const struct world *w); /* as the running host's clock has it */
+uint64_t world_conductor_ms(const struct host *h);
+uint64_t world_op_node_ms(const struct host *h);
 /* Both directions. */
 bool world_is_connected(const struct world *w, unsigned a, unsigned b);
 /* Neither loses large packets. */
@@ -517,6 +530,8 @@ void faults_run(struct world *w, uint64_t ms);
 void faults_end(struct world *w, bool lasting);
 /* Its links to all others break: those from it, those to it, or both. */
 void faults_cut_off(struct host *h, bool from_it, bool to_it);
+/* Only the link between these two breaks, in both directions. */
+void faults_cut_link(const struct host *a, const struct host *b);
 void faults_heal_links(struct world *w);
 /* With all its processes, for so long; NEVER: until faults_end. */
 void faults_power_off(struct host *h, uint64_t down_ms);
@@ -535,9 +550,14 @@ enum host_fault {
     HOST_BUILDS_NOTHING,
     HOST_COMMITS_REFUSED,
     HOST_NO_L1,
+    HOST_CLOCK_JUMPS,
     HOST_NO_PEERS, /* from here on, they are not op-node's */
     HOST_BUILDER_PARTIAL,
     HOST_BUILDER_DOWN,
+    HOST_BUILDER_OVERLOADED,
+    HOST_SIGNER_FAILS,
+    HOST_RECEIVES_NO_GOSSIP,
+    HOST_SLOW_BLOCKS,
     HOST_LOSES_LARGE_PACKETS,
     HOST_SLOW_DISK,
     HOST_DISK_HANGS,
@@ -547,6 +567,8 @@ enum host_fault {
 };
 void faults_hit(struct host *h, enum host_fault fault, uint64_t until_ms);
 void faults_hit_all(struct world *w, enum host_fault fault, uint64_t until_ms);
+/* Like HOST_SLOW_BLOCKS, but the caller chooses the blocks and delays. */
+void faults_slow_down(struct host *h, struct slowdown slowdown, uint64_t until_ms);
 const char *faults_name(enum host_fault fault);
 void faults_end_on(struct host *h);
 

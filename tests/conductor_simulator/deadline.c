@@ -1,0 +1,96 @@
+/* The longest progress deadline that docs/failover.md permits, computed from the blocks and transfers that really
+ * happened. It uses neither the product's state nor its constants. */
+#include "tests/conductor_simulator/world.h"
+
+#include <inttypes.h>
+
+#define DECAY_MS 600000
+#define MAX_DEADLINE_MS 30000
+/* A conductor measures the block time, and learns of a commit a moment after it happened. */
+#define SLACK_MS 50
+
+uint64_t deadline_normal_ms(const struct world *w)
+{
+    return 2 * w->block_time_ms + NODE_ET_MS;
+}
+
+static uint64_t slowest_recent_ms(const struct world *w)
+{
+    const struct true_deadline *d = &w->truth.deadline;
+    uint64_t blocks = later(w->blocks[w->chain_head].id.number, d->slow_number) - d->slow_number;
+    return d->slow_ms - d->slow_ms * earlier(blocks * w->block_time_ms, DECAY_MS) / DECAY_MS;
+}
+
+static uint64_t base_ms(const struct world *w)
+{
+    return later(deadline_normal_ms(w), earlier(2 * slowest_recent_ms(w) + NODE_ET_MS, MAX_DEADLINE_MS));
+}
+
+uint64_t deadline_extension_ms(const struct world *w, unsigned timeouts)
+{
+    uint64_t writes_ms = 2 * truth_write_ms(w);
+    uint64_t slack_ms = timeouts > 0 ? SLACK_MS : 0;
+    return ((base_ms(w) + writes_ms + slack_ms) << timeouts) - deadline_normal_ms(w) - writes_ms;
+}
+
+unsigned deadline_count_timeouts(const struct world *w, uint64_t until_ms)
+{
+    unsigned count = w->truth.deadline.timeouts;
+    while (count > 0 && w->truth.deadline.timeout_ms[count - 1] > until_ms)
+        count--;
+    return count;
+}
+
+unsigned deadline_timeouts_for(const struct world *w, uint64_t delay_ms)
+{
+    unsigned count = 0;
+    /* Only the first leader also waits for the block's slot. Its successors must be started instead. */
+    while (deadline_normal_ms(w) << count <
+           delay_ms + SLACK_MS + (count == 0 ? w->block_time_ms : NODE_ET_MS + progress_statuses_ms(w)))
+        count++;
+    return count;
+}
+
+/* How long this leader has worked on the current block. */
+static uint64_t attempt_ms(const struct host *h)
+{
+    return h->world->now_ms - later(h->world->truth.committed_ms, h->truth.elected_ms) + SLACK_MS;
+}
+
+void deadline_note_transfer(struct host *from)
+{
+    struct world *w = from->world;
+    struct true_deadline *d = &w->truth.deadline;
+    /* A rejected start is a failure, however long the leader then had to wait for a transfer target. */
+    bool is_rejected = from->opnode.refuse_until_ms > w->now_ms && from->truth.active_ms < from->truth.elected_ms &&
+                       truth_last_ms(from, FLAWS_UNABLE & ~FLAW(HIDDEN)) < from->truth.elected_ms &&
+                       w->block_time_ms >= 1000; /* with shorter blocks, the deadline may precede the fourth start */
+    if (attempt_ms(from) < deadline_normal_ms(w) || is_rejected)
+        return;
+    from->truth.timeout_ms = w->now_ms;
+    if (d->timeouts < TIMEOUTS_MAX)
+        d->timeout_ms[d->timeouts++] = w->now_ms;
+}
+
+/* The end of an outage that the leader cannot have overlooked; 0: there was none. */
+static uint64_t outage_end_ms(const struct host *h, enum flaw flaw)
+{
+    return h->truth.last_ms[flaw] > h->truth.since_ms[flaw] + UNRESPONSIVE_MS ? h->truth.last_ms[flaw] : 0;
+}
+
+void deadline_note_commit(struct host *h)
+{
+    struct world *w = h->world;
+    struct true_deadline *d = &w->truth.deadline;
+    uint64_t outage_ms = later(outage_end_ms(h, FLAW_GONE), outage_end_ms(h, FLAW_HELD));
+    uint64_t took_ms = earlier(attempt_ms(h), w->now_ms - outage_ms + SLACK_MS);
+    bool is_shared = d->timeouts > 0 && took_ms > later(NODE_ET_MS, deadline_normal_ms(w) / 4);
+    if (is_shared)
+        took_ms = later(took_ms, base_ms(w) + 2 * truth_write_ms(w) + SLACK_MS);
+    d->timeouts = 0;
+    if (took_ms <= later(2 * w->block_time_ms, slowest_recent_ms(w)))
+        return;
+    d->slow_ms = took_ms;
+    d->slow_number = w->blocks[w->chain_head].id.number;
+    world_log(w, h, "truth: the slowest recent block took %" PRIu64 " ms", took_ms);
+}

@@ -1,0 +1,21 @@
+/* A change in the behaviour of the product or the simulator changes what a seed does. Update this list from a run with
+ * --keep-going. Each entry names its message, so that it cannot hide a different failure. */
+#include "tests/conductor_simulator/expected_failures.h"
+
+#include <string.h>
+
+static const struct expected_failure {
+    const char *client; /* the value of --like */
+    uint64_t seed;
+    const char *message;
+} EXPECTED[] = {
+    {NULL, 0, NULL},
+};
+
+const char *expected_failures_find(const char *client, uint64_t seed)
+{
+    for (const struct expected_failure *e = EXPECTED; e->client != NULL; e++)
+        if (e->seed == seed && strcmp(e->client, client) == 0)
+            return e->message;
+    return NULL;
+}

@@ -1,0 +1,10 @@
+/* The seeds that are known to fail, by client. */
+#ifndef OC_TESTS_SIMULATION_EXPECTED_FAILURES_H
+#define OC_TESTS_SIMULATION_EXPECTED_FAILURES_H
+
+#include <stdint.h>
+
+/* Returns a part of the message with which the seed must fail, or NULL if it must pass. */
+const char *expected_failures_find(const char *client, uint64_t seed);
+
+#endif
