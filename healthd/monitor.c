@@ -1,6 +1,7 @@
 #include "healthd/monitor.h"
 
 #include "healthd/client_watch.h"
+#include "healthd/empty_blocks.h"
 #include "healthd/node_facts.h"
 #include "shared/base/clock.h"
 #include "shared/base/log.h"
@@ -23,6 +24,8 @@ struct monitor {
     struct page_health page;
     struct node_facts facts;
     struct client_watch client;
+    struct empty_blocks empty;
+    struct rpc_call *pool_call; /* outside the rounds, so that no verdict waits for it */
 
     struct round *round; /* NULL: none is in progress */
     struct round *pulse; /* beside `round` */
@@ -57,6 +60,9 @@ static void doubt_identity(struct monitor *m)
 static void emit(struct monitor *m, bool full, uint64_t now_ns)
 {
     struct msg_health *h = &m->page.last;
+    if (h->sequencer_active == NODE_NO)
+        empty_blocks_reset(&m->empty);
+    h->empty_blocks = empty_blocks_count(&m->empty);
     h->is_full_check = full;
     h->sequence++;
     h->checked_mono_ns = now_ns;
@@ -103,6 +109,7 @@ void monitor_free(struct monitor *m)
         return;
     round_cancel(m->round);
     round_cancel(m->pulse);
+    rpc_cancel(m->pool_call);
     free(m);
 }
 
@@ -256,6 +263,27 @@ static void take_full(struct monitor *m, const struct round_facts *f, uint64_t n
         m->page.checks_failed_total[v.reason]++;
 }
 
+static void on_pool(void *ctx, const struct rpc_answer *a)
+{
+    struct monitor *m = ctx;
+    uint64_t pending;
+    m->pool_call = NULL;
+    if (a->rc == NODE_OK && rpc_get_quantity(cJSON_GetObjectItemCaseSensitive(a->result, "pending"), &pending) == 0)
+        empty_blocks_take_pool(&m->empty, pending);
+    else if (a->http_status != 0)
+        empty_blocks_take_rejection(&m->empty, clock_mono_ns());
+}
+
+static void sample_block(struct monitor *m, const struct round_facts *f, uint64_t now_ns)
+{
+    const struct block_sample block = {.number = f->el_head.number,
+                                       .transactions = f->el_transactions,
+                                       .starts_epoch = f->el_head.number == f->status.epoch_start};
+    if (f->active == NODE_YES && empty_blocks_take_block(&m->empty, &block, now_ns) && m->pool_call == NULL)
+        m->pool_call =
+            rpc_start(m->http, m->config->execution_rpc, "txpool_status", "[]", EMPTY_BLOCKS_POLL_MS, on_pool, m);
+}
+
 static void on_round(void *ctx, enum round_kind kind, const struct round_facts *f)
 {
     struct monitor *m = ctx;
@@ -287,6 +315,7 @@ static void on_round(void *ctx, enum round_kind kind, const struct round_facts *
         take_active(m, f->active);
     if (kind == ROUND_FULL) {
         take_full(m, f, now_ns);
+        sample_block(m, f, now_ns);
         emit(m, true, now_ns);
         return;
     }

@@ -122,6 +122,7 @@ static void read_el_head(struct round_facts *f, const struct rpc_answer *a)
     f->el_number = f->el_head.number;
     (void)rpc_get_quantity(cJSON_GetObjectItemCaseSensitive(a->result, "timestamp"), &f->el_timestamp);
     (void)rpc_get_quantity(cJSON_GetObjectItemCaseSensitive(a->result, "gasLimit"), &f->gas_limit);
+    f->el_transactions = (uint64_t)cJSON_GetArraySize(cJSON_GetObjectItemCaseSensitive(a->result, "transactions"));
 }
 
 static void copy_text(const cJSON *item, char *ret, size_t size)

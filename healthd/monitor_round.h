@@ -51,6 +51,7 @@ struct round_facts {
     uint64_t status_ms; /* how long the status took */
     struct block_id el_head;
     uint64_t el_timestamp, gas_limit; /* of el_head */
+    uint64_t el_transactions;         /* of el_head; 0: not known */
     uint64_t el_number;               /* of el_head; UINT64_MAX: not known. ROUND_PULSE reads only this */
     /* Only if they were asked for: */
     unsigned identity_answers; /* of ROUND_IDENTITY_CALLS. An error is an answer … */

@@ -44,6 +44,9 @@ int node_status_parse(const cJSON *result, struct node_status *ret)
     if (get_block(unsafe, &s.unsafe_head) != 0 || get_integer(unsafe, "timestamp", &s.unsafe_timestamp) != 0 ||
         get_block(safe, &s.safe_head) != 0 || get_integer(safe, "timestamp", &s.safe_timestamp) != 0)
         return OC_ESYNTAX;
+    uint64_t sequence;
+    if (get_integer(unsafe, "sequenceNumber", &sequence) == 0 && sequence <= s.unsafe_head.number)
+        s.epoch_start = s.unsafe_head.number - sequence;
     if (s.l1_head.number != 0) {
         const cJSON *l1_head = cJSON_GetObjectItemCaseSensitive(result, "head_l1");
         (void)get_integer(l1_head, "timestamp", &s.l1_timestamp);

@@ -11,6 +11,7 @@ struct node_status {
     struct block_id unsafe_head;
     struct block_id unsafe_origin; /* the L1 block that it builds on */
     uint64_t unsafe_timestamp;     /* seconds */
+    uint64_t epoch_start;          /* the first block on unsafe_origin; 0: unknown */
     struct block_id safe_head;
     struct block_id local_safe_head; /* all zero: the client does not report it */
     uint64_t safe_timestamp;

@@ -159,16 +159,17 @@ out:
     return rc;
 }
 
-static struct l1_attributes read_origin(const struct payload_view *view)
+static void read_transactions(const struct payload_view *view, struct block_ref *ret)
 {
-    struct l1_attributes l1 = {0};
+    ret->l1 = (struct l1_attributes){0};
+    ret->transactions = 0;
     if (view->header.payload_version < PAYLOAD_V2)
-        return l1;
+        return;
     size_t txs_at = get_u32(view->ssz + AT_TXS_OFFSET), end = get_u32(view->ssz + AT_WITHDRAWALS_OFFSET);
     size_t first = end > txs_at ? get_u32(view->ssz + txs_at) : 0;
     if (first > 0 && end - txs_at - first >= L1_ATTRIBUTES_BYTES)
-        l1_attributes_decode(view->ssz + txs_at + first, &l1);
-    return l1;
+        l1_attributes_decode(view->ssz + txs_at + first, &ret->l1);
+    ret->transactions = (uint32_t)(first / 4); /* the list begins with one offset for each */
 }
 
 static void fill_ref(const struct payload_view *view, struct block_ref *ret)
@@ -180,7 +181,7 @@ static void fill_ref(const struct payload_view *view, struct block_ref *ret)
     ret->timestamp = view->header.timestamp;
     memcpy(ret->hash, view->header.block_hash, 32);
     memcpy(ret->parent, view->header.parent_hash, 32);
-    ret->l1 = read_origin(view);
+    read_transactions(view, ret);
     ret->is_invalid = view->ssz[AT_FEE_RECIPIENT] == RECIPIENT_INVALID;
 }
 

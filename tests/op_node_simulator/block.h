@@ -17,7 +17,8 @@ struct block_ref {
     uint8_t hash[32];
     uint8_t parent[32];
     struct l1_attributes l1; /* its L1 origin, all zero when it names none */
-    bool is_invalid;         /* marked so by its builder; travels in the fee recipient */
+    uint32_t transactions;
+    bool is_invalid; /* marked so by its builder; travels in the fee recipient */
 };
 
 struct block {

@@ -230,10 +230,12 @@ static void on_node_request(void *ctx, struct http_request *req)
 static void on_el_request(void *ctx, struct http_request *req)
 {
     struct sim *s = ctx;
+    bool has_leader_status = s->mis.value[SW_leader_boost_status] != 0 && sequencer_is_active(s->sequencer);
     if (s->mis.value[SW_el_hang] || is_held_back(s, req))
         hold(req);
     else if (strcmp(http_request_path(req), "/healthz") == 0)
-        http_respond(req, (int)s->mis.value[SW_boost_status], "text/plain", "", 0);
+        http_respond(req, (int)s->mis.value[has_leader_status ? SW_leader_boost_status : SW_boost_status], "text/plain",
+                     "", 0);
     else if (strcmp(http_request_path(req), "/engine") == 0)
         rpc_engine_serve(s, req);
     else

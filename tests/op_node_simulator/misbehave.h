@@ -27,6 +27,7 @@
     X(flood, "that many log lines per second on stdout")                                                               \
     X(grandchildren, "leave this many children that ignore SIGTERM and keep stdout open for 60 s")                     \
     X(slow_commit_ms, "each commit leaves that much later")                                                            \
+    X(slow_every, "slow_commit_ms applies only to blocks whose number is a multiple of this")                          \
     X(lose_commits, "that many commits fail without reaching the conductor")                                           \
     X(exit_after_bytes, "exit between commit and gossip of a block that has more bytes than this")                     \
     X(l1_delay_ms, "L1 takes that long for a request: at /l1, and for a client that asks it for each status")          \
@@ -34,6 +35,8 @@
     X(hang_stop, "admin_stopSequencer stops the sequencer but never answers")                                          \
     X(peers_connected, "what opp2p_peerStats and net_peerCount say (5)")                                               \
     X(boost_status, "the HTTP status of the execution client's /healthz, as rollup-boost has it (200)")                \
+    X(leader_boost_status, "instead of boost_status, while the sequencer runs")                                        \
+    X(pool_growth, "txpool_status reports this many more pending transactions with each block")                        \
     X(el_syncing, "eth_syncing says true")                                                                             \
     X(rpc_delay_ms, "every answer of op-node leaves that much later")                                                  \
     X(payload_bytes, "instead of --payload-bytes, for the blocks built from now on")                                   \

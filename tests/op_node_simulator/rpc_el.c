@@ -37,7 +37,22 @@ static const char *const RENAMED[][2] = {
     {"withdrawalsRoot", "withdrawalsRoot"},
 };
 
-static char *header_json(struct json_span envelope, size_t record_len)
+/* One hash for each transaction, as op-geth answers when full transactions are not requested. */
+static cJSON *transaction_hashes(const struct block_ref *b)
+{
+    cJSON *list = cJSON_CreateArray();
+    for (uint32_t i = 0; i < b->transactions; i++) {
+        uint8_t hash[32];
+        char text[HASH_TEXT_BYTES];
+        memcpy(hash, b->hash, sizeof hash);
+        memcpy(hash, &i, sizeof i);
+        hash_to_text(hash, text);
+        cJSON_AddItemToArray(list, cJSON_CreateString(text));
+    }
+    return list;
+}
+
+static char *header_json(const struct block_ref *b, struct json_span envelope, size_t record_len)
 {
     struct json_span payload, value;
     if (json_member(envelope, "executionPayload", &payload) != 0 || payload.at == NULL)
@@ -68,7 +83,7 @@ static char *header_json(struct json_span envelope, size_t record_len)
     cJSON *hash = cJSON_GetObjectItemCaseSensitive(o, "stateRoot");
     cJSON_AddItemToObject(o, "transactionsRoot", cJSON_Duplicate(hash, 1));
     cJSON_AddItemToObject(o, "uncles", cJSON_CreateArray());
-    cJSON_AddItemToObject(o, "transactions", cJSON_CreateArray());
+    cJSON_AddItemToObject(o, "transactions", transaction_hashes(b));
     char *text = cJSON_PrintUnformatted(o);
     cJSON_Delete(o);
     return text;
@@ -84,7 +99,7 @@ static void answer_block(struct sim *s, struct rpc_call *call, const struct bloc
         return;
     }
     char *envelope = payload_view_open(record, record_len, &view) == 0 ? payload_record_to_json(&view, &len) : NULL;
-    rpc_result_take(call, envelope ? header_json((struct json_span){envelope, len}, record_len) : NULL);
+    rpc_result_take(call, envelope ? header_json(b, (struct json_span){envelope, len}, record_len) : NULL);
     free(envelope);
     free(record);
 }
@@ -147,6 +162,15 @@ static void do_admin_peers(struct sim *s, struct rpc_call *call, struct json_spa
     cJSON_Delete(list);
 }
 
+static void do_pool_status(struct sim *s, struct rpc_call *call, struct json_span params)
+{
+    char text[64];
+    (void)params;
+    snprintf(text, sizeof text, "{\"pending\":\"0x%" PRIx64 "\",\"queued\":\"0x0\"}",
+             (uint64_t)s->mis.value[SW_pool_growth] * chain_head(s->chain)->number);
+    rpc_result(call, text);
+}
+
 static void do_client_version(struct sim *s, struct rpc_call *call, struct json_span params)
 {
     (void)s;
@@ -170,6 +194,7 @@ const struct rpc_method rpc_el_methods[] = {
     {"eth_chainId", rpc_el_chain_id},
     {"net_peerCount", do_peer_count},
     {"admin_peers", do_admin_peers},
+    {"txpool_status", do_pool_status},
     {"web3_clientVersion", do_client_version},
     {"miner_setMaxDASize", do_set_max_da_size},
     {NULL, NULL},

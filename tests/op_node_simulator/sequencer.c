@@ -397,7 +397,8 @@ static void seal(struct sequencer *q)
     }
     q->tries = 0;
     q->commit_deadline_ms = clock_mono_ms() + q->s->cfg.conductor_timeout_ms;
-    if (q->s->mis.value[SW_slow_commit_ms] > 0)
+    uint64_t every = (uint64_t)q->s->mis.value[SW_slow_every];
+    if (q->s->mis.value[SW_slow_commit_ms] > 0 && (every == 0 || q->built.ref.number % every == 0))
         set_timer(q, SEQ_RETRY, (uint64_t)q->s->mis.value[SW_slow_commit_ms]);
     else
         try_commit(q);
