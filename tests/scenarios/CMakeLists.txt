@@ -24,6 +24,7 @@ oc_add_scenarios(self_repair a_list_forms_a_paused_cluster a_member_starts_late 
                  names_lead_to_old_addresses a_node_outside_says_so)
 oc_add_scenarios(useless_leader paused_node_with_the_longest_log stopped_node_with_the_longest_log
                  leader_whose_rpcd_keeps_dying)
+oc_add_scenarios(failover_policy one_heavy_block leader_signer_fails pause_then_transfer)
 oc_add_scenarios(operating rolling_restart tokens_on_a_running_cluster witness_and_two_sequencers removed_leader_is_added_again
                  not_the_leader_while_shutting_down)
 oc_add_scenarios(orders an_ordered_halt_outlasts_everything a_halt_by_pauses_outlasts_everything

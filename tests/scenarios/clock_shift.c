@@ -1,5 +1,6 @@
 /* A wrong wall clock, preloaded into a conductor's processes: it is off by the number of seconds in the file
- * OC_CLOCK_FILE, which may change at any time. The monotonic clock stays right. */
+ * OC_CLOCK_FILE, which may change at any time. The monotonic clock stays right. With OC_CLOCK_OP_NODE, it is also the
+ * clock of the managed op-node. */
 #include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -18,7 +19,7 @@ static const volatile char *shift_text;
 __attribute__((constructor)) static void start(void)
 {
     const char *path = getenv("OC_CLOCK_FILE");
-    if (!path || strncmp(program_invocation_short_name, "op-conductor", 12) != 0)
+    if (!path || (strncmp(program_invocation_short_name, "op-conductor", 12) != 0 && !getenv("OC_CLOCK_OP_NODE")))
         return;
     int fd = open(path, O_RDONLY | O_CLOEXEC);
     void *map = fd < 0 ? MAP_FAILED : mmap(NULL, FILE_BYTES, PROT_READ, MAP_SHARED, fd, 0);

@@ -1,0 +1,99 @@
+"""Blocks that are committed, but are not published or include no transactions (docs/failover.md)."""
+import json
+import subprocess
+import time
+
+from blocks import wait_acknowledged
+from progress import head_age_ms
+from scene import cl, scenario, wall_ms
+
+# An election on a busy machine would look like a decision of the policy.
+NO_ELECTIONS = ["--raft.heartbeat-timeout=1s"]
+# Only a published block makes a real op-node ask its peers for earlier ones.
+OPTIONS = {"block_time_ms": 1000, "flags": NO_ELECTIONS, "sim": ["--sim=no_sync=1"]}
+
+
+def findings(node):
+    """Returns the severity of each of doctor's warnings and errors, by code."""
+    url = f"http://{node.host}:{node.rpc_port}"
+    command = [node.cluster.bin_dir / "conductorctl", "--rpc", url, "--json", "doctor"]
+    out = subprocess.run(command, capture_output=True, text=True, timeout=60, check=False)
+    return {f["code"]: f["severity"] for f in json.loads(out.stdout) if f["severity"] != "ok"}
+
+
+def wait_finding(s, code, severity, timeout=10):
+    """Waits until every member reports the finding, or with the severity None, until none does."""
+    for n in s.c.nodes:
+        cl.wait_for(lambda n=n: findings(n).get(code) == severity, timeout, f"{code} to be {severity} on {n.name}", 1)
+
+
+@scenario(**OPTIONS)
+def leader_signer_fails(s):
+    """The leader commits blocks, but publishes none. Another node takes over within 15 s, and doctor warns."""
+    lead, since_ms = s.c.wait_sequencer(), wall_ms()
+    successor = s.cost("the leader's signer fails", lambda: s.switch(lead, gossip_drop_out=100),
+                       lambda: s.c.wait_sequencer(30, not_this=lead), 15)
+    wait_finding(s, "publishing_suspected", "warning")
+    assert [m["id"] for m in successor.status()["servers"] if m["record"]["failover"]["suspected"]] == [lead.name]
+    assert s.starts(since_ms) == [successor.name]
+
+
+@scenario(**OPTIONS)
+def all_signers_fail(s):
+    """No node can publish. Each other sequencer is tried once, the last one stays, and doctor reports an error on every
+    member until the signer works again."""
+    first, since_ms = s.c.wait_sequencer(), wall_ms()
+    s.switch_all(gossip_drop_out=100)
+    cl.wait_for(lambda: len(s.starts(since_ms)) >= 2, 40, "two transfers", 0.5)
+    with s.no_handover():
+        wait_finding(s, "blocks_not_published", "error", 20)
+        s.quiet("no node can publish", 35, 2500)
+        wait_finding(s, "blocks_not_published", "error")
+        s.switch_all(gossip_drop_out=0)
+        wait_finding(s, "blocks_not_published", None, 20)
+    assert sorted(s.starts(since_ms)) == [n.name for n in s.others(first)]
+
+
+@scenario(**OPTIONS)
+def one_follower_without_gossip(s):
+    """One follower receives no gossip. It stays ready, the leader stays, and doctor warns until gossip works again."""
+    with s.no_handover() as lead:
+        follower = s.others(lead)[0]
+        s.cut_gossip(follower)
+        wait_finding(s, "gossip_missing", "warning", 20)
+        s.quiet("one follower has no gossip", 12, 2500)
+        assert follower.status()["ready_reason"] == "ready"
+        assert not {"blocks_not_published", "publishing_suspected"} & findings(lead).keys()
+        s.switch(follower, gossip_drop_in=0)
+        wait_finding(s, "gossip_missing", None, 20)
+
+
+@scenario(**{**OPTIONS, "flags": [*NO_ELECTIONS, "--healthcheck.unsafe-interval=10"]})
+def catching_up_without_gossip(s):
+    """After a long halt, gossip drops the leader's blocks, because they are over 60 s old. The leader stays."""
+    lead = s.c.wait_sequencer()
+    lead.ctl("--yes", "halt", "--reason", "maintenance")
+    time.sleep(72)
+    s.switch_all(gossip_drop_out=100, slow_commit_ms=500)
+    lead.ctl("--yes", "resume", "--all")
+    wait_acknowledged(s, 1)
+    since_ms = wall_ms()
+    with s.no_handover() as lead:
+        cl.wait_for(lambda: head_age_ms(s) < 60_000, 60, "blocks that gossip accepts", 0.2)
+        assert all(s.count(n, "posted", since_ms) >= 10 for n in s.others(lead)), "the blocks were not replayed"
+        s.switch_all(gossip_drop_out=0, slow_commit_ms=0)
+        cl.wait_for(lambda: head_age_ms(s) < 2000, 30, "the chain to catch up", 0.2)
+        s.wait_moving(8)
+    assert not {"blocks_not_published", "publishing_suspected"} & findings(lead).keys()
+
+
+@scenario(**OPTIONS, payload_bytes=0)
+def leader_builds_empty_blocks(s):
+    """The leader's blocks are empty while the pool grows. It stays healthy and keeps leading. Every member warns until
+    a block includes transactions."""
+    with s.no_handover() as lead:
+        s.switch_all(pool_growth=10)
+        wait_finding(s, "empty_blocks", "warning", 60)
+        assert lead.call("conductor_sequencerHealthy")
+        s.switch(lead, payload_bytes=2000)
+        wait_finding(s, "empty_blocks", None)
