@@ -74,6 +74,49 @@ groups:
           description: "The consensus head has not advanced for a minute. Run `conductorctl doctor` on the leader."
           runbook: docs/runbooks.md#opconductorheadstandsstill
 
+      - alert: OpConductorBlocksNotPublished
+        expr: max by (job) (op_conductor_blocks_not_published) == 1
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "The blocks of {{ $labels.job }} are not published"
+          description: "No follower receives the leader's blocks by gossip, so nodes outside the cluster probably see a stalled chain. Check the signer and the P2P network."
+          runbook: docs/runbooks.md#opconductorblocksnotpublished
+
+      - alert: OpConductorGossipMissing
+        expr: op_conductor_gossip_missing == 1 unless on (job) op_conductor_blocks_not_published == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "op-node on {{ $labels.instance }} receives no blocks by gossip"
+          description: "Its conductor replays the blocks, so the node stays healthy. Check op-node's peers."
+          runbook: docs/runbooks.md#opconductorgossipmissing
+
+      - alert: OpConductorPublishingSuspected
+        expr: op_conductor_publishing_suspected == 1 unless on (job) op_conductor_blocks_not_published == 1
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} is suspected of not publishing its blocks"
+          description: "While it led, no follower received its blocks by gossip. Check its signer and its peers before it leads again."
+          runbook: docs/runbooks.md#opconductorpublishingsuspected
+
+      - alert: OpConductorEmptyBlocks
+        expr: max by (job) (op_conductor_empty_blocks) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The leader of {{ $labels.job }} builds empty blocks"
+          description: "Its transaction pool is growing, but its blocks contain only deposits. This causes no failover."
+          runbook: docs/runbooks.md#opconductoremptyblocks
+
+      - alert: OpConductorFutureBlocks
+        expr: increase(op_conductor_future_blocks_rejected_total[10m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} rejected blocks with future timestamps"
+          description: "The clock of its op-node was over 5 s ahead of a quorum's clocks. Check NTP on that machine."
+          runbook: docs/runbooks.md#opconductorfutureblocks
+
       - alert: OpConductorSafeHeadStandsStill
         expr: op_conductor_node_safe_lag_seconds > op_conductor_node_safe_interval_seconds
         for: 1m

@@ -80,15 +80,12 @@ static void check_commits(struct doctor_report *r, const struct conductor_status
                    leader->id, leader->unsafe_head.number, s->consensus_head.number);
 }
 
-/* Only the leader knows what it waits for, so a follower would otherwise describe a stalled chain as running. The age
- * alone proves nothing, because the status does not have the block time. */
+/* Only the leader knows what it waits for, so a follower would otherwise describe a stalled chain as running. */
 static void check_progress(struct doctor_report *r, const struct conductor_status *s)
 {
     const struct member_status *leader = s->leader;
-    const bool is_overdue = leader->ability == ABILITY_TRIED || (leader->failing & HEALTH_BIT(HEALTH_UNSAFE_LAG)) != 0;
     char fix[DOCTOR_FIX_SIZE] = "conductorctl timeline shows failed starts and commits, and op-node's log shows why";
-    if (!is_overdue || s->head_unchanged_ms <= LIMIT_TRY_MS || expected_no_blocks(s) || expected_catch_up(s, leader) ||
-        doctor_find_outage(r) != NULL)
+    if (!expected_block_is_overdue(s) || expected_no_blocks(s) || doctor_find_outage(r) != NULL)
         return;
     if (!s->is_leader)
         snprintf(fix, sizeof fix, "conductorctl doctor %.128s says what the leader waits for%s", leader->id,
@@ -154,6 +151,7 @@ void doctor_check_cluster(struct doctor_report *r, const struct conductor_status
     check_log_tail(r, s);
     check_quorum(r, s);
     check_progress(r, s);
+    doctor_check_publishing(r, s);
     check_failover_targets(r, s);
     FOR_EACH_MEMBER (m, s)
         check_feature_level(r, s, m);

@@ -37,7 +37,8 @@ static void check_clock(struct doctor_report *r, const struct conductor_status *
     const uint64_t skew_ms = (uint64_t)imaxabs(ahead_ms);
     if (skew_ms >= MEMBER_CLOCK_SKEW_MS)
         doctor_add(r, skew_ms >= LIMIT_CLOCK_MS ? DOCTOR_ERROR : DOCTOR_WARNING, FINDING_CLOCK_SKEW,
-                   "synchronize both clocks with NTP: health checks compare them with block timestamps",
+                   "synchronize both clocks with NTP. Health checks compare them with block timestamps, and blocks "
+                   "from the future are rejected only while the clocks of a quorum agree",
                    "the clock of %s is %.1f s %s this node's", m->id, (double)skew_ms / 1e3,
                    ahead_ms > 0 ? "ahead of" : "behind");
 }

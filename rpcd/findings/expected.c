@@ -31,15 +31,28 @@ bool expected_no_blocks(const struct conductor_status *s)
            (s->halt.kind == HALT_PAUSED && conductor_status_find_sequencer(s) == NULL) || expected_stall_by_drain(s);
 }
 
-/* A leader that commits nothing loses ABILITY_FULL, one that gains no ground reports is_behind, and one that waits at
- * --sequencer.max-safe-lag fails HEALTH_SAFE_LAG. A follower may trail a leader that builds at full speed, but not one
- * that has caught up. */
+/* A leader that has missed its deadline loses ABILITY_FULL, one that gains no ground reports is_behind, and one that
+ * waits at --sequencer.max-safe-lag fails HEALTH_SAFE_LAG. */
+static bool can_build(const struct member_status *leader)
+{
+    return leader->is_current && leader->ability == ABILITY_FULL && !leader->is_behind &&
+           (leader->readiness == READY_OK || leader->readiness == READY_UNHEALTHY) &&
+           (leader->failing & HEALTH_BIT(HEALTH_SAFE_LAG)) == 0;
+}
+
+/* This ignores the progress deadline, which can grow to minutes. Just after a halt, the head is as old as the halt, so
+ * a leader that is still starting its sequencer is not overdue unless it replaces a late one. */
+bool expected_block_is_overdue(const struct conductor_status *s)
+{
+    const bool is_starting = can_build(s->leader) && !s->leader->is_sequencing && s->leader->timeouts == 0;
+    return !is_starting && s->head_unchanged_ms > limit_longer(LIMIT_TRY_MS, 2 * s->block_time_ms);
+}
+
+/* A follower may trail a leader that builds at full speed, but not one that has caught up. */
 bool expected_catch_up(const struct conductor_status *s, const struct member_status *m)
 {
     const struct member_status *leader = s->leader;
-    const bool makes_progress = leader->is_current && leader->ability == ABILITY_FULL && !leader->is_behind &&
-                                (leader->readiness == READY_OK || leader->readiness == READY_UNHEALTHY) &&
-                                (leader->failing & HEALTH_BIT(HEALTH_SAFE_LAG)) == 0;
+    const bool makes_progress = can_build(leader) && !expected_block_is_overdue(s);
     return makes_progress && (m->failing & HEALTH_BIT(HEALTH_UNSAFE_LAG)) != 0 &&
            (!m->is_behind || (leader->failing & HEALTH_BIT(HEALTH_UNSAFE_LAG)) != 0);
 }

@@ -22,6 +22,8 @@ struct sequencer_counts expected_count_sequencers(const struct conductor_status 
 bool expected_stall_by_drain(const struct conductor_status *s);
 /* Whether no blocks are due, because of a halt or of drains. */
 bool expected_no_blocks(const struct conductor_status *s);
+/* Whether the consensus head is old enough for a stall, provided that blocks are due. */
+bool expected_block_is_overdue(const struct conductor_status *s);
 /* Whether an old head on this member only means that the leader is still building the blocks that it missed. */
 bool expected_catch_up(const struct conductor_status *s, const struct member_status *m);
 /* Whether the member is ready, or would be without a halt, a drain or a catch-up. */

@@ -23,7 +23,7 @@ enum finding_id {
 struct doctor_finding {
     enum finding_id id;
     enum doctor_severity severity;
-    bool is_outage;             /* no block is being committed, as far as this node can tell */
+    bool is_outage;             /* no block is being committed and published, as far as this node can tell */
     const char *code, *runbook; /* "" for FINDING_NONE */
     const char *check;
     const char *advice;          /* an improvement, although nothing is wrong; else "" */
@@ -77,6 +77,7 @@ void doctor_check_waits(struct doctor_report *r, const struct conductor_status *
 void doctor_check_retention(struct doctor_report *r, const struct conductor_status *s);
 /* Parts of doctor_check_cluster. */
 void doctor_check_recovery(struct doctor_report *r, const struct conductor_status *s);
+void doctor_check_publishing(struct doctor_report *r, const struct conductor_status *s);
 void doctor_check_members(struct doctor_report *r, const struct conductor_status *s);
 /* Returns whether the node is a member. */
 bool doctor_check_membership(struct doctor_report *r, const struct conductor_status *s);

@@ -306,6 +306,44 @@ static void put_l1_endpoint(struct text *out, const struct page_consensus *p, co
                       self != NULL ? heads_endpoint_lag(p, self) : 0);
 }
 
+/* Returns an all-zero member unless that member's status report is recent. */
+static const struct page_server *find_reporting(const struct page_consensus *p, const char *id)
+{
+    static const struct page_server nobody;
+    for (const struct page_server *s = p->servers; s < p->servers + p->server_count; s++)
+        if (strcmp(s->id, id) == 0 && s->record_age_ms <= LIMIT_CONTACT_MS)
+            return s;
+    return &nobody;
+}
+
+static void put_failover(struct text *out, const struct page_consensus *p, const struct page_supervisor *supervisor,
+                         const char *own_id)
+{
+    const struct page_server *self = find_reporting(p, own_id), *leader = find_reporting(p, p->leader_id);
+    const bool is_sequencing = leader->record.sequencing != 0;
+    put_value(out, "op_conductor_progress_deadline_seconds", "gauge",
+              "Time that a leader currently has to commit its next block.",
+              (double)supervisor->progress_deadline_ms / 1e3);
+    metrics_put_gauge(out, "op_conductor_progress_timeouts",
+                      "Leaders that were replaced for being late with the current block.", heads_timeouts(p, self));
+    metrics_put_gauge(out, "op_conductor_blocks_not_published",
+                      "1 while no follower receives the leader's blocks by gossip.",
+                      is_sequencing && heads_gossip(p, leader) == GOSSIP_MISSING);
+    metrics_put_gauge(out, "op_conductor_gossip_missing",
+                      "1 while this node is a follower that receives blocks only through replay.",
+                      self != leader && heads_gossip(p, self) == GOSSIP_MISSING);
+    metrics_put_gauge(out, "op_conductor_publishing_suspected",
+                      "1 while this node is suspected of not publishing its blocks as leader.",
+                      self->record.failover.suspected_term != 0);
+    metrics_put_gauge(out, "op_conductor_empty_blocks",
+                      "Consecutive empty blocks of the leader, if its transaction pool has grown meanwhile.",
+                      is_sequencing ? leader->record.failover.empty_blocks : 0);
+    put_counter(out, "op_conductor_replayed_blocks_total",
+                "Blocks that this node replayed to its op-node as a follower.", supervisor->replayed_blocks_total);
+    put_counter(out, "op_conductor_future_blocks_rejected_total",
+                "Commits rejected for a timestamp ahead of a quorum's clocks.", p->future_blocks_total);
+}
+
 /* The standard process metrics, summed over the supervisor and the workers. op-node is not included. */
 static void put_process(const struct status *status, struct text *out, const struct page_supervisor *p,
                         struct metrics_cpu *cpu)
@@ -360,5 +398,6 @@ void metrics_put_pages(const struct status *status, struct metrics_cpu *cpu, str
     put_chain(out, &consensus);
     put_orders(out, &consensus, status->config->server_id);
     put_l1_endpoint(out, &consensus, status->config->server_id);
+    put_failover(out, &consensus, &supervisor, status->config->server_id);
     put_process(status, out, &supervisor, cpu);
 }

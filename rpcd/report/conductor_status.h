@@ -45,12 +45,13 @@ struct member_status {
     bool is_current; /* it is reachable, and its last status report is recent */
 
     /* From its last status report: */
-    bool is_sequencing, is_behind;
+    bool is_sequencing, is_behind, is_suspected;
+    enum gossip_state gossip;
     enum ready_reason readiness;
     enum ability ability;
     uint32_t failing; /* HEALTH_BIT of each failing check */
     const char *readiness_name, *op_node_id;
-    uint64_t failures, priority, disk_ms, l1_timestamp;
+    uint64_t failures, priority, disk_ms, l1_timestamp, timeouts, empty_blocks;
     uint64_t clock_ms; /* what its clock showed when this status was taken; 0: unknown */
     struct status_block unsafe_head;
     struct status_chain chain;
@@ -112,7 +113,7 @@ struct conductor_status {
     enum node_tristate sequencer_active, conductor_enabled, el_syncing;
     const char *health_name, *health_text;
     struct status_block node_head, safe_head;
-    uint64_t safe_lag_s, safe_interval_s, l1_lag_s;
+    uint64_t safe_lag_s, safe_interval_s, l1_lag_s, block_time_ms;
     struct {
         enum client_kind kind; /* CLIENT_AUTO: a witness, an earlier release, or op-node has never answered */
         enum client_trouble trouble;

@@ -86,6 +86,14 @@ static void decode_fitness(struct conductor_status *s, const cJSON *json, struct
             m->failing |= HEALTH_BIT(status_value_of(NAMES_OF_HEALTH, check->valuestring, HEALTH_UNKNOWN));
 }
 
+static void decode_failover(struct conductor_status *s, const cJSON *json, struct member_status *m)
+{
+    m->timeouts = number(s, json, "timeouts");
+    m->gossip = status_value_of(NAMES_OF_GOSSIP, text(s, json, "gossip"), GOSSIP_UNKNOWN);
+    m->is_suspected = flag(s, json, "suspected");
+    m->empty_blocks = number(s, json, "empty_blocks");
+}
+
 static void decode_report(struct conductor_status *s, const cJSON *json, struct member_status *m)
 {
     const cJSON *l1 = m->is_self || m->level >= LEVEL_WITH_L1_ENDPOINT ? object(s, json, "l1_endpoint") : NULL;
@@ -106,6 +114,7 @@ static void decode_report(struct conductor_status *s, const cJSON *json, struct 
     m->l1.lag = number(s, l1, "lag");
     m->l1.head = block(s, l1, "head");
     decode_fitness(s, object(s, json, "fitness"), m);
+    decode_failover(s, object(s, json, "failover"), m);
 }
 
 static void decode_member(struct conductor_status *s, const cJSON *json, struct member_status *m)
@@ -216,6 +225,7 @@ static void decode_op_node(struct conductor_status *s, const cJSON *json)
     s->safe_lag_s = number(s, json, "safe_lag_s");
     s->safe_interval_s = number(s, json, "safe_interval_s");
     s->l1_lag_s = number(s, json, "l1_lag_s");
+    s->block_time_ms = number(s, json, "block_time_ms");
     s->client.kind = kind < CLIENT_KIND_COUNT ? kind : CLIENT_UNKNOWN;
     s->client.trouble = status_value_of(NAMES_OF_TROUBLE, text(s, client, "trouble"), TROUBLE_NONE);
     s->client.is_managed = flag(s, client, "managed");

@@ -51,6 +51,8 @@ static const char *const recovery_states[] = {[RECOVERY_CATCHING_UP] = "catching
                                               [RECOVERY_LOST] = "lost",
                                               [RECOVERY_REFUSED] = "refused",
                                               [RECOVERY_UNPROVEN] = "unproven"};
+static const char *const gossip_states[] = {
+    [GOSSIP_UNKNOWN] = "unknown", [GOSSIP_RECEIVED] = "received", [GOSSIP_MISSING] = "missing"};
 
 #define PICK(names, value) ((value) < sizeof(names) / sizeof((names)[0]) ? (names)[value] : NULL)
 
@@ -73,6 +75,8 @@ static const char *find_name(enum status_enum type, uint64_t value)
         return PICK(troubles, value);
     case NAMES_OF_RECOVERY:
         return PICK(recovery_states, value);
+    case NAMES_OF_GOSSIP:
+        return PICK(gossip_states, value);
     case NAMES_OF_LIFECYCLE:
         return value < LIFE_STATE_COUNT ? lifecycle_state_name((enum lifecycle_state)value) : NULL;
     }

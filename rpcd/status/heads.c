@@ -59,6 +59,18 @@ uint64_t heads_endpoint_lag(const struct page_consensus *c, const struct page_se
     return highest - own;
 }
 
+enum gossip_state heads_gossip(const struct page_consensus *c, const struct page_server *member)
+{
+    const struct failover_report *f = &member->record.failover;
+    return f->gossip_term == c->term ? (enum gossip_state)f->gossip : GOSSIP_UNKNOWN;
+}
+
+uint64_t heads_timeouts(const struct page_consensus *c, const struct page_server *member)
+{
+    const struct deadline_state *d = &member->record.failover.deadline;
+    return block_id_equal(&d->head, &c->head) ? d->timeouts : 0;
+}
+
 uint64_t heads_block_age_ms(const struct page_consensus *p, const struct msg_health *h, uint64_t mono_ms,
                             uint64_t wall_ms)
 {

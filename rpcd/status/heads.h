@@ -24,6 +24,9 @@ bool heads_are_forked(const struct page_consensus *c, const struct page_server *
 /* By how many blocks the member's L1 endpoint is behind the newest L1 block that an endpoint or an op-node of this
  * chain reports. 0 unless it answers. */
 uint64_t heads_endpoint_lag(const struct page_consensus *c, const struct page_server *member);
+/* What the member reports about gossip in the current term, and about timeouts at the current consensus head. */
+enum gossip_state heads_gossip(const struct page_consensus *c, const struct page_server *member);
+uint64_t heads_timeouts(const struct page_consensus *c, const struct page_server *member);
 /* The age of the cluster's newest block. After a restart, only op-node knows it, by the block's timestamp. */
 uint64_t heads_block_age_ms(const struct page_consensus *p, const struct msg_health *h, uint64_t mono_ms,
                             uint64_t wall_ms);

@@ -93,6 +93,15 @@ static void put_fitness(struct text *o, const struct msg_self_record *r)
              f->l1_timestamp, r->disk_ms);
 }
 
+static void put_failover(struct text *o, const struct page_consensus *p, const struct page_server *s)
+{
+    const struct failover_report *f = &s->record.failover;
+    text_put(o,
+             ",\"failover\":{\"timeouts\":%" PRIu64 ",\"gossip\":\"%s\",\"suspected\":%s,\"empty_blocks\":%" PRIu64 "}",
+             heads_timeouts(p, s), status_name_of(NAMES_OF_GOSSIP, heads_gossip(p, s)),
+             bool_text(f->suspected_term != 0), f->empty_blocks);
+}
+
 static void put_record(struct text *o, const struct page_consensus *p, const struct page_server *s)
 {
     if (s->record_age_ms == UINT64_MAX) {
@@ -107,6 +116,7 @@ static void put_record(struct text *o, const struct page_consensus *p, const str
     put_block(o, true, &s->record.safe_head);
     put_facts(o, p, s);
     put_fitness(o, &s->record);
+    put_failover(o, p, s);
     text_put(o, ",\"wall_ms\":%" PRIu64 ",\"priority\":%" PRIu64 "}", s->record.wall_ms, s->record.priority);
 }
 
@@ -324,6 +334,8 @@ void status_put_json(const struct status *s, struct text *out)
     put_consensus(out, &consensus, has_consensus);
     put_orders(out, &consensus, halt);
     put_block_age(out, &consensus, &health);
+    text_put(out, ",\"block_time_ms\":%" PRIu64 ",\"progress_deadline_ms\":%" PRIu64, health.last.block_time_ms,
+             supervisor.progress_deadline_ms);
     text_put(out, ",\"flashblocks\":");
     flashblocks_put_json(s, &supervisor, out);
     text_put(out, "}");

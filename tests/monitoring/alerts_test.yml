@@ -93,7 +93,17 @@ tests:
       - {series: 'op_conductor_flashblocks_silence_seconds{job="conductors",instance="a"}', values: '0.2x200'}
       - {series: 'op_conductor_flashblocks_silence_seconds{job="conductors",instance="b"}', values: '0+5x200'}
       - {series: 'op_conductor_flashblocks_source_down{job="conductors",instance="a"}', values: '0x200'}
+      - {series: 'op_conductor_blocks_not_published{job="conductors",instance="a"}', values: '0x200'}
+      - {series: 'op_conductor_gossip_missing{job="conductors",instance="a"}', values: '0x200'}
+      - {series: 'op_conductor_publishing_suspected{job="conductors",instance="a"}', values: '0x200'}
+      - {series: 'op_conductor_empty_blocks{job="conductors",instance="a"}', values: '0x200'}
+      - {series: 'op_conductor_future_blocks_rejected_total{job="conductors",instance="a"}', values: '0x200'}
     alert_rule_test:
+      - {eval_time: 15m, alertname: OpConductorBlocksNotPublished}
+      - {eval_time: 15m, alertname: OpConductorGossipMissing}
+      - {eval_time: 15m, alertname: OpConductorPublishingSuspected}
+      - {eval_time: 15m, alertname: OpConductorEmptyBlocks}
+      - {eval_time: 15m, alertname: OpConductorFutureBlocks}
       - {eval_time: 15m, alertname: OpConductorNoFlashblocks}
       - {eval_time: 15m, alertname: OpConductorFlashblocksSourceDown}
       - {eval_time: 16m, alertname: OpConductorGone}
@@ -742,3 +752,73 @@ tests:
               summary: "b is disconnected from its flashblocks source"
               description: "The node cannot relay flashblocks as leader. Run `conductorctl flashblocks` on that node."
               runbook: docs/runbooks.md#opconductorflashblockssourcedown
+  - name: blocks not published
+    interval: 5s
+    input_series:
+      - {series: 'op_conductor_blocks_not_published{job="conductors",instance="a"}', values: '1x3 0x10 1x20'}
+    alert_rule_test:
+      - {eval_time: 15s, alertname: OpConductorBlocksNotPublished}
+      - eval_time: 2m
+        alertname: OpConductorBlocksNotPublished
+        exp_alerts:
+          - exp_labels: {severity: critical, job: conductors}
+            exp_annotations:
+              summary: "The blocks of conductors are not published"
+              description: "No follower receives the leader's blocks by gossip, so nodes outside the cluster probably see a stalled chain. Check the signer and the P2P network."
+              runbook: docs/runbooks.md#opconductorblocksnotpublished
+  - name: gossip missing
+    interval: 5s
+    input_series:
+      - {series: 'op_conductor_gossip_missing{job="conductors",instance="a"}', values: '1x80'}
+    alert_rule_test:
+      - {eval_time: 4m, alertname: OpConductorGossipMissing}
+      - eval_time: 6m
+        alertname: OpConductorGossipMissing
+        exp_alerts:
+          - exp_labels: {severity: warning, job: conductors, instance: a}
+            exp_annotations:
+              summary: "op-node on a receives no blocks by gossip"
+              description: "Its conductor replays the blocks, so the node stays healthy. Check op-node's peers."
+              runbook: docs/runbooks.md#opconductorgossipmissing
+  - name: publishing suspected
+    interval: 5s
+    input_series:
+      - {series: 'op_conductor_publishing_suspected{job="conductors",instance="a"}', values: '0x10 1x5'}
+    alert_rule_test:
+      - {eval_time: 30s, alertname: OpConductorPublishingSuspected}
+      - eval_time: 1m
+        alertname: OpConductorPublishingSuspected
+        exp_alerts:
+          - exp_labels: {severity: warning, job: conductors, instance: a}
+            exp_annotations:
+              summary: "a is suspected of not publishing its blocks"
+              description: "While it led, no follower received its blocks by gossip. Check its signer and its peers before it leads again."
+              runbook: docs/runbooks.md#opconductorpublishingsuspected
+  - name: empty blocks
+    interval: 5s
+    input_series:
+      - {series: 'op_conductor_empty_blocks{job="conductors",instance="a"}', values: '30+5x30'}
+    alert_rule_test:
+      - {eval_time: 30s, alertname: OpConductorEmptyBlocks}
+      - eval_time: 2m
+        alertname: OpConductorEmptyBlocks
+        exp_alerts:
+          - exp_labels: {severity: warning, job: conductors}
+            exp_annotations:
+              summary: "The leader of conductors builds empty blocks"
+              description: "Its transaction pool is growing, but its blocks contain only deposits. This causes no failover."
+              runbook: docs/runbooks.md#opconductoremptyblocks
+  - name: future blocks rejected
+    interval: 5s
+    input_series:
+      - {series: 'op_conductor_future_blocks_rejected_total{job="conductors",instance="a"}', values: '0x10 2x20'}
+    alert_rule_test:
+      - {eval_time: 30s, alertname: OpConductorFutureBlocks}
+      - eval_time: 2m
+        alertname: OpConductorFutureBlocks
+        exp_alerts:
+          - exp_labels: {severity: warning, job: conductors, instance: a}
+            exp_annotations:
+              summary: "a rejected blocks with future timestamps"
+              description: "The clock of its op-node was over 5 s ahead of a quorum's clocks. Check NTP on that machine."
+              runbook: docs/runbooks.md#opconductorfutureblocks

@@ -6,7 +6,7 @@ from blocks import wait_acknowledged
 from elections import links
 from publishing import NO_ELECTIONS, findings
 from ranking import BOOST
-from scene import WitnessNode, cl, preload, scenario, variants, wall_ms
+from scene import WitnessNode, cl, preload, scenario, wall_ms
 
 # The simulator counts slow_commit_ms against this timeout.
 SLOW_BUILDS = ["--conductor.rpc-timeout-ms=10000"]
@@ -54,9 +54,8 @@ def failover_after_a_shared_outage(s):
            lambda: s.c.wait_sequencer(20, not_this=lead), 6)
 
 
-@variants(a_witness={"form": False, "block_time_ms": 1000, "kinds": {2: WitnessNode}},
-          a_drained_voter={"form": False, "block_time_ms": 1000})
-def failed_leader_reaches_only(s):
+@scenario(form=False, block_time_ms=1000, kinds={2: WitnessNode})
+def failed_leader_reaches_only_a_witness(s):
     """The link between the two sequencers is down, and then the leader's execution client hangs. The other sequencer
     takes over through the third voter."""
     with contextlib.closing(links.ProxyLinks(s.c, cl.free_ports(3))) as net:
@@ -76,6 +75,12 @@ def failed_leader_reaches_only(s):
         net.heal()
         s.wait_caught_up(lead)
         s.c.stop()
+
+
+@scenario(form=False, block_time_ms=1000)
+def failed_leader_reaches_only_a_drained_voter(s):
+    """The same with three sequencers, of which one is drained."""
+    failed_leader_reaches_only_a_witness(s)
 
 
 # Each simulator derives L1 from its own clock, so L1 must not advance here.

@@ -4,6 +4,7 @@
 #include "rpcd/findings/verdict.h"
 #include "rpcd/metrics/node_metrics.h"
 #include "rpcd/status/status.h"
+#include "shared/base/clock.h"
 #include "shared/proto/wait_reason.h"
 #include "tests/unit/shared/testing.h"
 
@@ -269,7 +270,87 @@ static void test_a_node_that_is_held_back(void **state)
     own.ready_reason = READY_HELD_DOWN;
     a->record.fitness.failures = 3;
     expect_part(expect("readiness")->text, "gave up leadership 3 times in a row");
-    expect_part(expect("readiness")->fix, "it lasts 5 s, and twice as long");
+    expect_part(expect("readiness")->fix, "five consecutive blocks");
+}
+
+static void follow_b(void)
+{
+    page.state = RAFT_ROLE_FOLLOWER;
+    page.leader_id[0] = 'b';
+    a->record.sequencing = 0;
+    b->record.sequencing = 1;
+}
+
+static void test_unpublished_blocks(void **state)
+{
+    (void)state;
+    a->record.failover = b->record.failover = c->record.failover = (struct failover_report){.gossip = GOSSIP_MISSING};
+    assert_string_equal(expect("gossip")->code, "blocks_not_published");
+    expect_part(metrics, "\nop_conductor_gossip_missing 0\n");
+    follow_b();
+    expect_part(expect("gossip")->text, "signer");
+    assert_int_equal(verdict.level, VERDICT_BAD);
+    assert_string_equal(verdict.text, "b commits blocks, but they are not published.");
+    expect_part(metrics, "\nop_conductor_blocks_not_published 1\n");
+    page.term++; /* the reports are about the previous leader */
+    assert_null(find("gossip"));
+    expect_part(metrics, "\nop_conductor_blocks_not_published 0\n");
+}
+
+static void test_one_member_with_bad_gossip(void **state)
+{
+    (void)state;
+    follow_b();
+    a->record.failover.gossip = GOSSIP_MISSING;
+    assert_string_equal(expect("gossip")->code, "gossip_missing");
+    assert_int_equal(verdict.level, VERDICT_WARN);
+    expect_part(metrics, "\nop_conductor_gossip_missing 1\n");
+    a->record.failover = (struct failover_report){.gossip = GOSSIP_RECEIVED, .suspected_term = 3};
+    assert_string_equal(expect("gossip")->code, "publishing_suspected");
+    assert_int_equal(verdict.level, VERDICT_WARN);
+    expect_part(metrics, "\nop_conductor_publishing_suspected 1\n");
+}
+
+static void test_a_follower_sees_empty_blocks(void **state)
+{
+    (void)state;
+    follow_b();
+    b->record.failover.empty_blocks = 31;
+    expect_part(expect("empty-blocks")->text, "b has built about 31 consecutive empty blocks");
+    assert_int_equal(verdict.level, VERDICT_WARN);
+    expect_part(metrics, "\nop_conductor_empty_blocks 31\n");
+    b->record_age_ms = LIMIT_CONTACT_MS + 1;
+    assert_null(find("empty-blocks"));
+    expect_part(metrics, "\nop_conductor_empty_blocks 0\n");
+}
+
+static void test_a_stall_within_the_progress_deadline(void **state)
+{
+    (void)state;
+    own.progress_deadline_ms = 36800;
+    page.head_valid = 1;
+    page.head_changed_ms = clock_mono_ms() - 13000;
+    assert_string_equal(expect("leader")->code, "chain_stalled");
+    expect_part(json, "\"progress_deadline_ms\":36800");
+    expect_part(metrics, "\nop_conductor_progress_deadline_seconds 36.8\n");
+    health.last.block_time_ms = 20000;
+    assert_null(find("leader"));
+    health.last.block_time_ms = 2000;
+    a->record.sequencing = 0; /* as just after a halt */
+    assert_null(find("leader"));
+    a->record.failover.deadline.timeouts = 4;
+    assert_string_equal(expect("leader")->code, "chain_stalled");
+    expect_part(metrics, "\nop_conductor_progress_timeouts 4\n");
+}
+
+static void test_clocks_that_disagree(void **state)
+{
+    (void)state;
+    a->record.wall_ms = b->record.wall_ms = 1000000;
+    c->record.wall_ms = 1300000;
+    page.future_blocks_total = 2;
+    expect_part(expect("clock")->text, "the clock of c is 300.0 s ahead");
+    expect_part(metrics, "\nop_conductor_future_blocks_rejected_total 2\n");
 }
 
 #define CASE(test) cmocka_unit_test_setup_teardown(test, make_cluster, free_texts)
@@ -286,6 +367,11 @@ int main(void)
         CASE(test_the_ranking),
         CASE(test_a_member_that_is_behind_on_l1),
         CASE(test_a_node_that_is_held_back),
+        CASE(test_unpublished_blocks),
+        CASE(test_one_member_with_bad_gossip),
+        CASE(test_a_follower_sees_empty_blocks),
+        CASE(test_a_stall_within_the_progress_deadline),
+        CASE(test_clocks_that_disagree),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

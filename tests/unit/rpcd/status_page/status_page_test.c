@@ -8,6 +8,7 @@
 
 #include "rpcd/findings/verdict.h"
 #include "rpcd/status/status.h"
+#include "shared/base/clock.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -23,6 +24,7 @@ static void make_cluster(struct page_consensus *c)
     c->lease_end_ms = UINT64_MAX;
     c->server_count = 3;
     c->head_valid = 1;
+    c->head_changed_ms = clock_mono_ms();
     c->head.number = 100;
     snprintf(c->leader_id, sizeof c->leader_id, "a");
     for (unsigned i = 0; i < 3; i++) {

@@ -1,0 +1,42 @@
+/* Checks that committed blocks are of use outside the cluster: they are published, and they include transactions. */
+#include "rpcd/findings/findings.h"
+
+#include <inttypes.h>
+
+static void check_member(struct doctor_report *r, const struct member_status *m)
+{
+    if (m->is_suspected)
+        doctor_add(r, DOCTOR_WARNING, FINDING_PUBLISHING_SUSPECTED,
+                   "check the signer, the sequencer key and the peers of its op-node. After the repair, restart that "
+                   "op-node or transfer leadership to it",
+                   "%s is suspected of not publishing blocks: while it led, no follower received them by gossip",
+                   m->id);
+    if (!m->is_leader && m->gossip == GOSSIP_MISSING)
+        doctor_add(r, DOCTOR_WARNING, FINDING_GOSSIP_MISSING,
+                   "check the peers and the --p2p flags of its op-node, the firewall and the clock",
+                   "op-node on %s receives no blocks by gossip, so its conductor replays them", m->id);
+}
+
+void doctor_check_publishing(struct doctor_report *r, const struct conductor_status *s)
+{
+    const struct member_status *leader = s->leader;
+    const bool is_sequencing = leader->is_current && leader->is_sequencing;
+    if (is_sequencing && leader->empty_blocks > 0)
+        doctor_add(r, DOCTOR_WARNING, FINDING_EMPTY_BLOCKS,
+                   "check its builder, its L1 endpoint, op-batcher's throttling and the fees of the pending "
+                   "transactions. This causes no failover. To try another node, run conductorctl transfer",
+                   "%s has built about %" PRIu64 " consecutive empty blocks while its transaction pool grew",
+                   leader->id, leader->empty_blocks);
+    if (is_sequencing && leader->gossip == GOSSIP_MISSING) {
+        doctor_add(r, DOCTOR_ERROR, FINDING_BLOCKS_NOT_PUBLISHED,
+                   "check the signer, the sequencer key and the peers of its op-node. Each other sequencer is tried "
+                   "once, so if this persists, look for a shared cause. With a single follower, check its peers too",
+                   "%s commits blocks, but they are not published. No follower receives them by gossip, so its signer "
+                   "or the P2P network has probably failed",
+                   leader->id);
+        return; /* this explains what the other members report */
+    }
+    FOR_EACH_MEMBER (m, s)
+        if (m->is_current)
+            check_member(r, m);
+}
