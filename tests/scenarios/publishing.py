@@ -72,7 +72,7 @@ def one_follower_without_gossip(s):
 def catching_up_without_gossip(s):
     """After a long halt, gossip drops the leader's blocks, because they are over 60 s old. The leader stays."""
     lead = s.c.wait_sequencer()
-    lead.ctl("halt", "--reason", "maintenance")
+    lead.ctl("--yes", "halt", "--reason", "maintenance")
     time.sleep(72)
     s.switch_all(gossip_drop_out=100, slow_commit_ms=500)
     lead.ctl("--yes", "resume", "--all")
