@@ -249,6 +249,7 @@ static void take_full(struct monitor *m, const struct round_facts *f, uint64_t n
     m->full_wanted |= m->has_answered && !f->check.sync.ok;
     h->conductor_enabled = f->enabled;
     h->el_syncing = f->el_syncing;
+    h->el_times_out = f->el_late > 0;
     if (f->el_head.number != 0)
         h->el_head = f->el_head;
     h->peer_count = f->check.peer_count;

@@ -79,13 +79,8 @@ static inline uint64_t limit_verdict_ms(const struct pace *p)
 
 /* ---- progress ---- */
 
-/* A leader without a block for this long is late. It has missed one block, and may have waited for consensus.
- * disk_ms is for a write on the fastest other voter: no leader could commit sooner. */
-static inline uint64_t limit_late_ms(const struct pace *p, uint64_t disk_ms)
-{
-    return 2 * p->block_ms + p->election_ms + 2 * disk_ms;
-}
-
+/* Slow blocks and failures as leader are remembered for this long. */
+#define LIMIT_MEMORY_MS UINT64_C(600000)
 /* So long may a leader try that is known to need time. It has then seen a new L1 block. */
 #define LIMIT_TRY_MS PACE_L1_MS
 /* A leader whose op-node went back waits at most this long for evidence. Then another node may go on from the old head.
@@ -120,11 +115,10 @@ static inline uint64_t limit_settle_ms(const struct pace *p)
     return p->check_ms + PACE_ANSWER_MS;
 }
 
-/* A node that had to give way is doubted for this long, and twice as long after each further time in a row … */
-#define LIMIT_DOUBT_FIRST_MS (5 * PACE_ANSWER_MS)
-#define LIMIT_DOUBT_MAX_MS (60 * LIMIT_NOTICE_MS)
-/* … but while no blocks come, it may try again after this time at the latest. */
-#define LIMIT_TRIED_MAX_MS (2 * LIMIT_NOTICE_MS)
+/* During a stall, a node that failed as leader backs off for this long, and twice as long after each further failure.
+ */
+#define LIMIT_BACKOFF_FIRST_MS UINT64_C(5000)
+#define LIMIT_BACKOFF_MAX_MS UINT64_C(60000)
 /* A disk is slow if two writes, as a vote takes them, do not fit into the election timeout. */
 static inline uint64_t limit_disk_ms(const struct pace *p)
 {
@@ -247,8 +241,6 @@ _Static_assert(RECORD_MAX_AGE_MS < LIMIT_CLOCK_MS, "a late report does not make 
 _Static_assert(LIMIT_TRY_MS > LIMIT_NO_BLOCK_MS, "a leader that is ahead stays until consensus can adopt its head");
 _Static_assert(LIMIT_COMPARE_MS < LIMIT_TRY_MS && LIMIT_TRY_MS < LIMIT_NOTICE_MS,
                "others get their try before an op-node that went back gets the blocks again");
-_Static_assert(LIMIT_DOUBT_FIRST_MS <= LIMIT_TRIED_MAX_MS && LIMIT_TRIED_MAX_MS <= LIMIT_DOUBT_MAX_MS,
-               "a doubt outlasts a failed try");
 _Static_assert(LIMIT_RELAY_CLOSED_MS > LIMIT_STOP_MS + LIMIT_TRANSFER_MS,
                "the relay stays closed for a whole handover");
 _Static_assert(LIMIT_GOSSIP_MS + LIMIT_FOLLOW_MS < LIMIT_TAKE_MS, "a block is refused only after a whole attempt");

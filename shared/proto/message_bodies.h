@@ -235,9 +235,9 @@ enum wait_reason {
 enum ability {
     ABILITY_UNTOLD,  /* an earlier release */
     ABILITY_NONE,    /* it cannot, or must not */
-    ABILITY_TRIED,   /* it has led in this standstill, and committed nothing */
+    ABILITY_TRIED,   /* it has failed as leader in this stall, and backs off */
     ABILITY_MAYBE,   /* it may be able to, but not at once */
-    ABILITY_DOUBTED, /* nothing is wrong now, but it had to give way a short time ago */
+    ABILITY_DOUBTED, /* sent only by 0.2.0: it is healthy, but failed as leader recently */
     ABILITY_SHAKY,   /* it leads and commits blocks, although it does not look able to */
     ABILITY_FULL,
     ABILITY_COUNT
@@ -374,6 +374,7 @@ struct msg_health {
     uint64_t derived_l1;    /* the number of the L1 block that op-node has read the batches up to */
     uint64_t block_time_ms; /* as its rollup config has it, in whole seconds; 0: not known */
     struct block_id el_head;
+    uint64_t el_times_out; /* with HEALTH_EL_GONE: the execution client has not exited, so it may only be overloaded */
     uint64_t peer_count;
     uint64_t empty_blocks; /* consecutive blocks without user transactions while the pool grew; 0: no cause to warn */
     /* The last time that op-node left blocks that its client had not lost: the newest, and where it went back to. */

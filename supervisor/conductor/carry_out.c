@@ -3,53 +3,63 @@
 
 #include "shared/base/log.h"
 #include "shared/proto/ready_reason.h"
-#include "supervisor/conductor/decide/readiness.h"
 
 #include <string.h>
 
 /* More decisions than this after one event are an endless loop. */
 #define DECISIONS_MAX 8
 
-struct msg_transfer carry_out_target(const struct page_server *heir)
+struct msg_transfer carry_out_target(const struct page_server *voter)
 {
     struct msg_transfer target = {0};
-    if (heir != NULL) {
-        memcpy(target.target_id, heir->id, sizeof target.target_id);
-        memcpy(target.target_addr, heir->addr, sizeof target.target_addr);
+    if (voter != NULL) {
+        memcpy(target.target_id, voter->id, sizeof target.target_id);
+        memcpy(target.target_addr, voter->addr, sizeof target.target_addr);
     }
     return target;
 }
 
+struct situation carry_out_assessment(struct conductor *c)
+{
+    const struct facts *f = &c->facts;
+    const struct situation s = conductor_situation(c);
+    if (!c->tenure.term.has_started && (f->node.sequencer == SEQUENCER_RUNS || facts_is_building(f)))
+        tenure_note(&c->tenure, TENURE_STARTED, f->now_ns);
+    c->assessment = assess(&s);
+    c->sequencer.plan = plan_make(&s, &c->assessment);
+    return s;
+}
+
 void carry_out_leaving(struct conductor *c, uint32_t asked_verb, uint64_t asked_id)
 {
-    const struct situation s = conductor_situation(c);
-    const struct page_server *heir = cluster_is_led_here(&c->facts.cluster) ? decide_find_heir(&s, true) : NULL;
+    const struct situation s = carry_out_assessment(c);
+    const struct page_server *voter =
+        cluster_is_led_here(&c->facts.cluster) ? failover_find_any_target(&s, &c->assessment) : NULL;
     const struct handover handover = {
-        .has_target = heir != NULL, .target = carry_out_target(heir), .asked_verb = asked_verb, .asked_id = asked_id};
+        .has_target = voter != NULL, .target = carry_out_target(voter), .asked_verb = asked_verb, .asked_id = asked_id};
     sequencer_hand_over(&c->sequencer, &handover);
 }
 
-static void give_way(struct conductor *c, const struct situation *s, const struct give_way *verdict,
-                     const struct page_server *heir)
+static void fail_over(struct conductor *c, const struct failover *failover)
 {
-    const struct handover handover = {.has_target = true,
-                                      .is_urgent = verdict->is_urgent,
-                                      .stays = !tenure_may_step_down(&c->tenure, c->facts.now_ns),
-                                      .target = carry_out_target(heir)};
+    const struct handover handover = {
+        .has_target = true, .kind = failover->kind, .target = carry_out_target(failover->target)};
     LOG_WARN("Starting an automatic leadership transfer", LOG_S("server", c->facts.opts->server_id),
-             LOG_S("to", handover.target.target_id), LOG_S("reason", verdict->why),
-             LOG_S("state", ready_reason_words(readiness_of_node(s))->sentence));
-    tenure_note_giving_way(&c->tenure, true);
-    report_record(c); /* else the heir could still find this node able, and hand back */
+             LOG_S("to", handover.target.target_id), LOG_S("reason", failover->why),
+             LOG_S("state", ready_reason_words(c->assessment.health.readiness)->sentence));
+    c->tenure.term.leaves_for = failover->outranked;
+    if (failover->kind == TRANSFER_INDIRECT) {
+        tenure_note_step_down(&c->tenure, c->facts.now_ns);
+        (void)carry_out_assessment(c);
+    }
+    report_record(c); /* otherwise the target could still find this node eligible, and transfer back */
     sequencer_hand_over(&c->sequencer, &handover);
 }
 
 /* Returns false if it could not be done now. */
-static bool act(struct conductor *c, const struct situation *s, const struct decide_input *in,
-                const struct decide_output *out)
+static bool act(struct conductor *c, const struct decide_input *in, const struct decide_output *out)
 {
-    const struct page_server *heir = out->action == DECIDE_TRANSFER ? decide_find_heir(s, false) : NULL;
-    events_note_decision(c, in, out, heir);
+    events_note_decision(c, in, out, out->action == DECIDE_TRANSFER ? in->failover.target : NULL);
     LOG_DEBUG("decided", LOG_U("action", out->action), LOG_S("why", out->why),
               LOG_U("term", c->facts.cluster.last.term));
     switch (out->action) {
@@ -64,27 +74,28 @@ static bool act(struct conductor *c, const struct situation *s, const struct dec
         sequencer_stop(&c->sequencer);
         return true;
     case DECIDE_TRANSFER:
-        give_way(c, s, &in->give_way, heir);
+        fail_over(c, &in->failover);
         return true;
     default:
         return sequencer_grant_permit(&c->sequencer);
     }
 }
 
-/* While the block is being built, the heir may fall ill, or this node recover. Returns false if the handover is off. */
-static bool choose_heir_again(struct conductor *c, const struct situation *s)
+/* While the last block is being built, the target may fail or this node recover. Returns false if that cancels the
+ * transfer. */
+static bool review_transfer(struct conductor *c, const struct situation *s, const struct failover *failover)
 {
-    bool is_asked = c->sequencer.work.handover.asked_verb != 0 || c->facts.orders.is_shutting_down;
-    const struct page_server *heir = decide_find_heir(s, is_asked);
-    const struct msg_transfer target = carry_out_target(heir);
-    if (!is_asked && c->tenure.grounds == 0) {
+    const bool is_asked = sequencer_is_asked(&c->sequencer);
+    const struct page_server *voter = is_asked ? failover_find_any_target(s, &c->assessment) : failover->target;
+    const struct msg_transfer target = carry_out_target(voter);
+    if (!is_asked && failover->outranked == 0) {
         LOG_INFO("Leadership transfer cancelled: no other voter ranks higher any more",
                  LOG_S("server", c->facts.opts->server_id));
-        tenure_note_giving_way(&c->tenure, false);
+        c->tenure.term.leaves_for = 0;
         sequencer_on_event(&c->sequencer, EVENT_NOT_NEEDED);
         return false;
     }
-    if (heir != NULL)
+    if (voter != NULL)
         sequencer_set_target(&c->sequencer, &target);
     return true;
 }
@@ -93,19 +104,18 @@ void carry_out_decisions(struct conductor *c)
 {
     const uint64_t now_ns = c->facts.now_ns;
     for (unsigned i = 0; i < DECISIONS_MAX; i++) {
-        const struct situation s = conductor_situation(c);
-        if (cluster_is_led_here(&c->facts.cluster)) {
-            const struct tenure_look look = decide_look(&s);
-            tenure_take_look(&c->tenure, &look, now_ns);
-        }
-        if (s.doing.step == WAIT_BLOCK_END && !choose_heir_again(c, &s))
+        const struct situation s = carry_out_assessment(c);
+        const struct decide_input in = decide_gather_input(&s, &c->assessment);
+        tenure_update(&c->tenure, &c->facts, &c->assessment, in.failover.outranked);
+        events_record_changes(c);
+        if (sequencer_follow_plan(&c->sequencer) ||
+            (s.doing.step == WAIT_BLOCK_END && !review_transfer(c, &s, &in.failover)))
             continue;
-        const struct decide_input in = decide_gather_input(&s);
         const struct decide_output out = decide_next(&in);
         c->wait = out.wait;
         if (out.action == DECIDE_NOTHING)
             return;
-        if (!act(c, &s, &in, &out))
+        if (!act(c, &in, &out))
             break;
     }
     c->wait = (struct wait){WAIT_RETRY, now_ns + LIMIT_RETRY_MS * MS_NS};

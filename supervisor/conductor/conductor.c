@@ -62,13 +62,13 @@ static void take_time(struct conductor *c, uint64_t now_ns)
         return;
     LOG_WARN("The supervisor process was blocked or suspended", LOG_U("ms", passed_ns / MS_NS));
     contacts_note_standstill(&c->contacts, passed_ns);
-    tenure_allow(&c->tenure, now_ns);
+    tenure_note(&c->tenure, TENURE_SUSPENDED, now_ns);
     sequencer_on_standstill(&c->sequencer, passed_ns);
 }
 
 static void look(struct conductor *c)
 {
-    facts_read_page(&c->facts);
+    facts_read_page(&c->facts, c->tenure.term.building_ns);
     fence_look_at_members(&c->fence, &c->facts);
 }
 
@@ -88,11 +88,9 @@ static void run(struct conductor *c)
     operator_on_time(c);
     end_node_on_time(c);
     sequencer_on_time(&c->sequencer);
-    events_record_changes(c);
     carry_out_decisions(c);
     report_page(c);
     report_record(c);
-    events_record_changes(c);
 }
 
 /* ---- events ---- */
@@ -109,7 +107,7 @@ static void on_head_event(struct conductor *c, const struct msg_head_event *m)
 {
     events_note_head(c, m);
     if (m->kind == HEAD_REWOUND) {
-        tenure_note_rewind(&c->tenure, c->facts.now_ns);
+        tenure_note(&c->tenure, TENURE_REWOUND, c->facts.now_ns);
         c->remedy_tried.trouble = TROUBLE_NONE; /* the block at which op-node sticks may be gone */
     }
     sequencer_on_head_event(&c->sequencer, m);
@@ -125,6 +123,7 @@ int conductor_on_message(struct conductor *c, uint64_t now_ns, struct chan_msg *
         on_leadership(c, msg->body);
         break;
     case MSG_EXPORT_RESULT:
+        (void)carry_out_assessment(c); /* op-node may have left these blocks meanwhile */
         sequencer_on_export_result(&c->sequencer, msg);
         break;
     case MSG_HEAD_EVENT:
@@ -219,7 +218,7 @@ void conductor_on_node(struct conductor *c, uint64_t now_ns, bool up, uint32_t i
     op_node_take_process(&c->facts.node, up, incarnation);
     end_node_on_process(c, up);
     if (up)
-        tenure_note_repair(&c->tenure);
+        tenure_note(&c->tenure, TENURE_REPAIRED, now_ns);
     tell_process(c);
     sequencer_on_process(&c->sequencer, up);
     run(c);
@@ -253,6 +252,7 @@ void conductor_begin_shutdown(struct conductor *c, uint64_t now_ns)
     LOG_INFO("stopping OpConductor", LOG_S("server", f->opts->server_id),
              LOG_B("leader", cluster_is_led_here(&f->cluster)));
     f->orders.is_shutting_down = true;
+    (void)carry_out_assessment(c);
     report_page(c); /* before op-node is told to stop: see status_answers_leader() */
     /* Until consensus has run, op-node may as well be of another chain, or the leader's. */
     if (facts_is_left_alone(f) || !f->cluster.is_told) {
@@ -261,6 +261,7 @@ void conductor_begin_shutdown(struct conductor *c, uint64_t now_ns)
         return;
     }
     carry_out_leaving(c, 0, 0);
+    (void)carry_out_assessment(c);
     report_page(c);
     report_record(c);
 }

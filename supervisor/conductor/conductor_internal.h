@@ -9,6 +9,7 @@
 #include "supervisor/conductor/conductor.h"
 #include "supervisor/conductor/decide/decide.h"
 #include "supervisor/conductor/decide/remedy.h"
+#include "supervisor/conductor/decide/tenure.h"
 #include "supervisor/conductor/health_log.h"
 #include "supervisor/conductor/observe/member_contact.h"
 #include "supervisor/conductor/record_events.h"
@@ -45,7 +46,8 @@ struct conductor {
     struct contacts contacts;
     struct fence fence;
     struct tenure tenure;
-    struct wait wait; /* the last decision. The next one is due at its end */
+    struct assessment assessment; /* the latest */
+    struct wait wait;             /* the last decision. The next one is due at its end */
     struct sequencer sequencer;
 
     struct resumes resumes;
@@ -78,13 +80,15 @@ void news_learn(struct conductor *c, enum sequencer_news news);
 void news_take_outcome(void *ctx, const struct outcome *o);
 
 /* ---- carry_out.c ---- */
+/* Renews c->assessment and the sequencer's plan. Returns the situation that they are based on. */
+struct situation carry_out_assessment(struct conductor *c);
 /* Decides and acts until there is nothing left to do. */
 void carry_out_decisions(struct conductor *c);
 /* Stops the sequencer, and hands over to the best voter if this node leads and there is one. asked_verb is the operator
  * request to answer at the end (0: none). */
 void carry_out_leaving(struct conductor *c, uint32_t asked_verb, uint64_t asked_id);
 /* All zero for NULL. */
-struct msg_transfer carry_out_target(const struct page_server *heir);
+struct msg_transfer carry_out_target(const struct page_server *target);
 
 /* ---- end_node.c ---- */
 void end_node_on_time(struct conductor *c);

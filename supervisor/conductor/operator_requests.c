@@ -18,6 +18,7 @@ static void reply(struct conductor *c, uint64_t request_id, int rc, const char *
         snprintf(res.text, sizeof res.text, "%s", *text != '\0' ? text : err_text(rc));
         events_note_refusal(c, rc, res.text);
     }
+    (void)carry_out_assessment(c);
     report_page(c);
     (void)conductor_send(c, ROLE_RPCD, MSG_ADMIN_RESULT, request_id, &res, -1);
 }
@@ -70,7 +71,7 @@ static void resume_conductor(struct conductor *c)
     struct facts *f = &c->facts;
     if (facts_is_paused(f)) {
         LOG_INFO("OpConductor has been resumed", LOG_S("server", f->opts->server_id));
-        tenure_note_resume(&c->tenure, f->now_ns);
+        tenure_note(&c->tenure, TENURE_CHOSEN, f->now_ns);
     }
     f->orders.pause = PAUSE_NONE;
     f->orders.resumed_ns = f->now_ns;
@@ -130,7 +131,7 @@ void operator_on_orders(struct conductor *c, const struct own_orders *logged)
     if (!was_kept || is_kept_from_starting(f))
         return;
     f->orders.freed_ns = f->now_ns;
-    tenure_note_resume(&c->tenure, f->now_ns);
+    tenure_note(&c->tenure, TENURE_CHOSEN, f->now_ns);
     sequencer_on_resume(&c->sequencer);
 }
 
@@ -163,7 +164,7 @@ static bool is_handing_over(const struct conductor *c)
 static int transfer(struct conductor *c, const struct msg_admin *a, uint64_t request_id, char *ret_text)
 {
     const struct facts *f = &c->facts;
-    const struct situation s = conductor_situation(c);
+    const struct situation s = carry_out_assessment(c);
     struct handover h = {.has_target = true, .asked_verb = a->verb, .asked_id = request_id};
     bool to_server = a->verb == ADMIN_TRANSFER_TO;
     if (to_server && strcmp(a->id, f->opts->server_id) == 0) {
@@ -193,7 +194,7 @@ static int transfer(struct conductor *c, const struct msg_admin *a, uint64_t req
         h.target.asked = 1;
     } else {
         /* If this finds no voter, consensus picks the most up-to-date one, like the Go op-conductor. */
-        h.target = carry_out_target(decide_find_heir(&s, true));
+        h.target = carry_out_target(failover_find_any_target(&s, &c->assessment));
     }
     sequencer_hand_over(&c->sequencer, &h);
     return ANSWER_LATER;

@@ -2,9 +2,7 @@
 #include "supervisor/conductor/conductor_internal.h"
 
 #include "shared/base/log.h"
-#include "supervisor/conductor/decide/fitness.h"
-#include "supervisor/conductor/decide/readiness.h"
-#include "supervisor/conductor/decide/remedy.h"
+#include "supervisor/conductor/decide/self_report.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -34,7 +32,6 @@ static void note_state(struct conductor *c)
 void report_page(struct conductor *c)
 {
     const struct facts *f = &c->facts;
-    const struct situation situation = conductor_situation(c);
     struct page_supervisor *s = &c->status;
     s->paused = facts_is_paused(f);
     s->stopped = f->orders.stopped;
@@ -48,7 +45,9 @@ void report_page(struct conductor *c)
     s->healthy =
         f->node.is_checked ? f->node.is_healthy : f->node.incarnation == 0 || f->node.sequencer != SEQUENCER_DOWN;
     s->active = sequencer_as_told(f->node.sequencer);
-    s->ready_reason = readiness_for_people(&situation);
+    s->ready_reason = c->assessment.readiness;
+    s->progress_deadline_ms = facts_late_ns(f) / MS_NS << f->deadline.timeouts;
+    s->replayed_blocks_total = c->sequencer.replayed_total;
     s->wait_reason = c->wait.reason;
     if (memcmp(s, &c->report.last, sizeof *s) == 0)
         return;
@@ -63,7 +62,6 @@ void report_record(struct conductor *c)
     const struct situation situation = conductor_situation(c);
     const uint64_t interval_ns = PACE_REPORT_MS * MS_NS;
     struct msg_self_record r = {
-        .reason = readiness_for_peers(&situation),
         .paused = facts_is_paused(f),
         .pause_word = facts_pause_word(f),
         .lifts_halt = f->orders.lifts_halt,
@@ -74,14 +72,12 @@ void report_record(struct conductor *c)
         .unsafe_head = f->node.health.unsafe_head,
         .wall_ms = c->report.record.wall_ms,
         .unsafe_origin = f->node.health.unsafe_origin,
-        .safe_head = f->node.health.safe_head,
         .derivation = {.local_safe = f->node.health.local_safe_head,
                        .current_l1 = f->node.health.el_syncing != NODE_YES ? f->node.health.derived_l1 : 0},
-        .failover.empty_blocks = f->node.health.empty_blocks,
-        .late_ms = facts_late_ns(f) / MS_NS,
+        .late_ms = c->status.progress_deadline_ms,
     };
+    self_report(&situation, &c->assessment, &r);
     place_report(&f->place, &f->node.health, &r);
-    fitness_report(&situation, &r);
     if (f->now_ns < c->report.record_due_ns && memcmp(&r, &c->report.record, sizeof r) == 0)
         return;
     /* Consensus is pinged at multiples of this interval, too, so it wakes up only once for both. */

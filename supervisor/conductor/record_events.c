@@ -3,7 +3,6 @@
 #include "shared/base/log.h"
 #include "shared/proto/ready_reason.h"
 #include "supervisor/conductor/conductor_internal.h"
-#include "supervisor/conductor/decide/readiness.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -66,10 +65,9 @@ static void record_health(struct conductor *c)
 static void record_node(struct conductor *c)
 {
     const struct facts *f = &c->facts;
-    const struct situation situation = conductor_situation(c);
-    bool is_known = c->events.told[RECORDED_SEQ_SEEN] != 0, has_permit = situation.doing.has_permit;
+    bool is_known = c->events.told[RECORDED_SEQ_SEEN] != 0, has_permit = c->sequencer.permit.state == PERMIT_HELD;
     enum node_tristate active = sequencer_as_told(f->node.sequencer);
-    enum ready_reason ready = readiness_for_people(&situation);
+    enum ready_reason ready = c->assessment.readiness;
     struct event_record r;
     if (has_changed(c, RECORDED_READY, (uint64_t)ready + 1)) {
         r = event_record_make(RECORDED_READY, "", ready_reason_words(ready)->sentence);
@@ -202,15 +200,14 @@ static void describe_inputs(const struct conductor *c, const struct decide_input
     static const char *const works[WORK_COUNT] = {"none",       "export",     "start",    "stop",
                                                   "last-block", "stop-first", "transfer", "successor"};
     static const char *const permits[DECIDE_PERMIT_COUNT] = {"none", "earned", "given"};
-    const struct situation s = conductor_situation(c);
     uint64_t block_ns = c->facts.progress.block_ns;
 
     snprintf(buf, size,
              "leadership=%s order=%s sequencer=%s ready=\"%s\" work=%s permit=%s last-block-ms=%" PRIu64
              " start-failures=%u%s",
              standings[in->standing], orders[in->order], sequencers[in->sequencer],
-             ready_reason_words(readiness_of_node(&s))->sentence, works[c->sequencer.step], permits[in->permit],
-             block_ns != 0 ? (in->now_ns - block_ns) / MS_NS : 0, c->sequencer.start.failures,
+             ready_reason_words(c->assessment.health.readiness)->sentence, works[c->sequencer.step],
+             permits[in->permit], block_ns != 0 ? (in->now_ns - block_ns) / MS_NS : 0, c->sequencer.start.failures,
              in->may_command ? "" : " healthd=down");
 }
 

@@ -7,13 +7,17 @@
 
 static void change_leadership(struct conductor *c, bool is_won)
 {
-    const struct facts *f = &c->facts;
+    struct facts *f = &c->facts;
     LOG_INFO("Leadership status changed", LOG_S("server", f->opts->server_id), LOG_B("leader", is_won),
              LOG_U("term", f->cluster.last.term));
-    if (is_won)
-        tenure_begin(&c->tenure, f->progress.head.number, f->cluster.last.asked != 0, f->now_ns);
-    else
+    if (!is_won) {
+        deadline_merge(&f->deadline, &f->timing, &c->tenure.term.if_replaced);
         tenure_end(&c->tenure, f->now_ns);
+    } else {
+        tenure_begin(&c->tenure, f->progress.head.number, f->now_ns);
+        if (f->cluster.last.asked != 0)
+            tenure_note(&c->tenure, TENURE_CHOSEN, f->now_ns);
+    }
     sequencer_on_leadership(&c->sequencer, is_won);
 }
 
@@ -47,7 +51,7 @@ void news_take_health(struct conductor *c, const struct msg_health *h)
     if (c->sequencer.step != WORK_START) /* then only its own result counts: this check may have been made before it */
         op_node_learn(&f->node, sequencer_read(h->sequencer_active));
     if (news.has_recovered || news.may_be_new)
-        tenure_note_repair(&c->tenure);
+        tenure_note(&c->tenure, TENURE_REPAIRED, f->now_ns);
     fence_look_at_node(&c->fence, f, c->sequencer.work.is_partial);
     sequencer_on_node(&c->sequencer, &news);
 }
@@ -105,7 +109,7 @@ static void take_transfer(struct conductor *c, const struct outcome *o)
     struct page_supervisor *s = &c->status;
     const struct page_server *target = cluster_find_member(k, o->work->handover.target.target_id);
     /* The counters of the Go op-conductor only have the transfers that its control loop decided. */
-    bool is_decided = o->work->handover.asked_verb == 0 && !c->facts.orders.is_shutting_down;
+    bool is_decided = !sequencer_is_asked(&c->sequencer);
     events_note_transfer(c, o);
     if (o->has_failed) {
         (*(is_decided ? &s->transfers_failed_total : &s->asked_transfers_failed_total))++;
@@ -134,8 +138,8 @@ void news_take_outcome(void *ctx, const struct outcome *o)
     case OUTCOME_OWN_HEAD:
         place_note_start(&c->facts.place, &o->work->l1_head);
         return;
-    case OUTCOME_FED:
-        tenure_note_fed(&c->tenure, c->facts.now_ns);
+    case OUTCOME_REPLAYED:
+        tenure_note(&c->tenure, TENURE_PROGRESSED, c->facts.now_ns);
         return;
     case OUTCOME_STOP:
         take_stop(c, o);

@@ -124,6 +124,12 @@ const struct flag flag_table[] = {
     {"node.user", FLAG_STRING, GROUP_MANAGED, NEED_NO, "USER", "",
      "User that runs the managed op-node. Requires root or the packaged systemd service.", FIELD(node_user)},
     /* ---- health ---- */
+    {"failover.min-deadline", FLAG_DURATION, GROUP_HEALTH, NEED_NO, "DURATION", "0s",
+     "Minimum time without a block before a leader is replaced. The deadline is always at least two block times plus "
+     "the election timeout.", FIELD_THAT(RELOADS | MATCHES, min_deadline_ms)},
+    {"failover.max-deadline", FLAG_DURATION, GROUP_HEALTH, NEED_NO, "DURATION", "30s",
+     "Limit up to which slow blocks extend that deadline. It still doubles for each further attempt at the same "
+     "block.", FIELD_THAT(RELOADS | MATCHES, max_deadline_ms)},
     {"healthcheck.interval", FLAG_SECONDS, GROUP_HEALTH, NEED_UNLESS_WITNESS, "SECONDS", "",
      "Time between health checks, such as 2 (seconds) or 500ms.", FIELD_THAT(RELOADS | MATCHES, health_interval_ms)},
     {"healthcheck.unsafe-interval", FLAG_SECONDS, GROUP_HEALTH, NEED_UNLESS_WITNESS, "SECONDS", "",

@@ -56,7 +56,8 @@ struct options {
     uint8_t engine_secret[JWT_SECRET_BYTES]; /* read from that file */
     char supervisor_rpc[CONFIG_URL_SIZE];
     char l1_rpc[CONFIG_URL_SIZE]; /* "": none. May hold a key, so never log it */
-    uint64_t max_safe_lag;        /* in blocks, as op-node has it; 0: no limit */
+    uint64_t min_deadline_ms, max_deadline_ms;
+    uint64_t max_safe_lag; /* in blocks, as op-node has it; 0: no limit */
     uint64_t health_interval_ms;
     uint64_t unsafe_interval_ms;
     bool safe_enabled;

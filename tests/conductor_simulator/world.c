@@ -208,6 +208,7 @@ static void init_host(struct world *w, unsigned index)
     h->managed = dice_chance(&w->dice, 50);
     snprintf(h->options.server_id, sizeof h->options.server_id, "n%u", index + 1);
     h->options.election_timeout_ms = NODE_ET_MS;
+    h->options.max_deadline_ms = 30000;
     h->options.health_interval_ms = 1000;
     h->options.unsafe_interval_ms = 5000;
     h->options.min_peer_count = 1;

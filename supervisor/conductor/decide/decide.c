@@ -82,15 +82,15 @@ static struct decide_output decide_halted(const struct decide_input *in)
 
 static struct decide_output decide_leader(const struct decide_input *in)
 {
-    if (in->give_way.is_due && in->step != WAIT_BLOCK_END && in->step != WAIT_HANDOVER)
-        return act(DECIDE_TRANSFER, in->give_way.why);
+    if (failover_is_due(&in->failover) && in->step != WAIT_BLOCK_END && in->step != WAIT_HANDOVER)
+        return act(DECIDE_TRANSFER, in->failover.why);
     struct decide_output out = in->order == ORDER_HALT ? decide_halted(in) : decide_staying(in);
     if (out.action != DECIDE_NOTHING)
         return out;
     if (out.wait.reason == WAIT_NONE)
-        out.wait.reason = in->give_way.wait.reason;
-    if (in->give_way.wait.until_ns > in->now_ns)
-        out.wait.until_ns = limit_shorter(out.wait.until_ns, in->give_way.wait.until_ns);
+        out.wait.reason = in->failover.wait.reason;
+    if (in->failover.wait.until_ns > in->now_ns)
+        out.wait.until_ns = limit_shorter(out.wait.until_ns, in->failover.wait.until_ns);
     if (in->block.until_ns > in->now_ns)
         out.wait.until_ns = limit_shorter(out.wait.until_ns, in->block.until_ns);
     return out;

@@ -2,13 +2,11 @@
  *
  * The eight (leader, healthy, active) cases of the Go op-conductor keep their meaning: a follower that sequences is
  * stopped, a leader that does not sequence is started, an unhealthy leader hands over. Unlike there, it hands over only
- * to a better voter (give_way.h). */
+ * to a better voter (failover.h). */
 #ifndef OC_SUPERVISOR_CONDUCTOR_DECIDE_DECIDE_H
 #define OC_SUPERVISOR_CONDUCTOR_DECIDE_DECIDE_H
 
-#include "supervisor/conductor/decide/course.h"
-#include "supervisor/conductor/decide/give_way.h"
-#include "supervisor/conductor/decide/situation.h"
+#include "supervisor/conductor/decide/failover.h"
 
 #define DECIDE_NEVER UINT64_MAX
 
@@ -34,7 +32,7 @@ enum decide_action {
     DECIDE_START,    /* bring op-node to the consensus head, then start its sequencer */
     DECIDE_ADOPT,    /* the same for a sequencer that already runs */
     DECIDE_STOP,     /* also cancels a start */
-    DECIDE_TRANSFER, /* stop the sequencer if it runs, then transfer leadership to the heir */
+    DECIDE_TRANSFER, /* stop the sequencer if it runs, then transfer leadership to the target */
     DECIDE_PERMIT,   /* grant the permit that op-node has earned */
     DECIDE_RESTART,  /* start the sequencer on op-node's own head: see WAY_OWN_HEAD */
     DECIDE_ACTION_COUNT
@@ -53,7 +51,7 @@ struct decide_input {
     enum decide_permit permit;
     struct wait start, stop;  /* what a start or an adoption must wait for, and a stop */
     struct wait block;        /* what a running sequencer waits for, and when that may change */
-    struct give_way give_way; /* only of a leader */
+    struct failover failover; /* only of a leader */
 };
 
 struct decide_output {
@@ -66,11 +64,6 @@ struct decide_output decide_next(const struct decide_input *in);
 
 /* ---- decide_input.c ---- */
 
-/* What a leader's tenure must be told before each decision. */
-struct tenure_look decide_look(const struct situation *s);
-struct decide_input decide_gather_input(const struct situation *s);
-/* The best other voter, even if it is no better. NULL: none may be able to build. is_asked: an operator wants this node
- * to leave, so a voter on other blocks will do at once. */
-const struct page_server *decide_find_heir(const struct situation *s, bool is_asked);
+struct decide_input decide_gather_input(const struct situation *s, const struct assessment *a);
 
 #endif

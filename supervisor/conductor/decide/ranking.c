@@ -24,10 +24,15 @@ static struct fitness guess_fitness(const struct msg_self_record *r)
 }
 
 /* The report of the last leader is still fresh when it has just died. */
+bool rank_is_reachable(const struct page_server *s)
+{
+    return s->suffrage == SUFFRAGE_VOTER && !s->is_absent &&
+           limit_longer(s->contact_age_ms, s->record_age_ms) <= RECORD_MAX_AGE_MS;
+}
+
 bool rank_is_candidate(const struct page_server *s)
 {
-    return s->suffrage == SUFFRAGE_VOTER && !s->is_absent && !s->is_drained && !s->record.paused &&
-           s->contact_age_ms <= RECORD_MAX_AGE_MS && s->record_age_ms <= RECORD_MAX_AGE_MS;
+    return rank_is_reachable(s) && !s->is_drained && !s->record.paused;
 }
 
 static const struct page_server *end_of_servers(const struct page_consensus *page)
@@ -37,10 +42,12 @@ static const struct page_server *end_of_servers(const struct page_consensus *pag
 
 struct rank_scale rank_scale_of(const struct page_consensus *page, bool leads, const struct pace *pace)
 {
-    struct rank_scale scale = {
-        .page = page, .knows_head = leads && page->head_valid, .disk_max_ms = limit_disk_ms(pace)};
+    struct rank_scale scale = {.page = page,
+                               .ahead_of = leads && page->head_valid ? page->head.number : UINT64_MAX,
+                               .disk_max_ms = limit_disk_ms(pace)};
     for (const struct page_server *s = page->servers; s < end_of_servers(page); s++)
         if (rank_is_candidate(s) && s->record.fitness.ability > ABILITY_NONE) {
+            scale.sequencers++;
             scale.l1_timestamp = limit_longer(scale.l1_timestamp, s->record.fitness.l1_timestamp);
             scale.safe_number = limit_longer(scale.safe_number, s->record.safe_head.number);
             if ((s->record.fitness.failing & HEALTH_BIT(HEALTH_SAFE_LAG)) == 0)
@@ -61,28 +68,32 @@ struct rank rank_of(const struct msg_self_record *record, const struct rank_scal
     bool is_told = record->fitness.ability != ABILITY_UNTOLD && record->fitness.ability < ABILITY_COUNT;
     const struct fitness f = is_told ? record->fitness : guess_fitness(record);
     struct rank r = {.ability = (enum ability)f.ability,
-                     .is_ahead = scale->knows_head && record->unsafe_head.number > scale->page->head.number,
                      .failures = f.failures,
                      .priority = record->priority,
                      .distance = head_distance(scale->page, record->unsafe_head.number)};
-    bool lacks_l1 = is_told && scale->l1_timestamp > f.l1_timestamp &&
-                    scale->l1_timestamp - f.l1_timestamp > LIMIT_NOTICE_MS / 1000;
+    bool lacks_l1 = is_told && scale->l1_timestamp > f.l1_timestamp + LIMIT_NOTICE_MS / 1000;
     /* Clocks and settings may differ, so the same safe head may look old on one node only. */
     bool lacks_batches =
         (f.failing & HEALTH_BIT(HEALTH_SAFE_LAG)) != 0 && record->safe_head.number < scale->fresh_safe_number;
-    r.is_astray = r.is_ahead || record->reason == READY_OTHER_BRANCH;
-    if (r.is_astray && r.ability > ABILITY_MAYBE && r.ability != ABILITY_SHAKY)
-        r.ability = ABILITY_MAYBE;
+    if (record->reason == READY_OTHER_BRANCH)
+        r.divergence = DIVERGENCE_BRANCH;
+    if (record->unsafe_head.number > scale->ahead_of)
+        r.divergence = DIVERGENCE_AHEAD;
+    /* A member cannot know these two things about itself, because it may not have the leader's head yet. */
     bool is_held_back = record->safe_head.number < scale->safe_needed && scale->safe_number >= scale->safe_needed;
-    if (is_held_back && r.ability > ABILITY_MAYBE)
-        r.ability = ABILITY_MAYBE;
-    r.flaws[GROUND_ABILITY] = ABILITY_FULL - r.ability;
-    r.flaws[GROUND_CHECKS] = (unsigned)__builtin_popcount(f.failing & ~HEALTH_BITS_OF_PROGRESS);
-    r.flaws[GROUND_HEAD] = r.is_astray ? 2 : f.is_behind != 0;
-    r.flaws[GROUND_L1] = lacks_l1;
-    r.flaws[GROUND_SAFE] = lacks_batches;
-    r.flaws[GROUND_BUILDER] = (f.failing & BUILDER_DOWN) != 0 ? 2 : (f.failing & HEALTH_BITS_BUILDER) != 0;
-    r.flaws[GROUND_DISK] = record->disk_ms > scale->disk_max_ms;
+    if (is_held_back || r.divergence != DIVERGENCE_NONE)
+        r.ability = (enum ability)limit_shorter(r.ability, ABILITY_MAYBE);
+    /* Of two sequencers, B has lost its P2P network. A is suspected and transfers to B, whose blocks then reach nobody.
+     * So the one that was suspected first ranks higher. With more sequencers, several followers confirm a suspicion. */
+    r.flaws[CRITERION_PUBLISHING] =
+        limit_shorter(record->failover.suspected_term, scale->sequencers > 2 ? 1 : UINT64_MAX);
+    r.flaws[CRITERION_ABILITY] = ABILITY_FULL - r.ability;
+    r.flaws[CRITERION_CHECKS] = (unsigned)__builtin_popcount(f.failing & ~HEALTH_BITS_OF_PROGRESS);
+    r.flaws[CRITERION_HEAD] = r.divergence != DIVERGENCE_NONE ? 2 : f.is_behind != 0;
+    r.flaws[CRITERION_L1] = lacks_l1;
+    r.flaws[CRITERION_SAFE] = lacks_batches;
+    r.flaws[CRITERION_BUILDER] = (f.failing & BUILDER_DOWN) != 0 ? 2 : (f.failing & HEALTH_BITS_BUILDER) != 0;
+    r.flaws[CRITERION_DISK] = record->disk_ms > scale->disk_max_ms;
     return r;
 }
 
@@ -94,7 +105,7 @@ static int compare(uint64_t a, uint64_t b)
 
 static int compare_flaws(const struct rank *a, const struct rank *b)
 {
-    for (unsigned g = 0; g < GROUND_COUNT; g++)
+    for (unsigned g = 0; g < CRITERION_COUNT; g++)
         if (a->flaws[g] != b->flaws[g])
             return compare(a->flaws[g], b->flaws[g]);
     return 0;
@@ -102,14 +113,14 @@ static int compare_flaws(const struct rank *a, const struct rank *b)
 
 unsigned rank_outranks(const struct rank *a, const struct rank *b)
 {
-    unsigned grounds = 0;
+    unsigned criteria = 0;
     if (a->ability != b->ability)
-        return a->ability > b->ability ? GROUND_BIT(GROUND_ABILITY) : 0;
+        return a->ability > b->ability ? CRITERION_BIT(CRITERION_ABILITY) : 0;
     if (a->ability != ABILITY_FULL || compare_flaws(a, b) >= 0)
         return 0;
-    for (unsigned g = 0; g < GROUND_COUNT; g++)
-        grounds |= a->flaws[g] < b->flaws[g] ? GROUND_BIT(g) : 0;
-    return grounds;
+    for (unsigned g = 0; g < CRITERION_COUNT; g++)
+        criteria |= a->flaws[g] < b->flaws[g] ? CRITERION_BIT(g) : 0;
+    return criteria;
 }
 
 struct candidate {
@@ -145,12 +156,10 @@ const struct page_server *rank_find_best(const struct rank_scale *scale, const s
     const struct page_consensus *page = scale->page;
     struct candidate best = {0};
     for (const struct page_server *s = page->servers; s < end_of_servers(page); s++) {
-        if (!rank_is_candidate(s) || strcmp(s->id, filter->self_id) == 0 ||
-            (filter->other_id != NULL && strcmp(s->id, filter->other_id) == 0))
+        if (!rank_is_candidate(s) || strcmp(s->id, filter->self_id) == 0 || strcmp(s->id, filter->other_id) == 0)
             continue;
-        const struct candidate c = {s, rank_of(&s->record, scale), (filter->failed_places >> (s - page->servers)) & 1};
-        if (c.rank.ability == ABILITY_NONE || (filter->no_astray && c.rank.is_astray) ||
-            (filter->no_ahead && c.rank.is_ahead))
+        const struct candidate c = {s, rank_of(&s->record, scale), (filter->failed_targets >> (s - page->servers)) & 1};
+        if (c.rank.ability == ABILITY_NONE || c.rank.divergence > filter->tolerated)
             continue;
         if (best.server == NULL || goes_first(page, &c, &best))
             best = c;

@@ -1,5 +1,5 @@
 /* The one ranking of nodes as leaders. Every node ranks itself and the others by it, from the same records: a leader to
- * find an heir, and a follower to know whether it goes first in an election. Pure.
+ * find a transfer target, and a follower to know whether it goes first in an election. Pure.
  *
  * It only compares. So a fault that all nodes share changes nothing. */
 #ifndef OC_SUPERVISOR_CONDUCTOR_DECIDE_RANKING_H
@@ -11,24 +11,27 @@
 #include <stdint.h>
 
 /* What nodes are compared by, most important first. */
-enum ground {
-    GROUND_ABILITY, /* see enum ability */
-    GROUND_CHECKS,  /* how many health checks fail that are not named below */
-    GROUND_HEAD,    /* it is current or catching up, or it is behind, or on other blocks */
-    GROUND_L1,      /* its L1 head is far behind that of another voter */
-    GROUND_SAFE,    /* its safe head is old, and that of another voter is higher and not old */
-    GROUND_BUILDER, /* healthy, partial, unhealthy */
-    GROUND_DISK,    /* too slow for the election timeout */
-    GROUND_COUNT
+enum criterion {
+    CRITERION_ABILITY,    /* see enum ability */
+    CRITERION_PUBLISHING, /* its blocks did not reach the followers over P2P */
+    CRITERION_CHECKS,     /* how many health checks fail that are not named below */
+    CRITERION_HEAD,       /* it is current or catching up, or it is behind, or on other blocks */
+    CRITERION_L1,         /* its L1 head is far behind that of another voter */
+    CRITERION_SAFE,       /* its safe head is old, and that of another voter is higher and not old */
+    CRITERION_BUILDER,    /* healthy, partial, unhealthy */
+    CRITERION_DISK,       /* too slow for the election timeout */
+    CRITERION_COUNT
 };
 
-#define GROUND_BIT(ground) (1U << (ground))
+#define CRITERION_BIT(criterion) (1U << (criterion))
+
+/* Whether op-node is on blocks that consensus does not have. */
+enum divergence { DIVERGENCE_NONE, DIVERGENCE_BRANCH, DIVERGENCE_AHEAD };
 
 struct rank {
     enum ability ability;
-    unsigned flaws[GROUND_COUNT]; /* fewer are better */
-    bool is_astray;               /* its op-node is on blocks that consensus does not have */
-    bool is_ahead;                /* because they are above the head */
+    uint64_t flaws[CRITERION_COUNT]; /* lower is better */
+    enum divergence divergence;
     /* These choose among equals, but are no reason to hand over: */
     unsigned failures;
     uint64_t priority;
@@ -38,7 +41,8 @@ struct rank {
 /* What ranks are measured against. */
 struct rank_scale {
     const struct page_consensus *page;
-    bool knows_head;            /* only a leader does: gossip may bring a follower a block before consensus does */
+    uint64_t ahead_of;          /* the head, or UINT64_MAX on a follower, where gossip may be faster than consensus */
+    unsigned sequencers;        /* the number of candidates that may be able to build */
     uint64_t l1_timestamp;      /* the newest of any voter */
     uint64_t safe_number;       /* likewise */
     uint64_t fresh_safe_number; /* of any voter that does not find it old */
@@ -46,19 +50,21 @@ struct rank_scale {
     uint64_t safe_needed; /* an op-node with a lower safe head builds nothing (safe_lag.h) */
 };
 
-/* Whether it is a voter that is heard, and not paused. */
+/* Whether it is a voter that could take over leadership now. */
+bool rank_is_reachable(const struct page_server *s);
+/* Whether it is also neither paused nor drained. */
 bool rank_is_candidate(const struct page_server *s);
 struct rank_scale rank_scale_of(const struct page_consensus *page, bool leads, const struct pace *pace);
 struct rank rank_of(const struct msg_self_record *record, const struct rank_scale *scale);
-/* The grounds on which `a` is better, as bits. 0: it is no better on the whole. Flaws count only between nodes that are
- * fully able: among the others, they do not tell who would build. */
+/* The criteria on which `a` is better, as bits. 0: it is no better on the whole. Flaws count only between nodes that
+ * are fully able: among the others, they do not tell who would build. */
 unsigned rank_outranks(const struct rank *a, const struct rank *b);
 
 /* Whom a search leaves out. */
 struct rank_filter {
-    const char *self_id, *other_id; /* other_id may be NULL */
-    bool no_astray, no_ahead;
-    uint32_t failed_places; /* transfers to them have failed, so they come last among the equally able */
+    const char *self_id, *other_id; /* other_id may be empty */
+    enum divergence tolerated;
+    uint32_t failed_targets; /* transfers to them have failed, so they come last among the equally able */
 };
 
 /* The best voter that is heard, and may be able to build. NULL: there is none. */

@@ -13,7 +13,7 @@ struct remedy remedy_for_trouble(const struct facts *f, const struct remedy_trie
     const struct op_node *n = &f->node;
     const struct client_report *client = &n->health.client;
     bool is_same = client->trouble == tried->trouble && block_id_equal(&client->block, &tried->block);
-    if (is_same && client->trouble != TROUBLE_WEDGED && f->now_ns < tried->at_ns + LIMIT_TRIED_MAX_MS * MS_NS)
+    if (is_same && client->trouble != TROUBLE_WEDGED && f->now_ns < tried->at_ns + LIMIT_BACKOFF_MAX_MS * MS_NS)
         return (struct remedy){0};
     if (!n->is_managed || n->sequencer == SEQUENCER_DOWN || n->health.node_incarnation != n->incarnation ||
         facts_is_left_alone(f) || f->orders.is_shutting_down)

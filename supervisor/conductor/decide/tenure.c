@@ -1,120 +1,156 @@
 #include "supervisor/conductor/decide/tenure.h"
 
-void tenure_begin(struct tenure *t, uint64_t head_number, bool is_named, uint64_t now_ns)
+#include <string.h>
+
+void tenure_begin(struct tenure *t, uint64_t head_number, uint64_t now_ns)
 {
-    *t = (struct tenure){.begin_number = head_number,
-                         .allowed_ns = now_ns,
-                         .tried_as = ABILITY_NONE,
-                         .failures = is_named ? 0 : t->failures,
-                         .failed_ns = t->failed_ns,
-                         .failed_as = t->failed_as,
-                         .stepped_down_ns = t->stepped_down_ns};
+    t->term = (struct term){.first_number = head_number, .from_ns = now_ns, .building_ns = now_ns};
 }
 
 void tenure_end(struct tenure *t, uint64_t now_ns)
 {
-    if (!t->gives_way && t->tried_as <= ABILITY_NONE)
+    const uint64_t failure = t->term.conditions & (COND(TIMED_OUT) | COND(REJECTED));
+    if ((t->term.leaves_for | failure) == 0)
         return;
     t->failures += t->failures < UINT8_MAX;
     t->failed_ns = now_ns;
-    t->failed_as = t->tried_as;
+    if (failure == 0) {
+        for (unsigned c = 0; c < CRITERION_COUNT; c++)
+            t->criteria[c].transfers += t->term.leaves_for >> c & t->term.has_started;
+        return;
+    }
+    /* Repeating a rejected start is harmless. But a sequencer that stalls may be at a maximum safe lag that the
+     * conductor does not know, and each start builds one more block beyond it. */
+    const uint64_t max_ms = (failure & COND(REJECTED)) != 0 ? LIMIT_BACKOFF_MAX_MS / 4 : LIMIT_BACKOFF_MAX_MS;
+    t->failed_as = t->term.health;
+    t->retry_ns = now_ns + limit_backoff_ms(t->failures, LIMIT_BACKOFF_FIRST_MS, max_ms) * MS_NS;
 }
 
-void tenure_take_look(struct tenure *t, const struct tenure_look *look, uint64_t now_ns)
+static void restart_deadlines(struct term *t, uint64_t from_ns)
 {
-    /* Only the first start earns time. Else a sequencer that is started again and again would never be late. */
-    if (look->is_excused || (look->sequences && !t->has_started))
-        tenure_allow(t, now_ns);
-    if (look->needs_time)
-        t->needed_ns = now_ns;
-    t->has_started |= look->sequences;
-    if (look->is_held_back)
-        t->batch_due_ns = now_ns + LIMIT_TRY_MS * MS_NS;
-    t->tried_as = look->tried_as;
-    if (look->has_succeeded)
+    t->from_ns = t->building_ns = limit_longer(t->from_ns, from_ns);
+}
+
+static void forgive(struct tenure *t)
+{
+    t->failed_as = ABILITY_UNTOLD;
+    t->suspected_term = 0;
+    memset(t->criteria, 0, sizeof t->criteria);
+}
+
+void tenure_note(struct tenure *t, enum tenure_event event, uint64_t now_ns)
+{
+    switch (event) {
+    case TENURE_STARTED: /* only once, or a sequencer that is restarted again and again would never be late */
+        t->term.from_ns = limit_longer(t->term.from_ns, now_ns);
+        t->term.has_started = true;
+        break;
+    case TENURE_SUSPENDED:
+        restart_deadlines(&t->term, now_ns);
+        break;
+    case TENURE_CHOSEN:
+        tenure_begin(t, t->term.first_number, now_ns);
         t->failures = 0;
-    for (unsigned g = 0; g < GROUND_COUNT; g++)
-        if ((t->grounds & GROUND_BIT(g)) == 0)
-            t->outranked_ns[g] = now_ns;
-    t->grounds = look->grounds;
+        forgive(t);
+        break;
+    case TENURE_REWOUND: /* op-node pauses after a rejected commit */
+        restart_deadlines(&t->term, now_ns + PACE_ANSWER_MS * MS_NS);
+        t->failed_as = ABILITY_UNTOLD;
+        break;
+    case TENURE_REPAIRED:
+        forgive(t);
+        break;
+    case TENURE_PROGRESSED:
+        t->term.grace_ns = now_ns + LIMIT_TRY_MS * MS_NS;
+        break;
+    }
 }
 
-void tenure_allow(struct tenure *t, uint64_t from_ns)
+static void update_term(struct tenure *all, const struct facts *f, const struct assessment *a, unsigned outranked)
 {
-    t->allowed_ns = limit_longer(t->allowed_ns, from_ns);
+    struct term *t = &all->term;
+    if (a->activity != ACTIVITY_BUILDING || a->from_ns > t->from_ns || assessment_has(a, COND(REJECTED)))
+        t->building_ns = limit_longer(a->from_ns, f->now_ns);
+    t->from_ns = a->from_ns;
+    t->conditions = a->conditions;
+    t->health = a->health.ability;
+    t->if_replaced = f->deadline;
+    if (a->activity == ACTIVITY_RECOVERING)
+        t->recovering_ns = f->now_ns;
+    else
+        t->if_replaced.timeouts += (a->conditions & (COND(TIMED_OUT) | COND(REJECTED))) == COND(TIMED_OUT);
+    /* While all op-nodes derive lost blocks from L1, no other leader would be faster. */
+    if (a->activity == ACTIVITY_AT_SAFE_LAG ||
+        (f->cluster.view.recovery.state == RECOVERY_CATCHING_UP && !facts_can_catch_up(f)))
+        tenure_note(all, TENURE_PROGRESSED, f->now_ns);
+    else if (facts_is_left_alone(f)) /* an operator can sequence without consensus */
+        tenure_note(all, TENURE_PROGRESSED, f->node.moved_ns);
+    for (unsigned c = 0; c < CRITERION_COUNT; c++)
+        if ((t->outranked & CRITERION_BIT(c)) == 0)
+            t->outranked_ns[c] = f->now_ns;
+    t->outranked = outranked;
 }
 
-void tenure_note_resume(struct tenure *t, uint64_t now_ns)
+/* A transfer has helped once some leader has run without that fault for a while. */
+static void watch_leader(struct tenure *t, const struct facts *f, const struct rank_scale *scale)
 {
-    tenure_allow(t, now_ns);
-    t->has_started = false;
-    t->transfers = 0;
-    t->failures = 0; /* it has given way because it was told to, and the operator wants it again */
+    const struct page_server *leader = cluster_find_member(&f->cluster, f->cluster.last.leader_id);
+    if (leader == NULL)
+        return;
+    const struct rank rank = rank_of(&leader->record, scale);
+    for (unsigned c = 0; c < CRITERION_COUNT; c++) {
+        if (rank.flaws[c] != 0 || t->leader_term != f->cluster.last.term)
+            t->criteria[c].faulty_ns = f->now_ns;
+        if (f->now_ns >= t->criteria[c].faulty_ns + LIMIT_NOTICE_MS * MS_NS)
+            t->criteria[c].transfers = 0;
+    }
+    t->leader_term = f->cluster.last.term;
+    if (f->now_ns >= t->criteria[CRITERION_PUBLISHING].faulty_ns + LIMIT_NOTICE_MS * MS_NS)
+        t->suspected_term = 0;
 }
 
-void tenure_note_rewind(struct tenure *t, uint64_t now_ns)
+void tenure_update(struct tenure *t, const struct facts *f, const struct assessment *a, unsigned outranked)
 {
-    tenure_allow(t, now_ns + PACE_ANSWER_MS * MS_NS); /* op-node pauses after a refused commit */
-    tenure_note_repair(t);
+    const struct progress *p = &f->progress;
+    watch_leader(t, f, &a->scale);
+    if (p->steady_ns > t->failed_ns)
+        t->failed_as = ABILITY_UNTOLD;
+    if (p->steady_ns > t->failed_ns + LIMIT_MEMORY_MS * MS_NS)
+        t->failures = 0;
+    if (!cluster_is_led_here(&f->cluster))
+        return;
+    update_term(t, f, a, outranked);
+    if (p->in_a_row == LIMIT_BLOCKS_IN_A_ROW && p->head.number >= t->term.first_number + LIMIT_BLOCKS_IN_A_ROW)
+        t->step_down_ns = t->failures = 0;
+    if (a->gossip == GOSSIP_RECEIVED) {
+        t->suspected_term = 0;
+    } else if (a->gossip == GOSSIP_MISSING && t->suspected_term == 0) {
+        t->suspected_term = f->cluster.last.term;
+        t->criteria[CRITERION_PUBLISHING].faulty_ns = f->now_ns;
+    }
 }
 
-void tenure_note_repair(struct tenure *t)
+void tenure_note_failed_transfer(struct tenure *t, unsigned position, uint64_t now_ns)
 {
-    t->failed_as = ABILITY_NONE;
+    const uint32_t bit = UINT32_C(1) << position;
+    t->term.leaves_for = 0;
+    t->term.failed_transfers += t->term.failed_transfers < UINT8_MAX;
+    t->term.failed_transfer_ns = now_ns;
+    /* A target that fails again was chosen because all had failed, so a new round begins. */
+    t->term.failed_targets = (t->term.failed_targets & bit) != 0 ? bit : t->term.failed_targets | bit;
 }
 
-void tenure_note_fed(struct tenure *t, uint64_t now_ns)
-{
-    t->fed_ns = now_ns;
-}
+_Static_assert(CLUSTER_SERVERS_MAX < 32, "each position, and one for an unknown target, has a bit");
 
-void tenure_note_giving_way(struct tenure *t, bool gives_way)
-{
-    t->gives_way = gives_way;
-}
-
-void tenure_note_failed_transfer(struct tenure *t, unsigned place, uint64_t now_ns)
-{
-    uint32_t bit = place < CLUSTER_SERVERS_MAX ? UINT32_C(1) << place : 0;
-    t->gives_way = false;
-    t->transfers += t->transfers < UINT8_MAX;
-    t->transfer_ns = now_ns;
-    /* A target that fails again was chosen because all had failed. Then the round begins anew. */
-    t->failed_places = (t->failed_places & bit) != 0 ? bit : t->failed_places | bit;
-}
-
+/* Stepping down helps if this node's links are at fault. If it is soon elected again, the others could do no better. */
 void tenure_note_step_down(struct tenure *t, uint64_t now_ns)
 {
-    t->stepped_down_ns = now_ns;
+    t->step_down_ns = now_ns + limit_backoff_ms(t->failures, LIMIT_BACKOFF_FIRST_MS, LIMIT_BACKOFF_MAX_MS) * MS_NS;
+    t->leaving_until_ns = now_ns + LIMIT_TRANSFER_MS * MS_NS;
 }
 
-static uint64_t doubt_ns(const struct tenure *t, uint64_t max_ms)
+uint64_t tenure_penalty(const struct tenure *t, enum ability health, uint64_t now_ns)
 {
-    return limit_backoff_ms(t->failures, LIMIT_DOUBT_FIRST_MS, max_ms) * MS_NS;
-}
-
-unsigned tenure_count_failures(const struct tenure *t, uint64_t steady_ns, uint64_t now_ns)
-{
-    uint64_t forgotten_ns = t->failed_ns + doubt_ns(t, LIMIT_DOUBT_MAX_MS) + LIMIT_TRIED_MAX_MS * MS_NS;
-    return steady_ns > t->failed_ns && now_ns >= forgotten_ns ? 0 : t->failures;
-}
-
-bool tenure_is_doubted(const struct tenure *t, uint64_t now_ns)
-{
-    return t->failures > 0 && now_ns < t->failed_ns + doubt_ns(t, LIMIT_DOUBT_MAX_MS);
-}
-
-bool tenure_may_step_down(const struct tenure *t, uint64_t now_ns)
-{
-    return t->failures == 0 || t->stepped_down_ns == 0 ||
-           now_ns >= t->stepped_down_ns + doubt_ns(t, LIMIT_TRIED_MAX_MS);
-}
-
-enum ability tenure_judge(const struct tenure *t, enum ability looks, uint64_t steady_ns, uint64_t now_ns)
-{
-    /* A node that looks better than when it failed has lost the cause of that. */
-    bool has_tried = t->failures > 0 && steady_ns <= t->failed_ns && looks > ABILITY_NONE && looks <= t->failed_as;
-    if (has_tried)
-        return now_ns < t->failed_ns + doubt_ns(t, LIMIT_TRIED_MAX_MS) ? ABILITY_TRIED : ABILITY_MAYBE;
-    return looks == ABILITY_FULL && tenure_is_doubted(t, now_ns) ? ABILITY_DOUBTED : looks;
+    /* A node that is healthier than when it failed has lost the cause of that failure. */
+    return health <= t->failed_as ? COND(HELD_DOWN) | COND_IF(BACKOFF, now_ns < t->retry_ns) : 0;
 }

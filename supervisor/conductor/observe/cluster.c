@@ -104,6 +104,14 @@ const struct page_server *cluster_next_other(const struct known_cluster *k, cons
     return NULL;
 }
 
+const struct page_server *cluster_next_reporting(const struct known_cluster *k, const struct page_server *s)
+{
+    do
+        s = cluster_next_other(k, s);
+    while (s != NULL && s->record_age_ms > RECORD_MAX_AGE_MS);
+    return s;
+}
+
 const struct page_server *cluster_find_member(const struct known_cluster *k, const char *id)
 {
     for (unsigned i = 0; i < k->view.server_count; i++)

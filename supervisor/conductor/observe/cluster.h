@@ -57,5 +57,7 @@ bool cluster_is_led_elsewhere(const struct known_cluster *k);
 const struct page_server *cluster_find_member(const struct known_cluster *k, const char *id);
 /* Iterates over the other members: pass NULL to get the first. Returns NULL at the end. */
 const struct page_server *cluster_next_other(const struct known_cluster *k, const struct page_server *s);
+/* The same for those with a current status report. */
+const struct page_server *cluster_next_reporting(const struct known_cluster *k, const struct page_server *s);
 
 #endif

@@ -1,5 +1,15 @@
 #include "supervisor/conductor/observe/facts.h"
 
+static void update_timing(struct facts *f)
+{
+    uint64_t disk_ms = UINT64_MAX;
+    for (const struct page_server *s = NULL; (s = cluster_next_reporting(&f->cluster, s)) != NULL;)
+        if (s->suffrage == SUFFRAGE_VOTER)
+            disk_ms = limit_shorter(disk_ms, limit_shorter(s->record.disk_ms, LIMIT_TRY_MS));
+    f->timing = (struct deadline_settings){facts_pace(f), disk_ms != UINT64_MAX ? disk_ms : 0, f->opts->min_deadline_ms,
+                                           f->opts->max_deadline_ms};
+}
+
 void facts_init(struct facts *f, const struct options *opts, uint64_t now_ns)
 {
     f->opts = opts;
@@ -11,6 +21,7 @@ void facts_init(struct facts *f, const struct options *opts, uint64_t now_ns)
     f->node.sequencer = f->node.is_managed || opts->raft_witness ? SEQUENCER_DOWN : SEQUENCER_UNKNOWN;
     f->node.health.client.kind = opts->node_kind;
     f->node.was_idle = f->node.is_managed; /* a managed op-node starts with its sequencer stopped */
+    update_timing(f);
 }
 
 uint64_t facts_take_time(struct facts *f, uint64_t now_ns, uint64_t wall_ms)
@@ -26,10 +37,23 @@ uint64_t facts_take_time(struct facts *f, uint64_t now_ns, uint64_t wall_ms)
     return passed_ns;
 }
 
-void facts_read_page(struct facts *f)
+static void update_deadline(struct facts *f, uint64_t building_ns)
+{
+    const struct progress *p = &f->progress;
+    const uint64_t build_ns =
+        cluster_is_led_here(&f->cluster) ? p->block_ns - limit_shorter(building_ns, p->block_ns) : 0;
+    if (!block_id_equal(&f->deadline.head, &p->head))
+        deadline_take_head(&f->deadline, &f->timing, &p->head, build_ns / MS_NS);
+    for (const struct page_server *s = NULL; (s = cluster_next_reporting(&f->cluster, s)) != NULL;)
+        deadline_merge(&f->deadline, &f->timing, &s->record.failover.deadline);
+}
+
+void facts_read_page(struct facts *f, uint64_t building_ns)
 {
     cluster_read_page(&f->cluster);
+    update_timing(f);
     progress_take_page(&f->progress, &f->cluster.view, facts_late_ns(f), f->now_ns);
+    update_deadline(f, building_ns);
     clock_take_page(&f->clock, &f->cluster, f->wall_ms, f->now_ns);
     facts_update_place(f);
 }
@@ -77,12 +101,7 @@ struct pace facts_pace(const struct facts *f)
 
 uint64_t facts_late_ns(const struct facts *f)
 {
-    const struct pace pace = facts_pace(f);
-    uint64_t disk_ms = UINT64_MAX;
-    for (const struct page_server *s = NULL; (s = cluster_next_other(&f->cluster, s)) != NULL;)
-        if (s->suffrage == SUFFRAGE_VOTER && s->record_age_ms <= RECORD_MAX_AGE_MS)
-            disk_ms = limit_shorter(disk_ms, limit_shorter(s->record.disk_ms, LIMIT_TRY_MS));
-    return limit_late_ms(&pace, disk_ms != UINT64_MAX ? disk_ms : 0) * MS_NS;
+    return deadline_first_ms(&f->deadline, &f->timing) * MS_NS;
 }
 
 bool facts_is_building(const struct facts *f)
@@ -99,6 +118,12 @@ uint64_t facts_verdict_ends_ns(const struct facts *f)
     return f->node.is_checked ? f->node.verdict_ns + limit_verdict_ms(&pace) * MS_NS : 0;
 }
 
+uint64_t facts_first_check_ns(const struct facts *f)
+{
+    bool is_unknown = f->now_ns >= facts_verdict_ends_ns(f) && f->node.sequencer != SEQUENCER_RUNS;
+    return is_unknown ? f->cluster.since_ns + LIMIT_FIRST_CHECK_MS * MS_NS : 0;
+}
+
 const struct block_id *facts_head(const struct facts *f)
 {
     return f->cluster.last.head_valid ? &f->cluster.last.head : NULL;
@@ -107,6 +132,11 @@ const struct block_id *facts_head(const struct facts *f)
 bool facts_is_ahead(const struct facts *f)
 {
     return facts_head(f) != NULL && f->node.health.unsafe_head.number > facts_head(f)->number;
+}
+
+bool facts_may_be_adopted(const struct facts *f)
+{
+    return facts_is_ahead(f) && f->place.placement == PLACED_ON_CHAIN && op_node_answers(&f->node);
 }
 
 static uint64_t count_lacking(const struct facts *f)

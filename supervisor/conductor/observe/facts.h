@@ -5,6 +5,7 @@
 
 #include "supervisor/conductor/observe/clock_check.h"
 #include "supervisor/conductor/observe/cluster.h"
+#include "supervisor/conductor/observe/deadline.h"
 #include "supervisor/conductor/observe/op_node.h"
 #include "supervisor/conductor/observe/op_node_owner.h"
 #include "supervisor/conductor/observe/op_node_place.h"
@@ -40,6 +41,8 @@ struct facts {
     struct known_cluster cluster;
     struct pause_watch pause_watch;
     struct progress progress;
+    struct deadline_state deadline;
+    struct deadline_settings timing;
     struct op_node node;
     uint64_t verdict_check_ms; /* --healthcheck.interval at the last health check: a reload may have cut it since */
     struct safe_lag safe_lag;
@@ -52,7 +55,8 @@ void facts_init(struct facts *f, const struct options *opts, uint64_t now_ns);
 /* Moves on to the next event. Returns for how long this process stood still before it; 0: it did not. That time does
  * not count against anybody, because the messages of the workers still wait in their channels. */
 uint64_t facts_take_time(struct facts *f, uint64_t now_ns, uint64_t wall_ms);
-void facts_read_page(struct facts *f);
+/* building_ns: since when this node, if it leads, has worked on the next block without an outage. */
+void facts_read_page(struct facts *f, uint64_t building_ns);
 /* Call it when op-node's head may have changed. */
 void facts_update_place(struct facts *f);
 struct op_node_news facts_take_health(struct facts *f, const struct msg_health *h);
@@ -61,16 +65,20 @@ void facts_take_healthd(struct facts *f, bool is_up);
 /* ---- what follows from several of them ---- */
 
 struct pace facts_pace(const struct facts *f);
-/* After this long without a block, a leader is late. */
+/* The progress deadline for the first attempt at a block. */
 uint64_t facts_late_ns(const struct facts *f);
 /* Whether this node leads, and has committed a block that recently. */
 bool facts_is_building(const struct facts *f);
 /* When the last health check gets too old to count; 0: there is none. */
 uint64_t facts_verdict_ends_ns(const struct facts *f);
+/* Until when a new leader waits for its first health check; 0: it does not. */
+uint64_t facts_first_check_ns(const struct facts *f);
 /* The consensus head; NULL: none. */
 const struct block_id *facts_head(const struct facts *f);
 /* Whether op-node is above the consensus head. */
 bool facts_is_ahead(const struct facts *f);
+/* Whether consensus could adopt that head: op-node answers, and is not on discarded blocks. */
+bool facts_may_be_adopted(const struct facts *f);
 /* Whether consensus still has the blocks that op-node lacks … */
 bool facts_can_catch_up(const struct facts *f);
 /* … and whether they are few enough to take over at once. */

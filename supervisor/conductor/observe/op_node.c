@@ -104,6 +104,8 @@ struct op_node_news op_node_take_health(struct op_node *n, const struct msg_heal
     if (h->unsafe_head.number > n->health.unsafe_head.number)
         n->moved_ns = now_ns;
     const struct chain_facts known = n->health.facts;
+    const bool has_l1_again = h->l1_timestamp > n->l1_timestamp + LIMIT_NOTICE_MS / 1000;
+    n->l1_timestamp = limit_longer(n->l1_timestamp, h->l1_timestamp);
     const uint32_t kind = n->health.client.kind;
     n->health = *h;
     if (h->client.kind == CLIENT_AUTO)
@@ -119,7 +121,7 @@ struct op_node_news op_node_take_health(struct op_node *n, const struct msg_heal
     uint32_t failed = n->failing & ~HEALTH_BITS_OF_PROGRESS;
     if (news.has_verdict)
         take_verdict(n, head, now_ns);
-    news.has_recovered = (failed & ~n->failing) != 0;
+    news.has_recovered = (failed & ~n->failing) != 0 || has_l1_again;
     compare_heads(n, head, now_ns, &news);
     return news;
 }

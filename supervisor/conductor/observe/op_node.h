@@ -50,6 +50,7 @@ struct op_node {
     bool was_unreachable;
     uint64_t client_lost_ns; /* when the client's head went back; 0: it has the consensus head again */
     uint64_t moved_ns;       /* when op-node's unsafe head last rose; 0: never */
+    uint64_t l1_timestamp;   /* of the newest L1 head that it has reported */
     struct block_time block_time;
 };
 
@@ -57,7 +58,7 @@ struct op_node {
 struct op_node_news {
     bool is_taken; /* false: it says nothing about this op-node */
     bool has_verdict;
-    bool has_recovered; /* it passes a check again that does not depend on the chain's progress */
+    bool has_recovered; /* it reaches L1 again, or passes a check that does not depend on the chain's progress */
     bool may_be_new;    /* another process may have taken op-node's place */
     bool went_back, client_went_back;
     bool has_left_blocks; /* see msg_health.left_count */

@@ -2,6 +2,9 @@
 
 void progress_take_page(struct progress *p, const struct page_consensus *page, uint64_t late_ns, uint64_t now_ns)
 {
+    if (page->future_blocks_total > p->future_blocks)
+        p->future_ns = now_ns;
+    p->future_blocks = page->future_blocks_total;
     if (!page->head_valid || (p->moved_ns != 0 && block_id_equal(&p->head, &page->head)))
         return;
     /* The page is read only a few times a second, so it says when. */
@@ -13,6 +16,7 @@ void progress_take_page(struct progress *p, const struct page_consensus *page, u
     if (!is_block || p->moved_ns > p->block_ns + late_ns)
         p->in_a_row = 0;
     if (is_block) {
+        p->interval_ns = limit_shorter(p->moved_ns - p->block_ns, late_ns);
         p->block_ns = p->moved_ns;
         p->in_a_row += p->in_a_row < LIMIT_BLOCKS_IN_A_ROW;
     }

@@ -1,16 +1,18 @@
-/* Whether the chain goes on. Only a committed block counts, whoever has built it. Pure. */
+/* Tracks when blocks are committed, whichever member builds them. Pure. */
 #ifndef OC_SUPERVISOR_CONDUCTOR_OBSERVE_PROGRESS_H
 #define OC_SUPERVISOR_CONDUCTOR_OBSERVE_PROGRESS_H
 
 #include "shared/shm/page_contents.h"
 
 struct progress {
-    struct block_id head; /* of consensus */
-    uint64_t commits;     /* that had succeeded here by then */
-    uint64_t moved_ns;    /* when it last changed in any way; 0: there has been none */
-    uint64_t block_ns;    /* when it last rose */
-    unsigned in_a_row;    /* so often it has risen without being late, up to LIMIT_BLOCKS_IN_A_ROW */
-    uint64_t steady_ns;   /* when it last rose at the end of a full row */
+    struct block_id head;              /* of consensus */
+    uint64_t commits;                  /* that had succeeded here by then */
+    uint64_t moved_ns;                 /* when it last changed in any way; 0: there has been none */
+    uint64_t block_ns;                 /* when it last rose */
+    uint64_t interval_ns;              /* between the last two blocks, at most the progress deadline */
+    unsigned in_a_row;                 /* so often it has risen without being late, up to LIMIT_BLOCKS_IN_A_ROW */
+    uint64_t steady_ns;                /* when it last rose at the end of a full row */
+    uint64_t future_blocks, future_ns; /* commits rejected for their timestamp, and when the last one was */
     /* An old head should get younger. */
     uint64_t age_s;      /* the lowest so far; 0: it is not old */
     uint64_t younger_ns; /* when it reached that */

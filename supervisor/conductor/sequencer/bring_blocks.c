@@ -1,14 +1,12 @@
-/* Which blocks op-node needs. A leader's start and a follower's feed ask the same. */
+/* Which blocks op-node needs. A leader's start and a follower's replay ask the same. */
 #include "supervisor/conductor/sequencer/sequencer_internal.h"
-
-#include "supervisor/conductor/decide/course.h"
 
 /* Nothing shows where a branch began. So after each failure, twice as many older blocks come along. */
 #define OLDER_DOUBLINGS_MAX 5
 
 bool bring_is_needed(const struct sequencer *q)
 {
-    return op_node_needs_blocks(&q->facts->node) || course_of(q->facts).may_go_back;
+    return op_node_needs_blocks(&q->facts->node) || q->plan.course.may_go_back;
 }
 
 uint64_t bring_above(const struct sequencer *q, uint64_t target, unsigned failures)
@@ -34,5 +32,5 @@ struct msg_node_cmd bring_command(const struct sequencer *q, enum node_verb verb
                                  .left_count = f->node.health.left_count,
                                  .client_kind = f->node.health.client.kind,
                                  .needs_blocks = op_node_needs_blocks(&f->node),
-                                 .may_go_back = course_of(f).may_go_back};
+                                 .may_go_back = q->plan.course.may_go_back};
 }

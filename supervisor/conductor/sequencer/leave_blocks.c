@@ -2,7 +2,6 @@
 #include "supervisor/conductor/sequencer/sequencer_internal.h"
 
 #include "shared/base/log.h"
-#include "supervisor/conductor/decide/course.h"
 
 /* op-node begins a reset when it hears of the next L1 block, so only the one after that shows that it has not helped.
  * The pause doubles, because each reset makes derivation begin anew, and that may be op-node's only way out. */
@@ -15,13 +14,11 @@ void leave_on_time(struct sequencer *q)
     const struct msg_health *h = &f->node.health;
     struct msg_node_cmd cmd = bring_command(q, NODE_CMD_RESET, LIMIT_START_MS);
     cmd.head = h->unsafe_origin;
-    if (!course_of(f).must_reset) {
+    if (!q->plan.course.must_reset) {
         q->reset_from_l1 = q->resets = 0;
         return;
     }
-    if (h->l1_head.number < q->reset_from_l1 || !block_id_equal(&f->cluster.view.placed_head, &h->unsafe_head) ||
-        q->step != WORK_NONE || f->orders.stopped || !op_node_answers(&f->node) || !facts_may_command(f) ||
-        facts_ownership(f).reason != READY_OK || h->client.kind == CLIENT_AUTO)
+    if (h->l1_head.number < q->reset_from_l1 || !q->plan.may_reset)
         return;
     q->reset_from_l1 = h->l1_head.number + (RESET_AGAIN_L1_BLOCKS << q->resets);
     q->resets += q->resets < RESET_DOUBLINGS_MAX;
@@ -33,7 +30,7 @@ void leave_on_time(struct sequencer *q)
 void leave_on_rewound(struct sequencer *q)
 {
     (void)sequencer_send(q, ROLE_HEALTHD, MSG_NODE_CMD, 0, &(struct msg_node_cmd){.verb = NODE_CMD_CANCEL}, -1);
-    feed_cancel(q);
+    replay_cancel(q);
     permit_on_event(q, PERMIT_REWOUND, "consensus discarded blocks");
     q->start = (struct retry){0};
     if (!sequencer_is_starting(q->step) || q->work.is_on_own_head)

@@ -12,11 +12,12 @@ struct doing sequencer_doing(const struct sequencer *q)
         .step = steps[q->step],
         .has_permit = q->permit.state == PERMIT_HELD,
         .gives_back = q->permit.state == PERMIT_GIVING_BACK,
-        .unexplained_ns = q->permit.unexplained_ns,
+        .unexplained_ns = q->permit.state == PERMIT_GIVING_BACK ? q->permit.unexplained_ns : 0,
         .next_number = q->permit.left_number,
-        .is_refused = feed_is_refused(q),
+        .is_refused = replay_is_refused(q),
         .has_tried_start = q->has_ever_started || q->start.failures != 0,
-        .is_start_refused = q->start.refusals >= LIMIT_REFUSALS_IN_A_ROW,
+        .start_refusals = q->start.refusals,
+        .gossip = gossip_of_follower(&q->gossip, q->facts->progress.block_ns),
         .start_retry_ns = q->start.not_before_ns,
         .stop_retry_ns = q->stop.not_before_ns,
     };
@@ -25,6 +26,13 @@ struct doing sequencer_doing(const struct sequencer *q)
 bool sequencer_lets_go(const struct sequencer *q)
 {
     return (q->step == WORK_STOP || q->step == WORK_STOP_FIRST) && sequencer_leads(q);
+}
+
+bool sequencer_follow_plan(struct sequencer *q)
+{
+    leave_on_time(q);
+    replay_on_time(q);
+    return handover_on_plan(q);
 }
 
 void sequencer_start(struct sequencer *q, bool is_adoption)
@@ -100,7 +108,7 @@ void sequencer_on_head_event(struct sequencer *q, const struct msg_head_event *m
 
 void sequencer_on_export_result(struct sequencer *q, const struct chan_msg *msg)
 {
-    if (!feed_on_export_result(q, msg))
+    if (!replay_on_export_result(q, msg))
         start_on_export_result(q, msg);
 }
 
@@ -130,6 +138,6 @@ void sequencer_on_node_result(struct sequencer *q, uint64_t request_id, const st
         start_on_result(q, &r);
     else if (awaits_stop(q, request_id))
         handover_on_stop_result(q, &r);
-    else if (result->verb == NODE_CMD_FOLLOW && request_id == q->feed.request_id)
-        feed_on_result(q, result);
+    else if (result->verb == NODE_CMD_FOLLOW && request_id == q->replay.request_id)
+        replay_on_result(q, result);
 }

@@ -5,14 +5,15 @@
 
 #include "shared/base/log_repeat.h"
 #include "shared/ipc/chan.h"
-#include "supervisor/conductor/decide/situation.h"
+#include "supervisor/conductor/decide/failover.h"
+#include "supervisor/conductor/decide/plan.h"
+#include "supervisor/conductor/observe/gossip.h"
 #include "supervisor/conductor/sequencer/commit_permit.h"
 #include "supervisor/conductor/sequencer/sequencer_states.h"
 
 struct handover {
     bool has_target; /* false: only stop the sequencer */
-    bool is_urgent;  /* see struct give_way */
-    bool stays;      /* if the transfer fails, even if it is urgent */
+    enum transfer_kind kind;
     bool has_stepped_down;
     struct msg_transfer target;
     uint32_t asked_verb; /* the operator request to answer at the end (enum admin_verb); 0: none */
@@ -34,7 +35,7 @@ enum outcome_kind {
     OUTCOME_UNCLEAR, /* see struct sequencer_move */
     OUTCOME_START,   /* or an adoption */
     OUTCOME_OWN_HEAD,
-    OUTCOME_FED, /* see is_partial */
+    OUTCOME_REPLAYED, /* see is_partial */
     OUTCOME_STOP,
     OUTCOME_TRANSFER,
     OUTCOME_SUCCESSOR,
@@ -63,11 +64,11 @@ struct retry {
     uint64_t not_before_ns;
 };
 
-/* See feed_follower.c. */
-struct feed {
+/* See replay.c. */
+struct replay {
     struct block_id awaited; /* an acknowledged block that op-node must reach next … */
     uint64_t awaited_ns;     /* … and since when */
-    uint64_t try_gossip_ns;  /* gossip has failed: do not wait for it again before this time. 0: it works */
+    uint64_t target;         /* the last block of the newest command */
     uint64_t request_id;     /* of the newest export, and of the command that follows it */
     uint64_t not_before_ns;
     unsigned failures;            /* in a row */
@@ -88,7 +89,10 @@ struct sequencer {
     bool is_ahead;     /* the last start failed because op-node was above the consensus head */
     bool closes_relay; /* consensus has been asked to */
     struct permit permit;
-    struct feed feed;
+    struct plan plan;
+    struct replay replay;
+    struct gossip gossip;
+    uint64_t replayed_total;
     uint64_t reset_from_l1;                   /* op-node is not asked to reset again below this L1 head */
     unsigned resets;                          /* that have not helped */
     struct log_repeat begin_log, failure_log; /* since the last success or change of leadership */
@@ -97,11 +101,20 @@ struct sequencer {
 struct doing sequencer_doing(const struct sequencer *q);
 /* Whether op-node must hear that this node does not lead. Else it does not stop before it has committed a block. */
 bool sequencer_lets_go(const struct sequencer *q);
+/* Whether the current transfer is for an operator's request or a shutdown. */
+static inline bool sequencer_is_asked(const struct sequencer *q)
+{
+    return q->work.handover.asked_verb != 0 || q->facts->orders.is_shutting_down;
+}
+
 /* When sequencer_on_time is due; UINT64_MAX: no work is under way. */
 uint64_t sequencer_wake_ns(const struct sequencer *q);
 
 /* ---- what to begin ---- */
 
+/* Replays blocks, resets op-node and stops waiting for the last block, as q->plan says. Returns whether the step of the
+ * work has changed. */
+bool sequencer_follow_plan(struct sequencer *q);
 void sequencer_start(struct sequencer *q, bool is_adoption);
 void sequencer_start_on_own_head(struct sequencer *q);
 void sequencer_stop(struct sequencer *q);
@@ -118,7 +131,7 @@ void sequencer_ask_check(struct sequencer *q);
 
 /* For events that have no result. */
 void sequencer_on_event(struct sequencer *q, enum sequencer_event event);
-/* Deadlines, and what op-node needs besides the work. Call it before each decision, and at least with each report. */
+/* Ends steps whose deadline has passed. */
 void sequencer_on_time(struct sequencer *q);
 void sequencer_on_leadership(struct sequencer *q, bool is_won);
 void sequencer_on_resume(struct sequencer *q);

@@ -70,6 +70,8 @@ void handover_on_stop_result(struct sequencer *q, const struct work_result *r);
 void handover_fail_stop(struct sequencer *q, const struct work_result *r);
 void handover_request_transfer(struct sequencer *q);
 void handover_fail(struct sequencer *q, const struct work_result *r);
+/* Ends the wait for the last block if none is coming. Returns whether it has. */
+bool handover_on_plan(struct sequencer *q);
 /* Ends the steps that wait for facts, not for an answer. Returns whether it has. */
 bool handover_on_time(struct sequencer *q);
 
@@ -86,16 +88,17 @@ void permit_grant(struct sequencer *q, uint64_t looked_ns);
 void leave_on_time(struct sequencer *q);
 void leave_on_rewound(struct sequencer *q);
 
-/* ---- feed_follower.c ---- */
-void feed_on_time(struct sequencer *q);
-/* Takes the blocks that feed_on_time has requested. Returns false if the message is for somebody else. */
-bool feed_on_export_result(struct sequencer *q, const struct chan_msg *msg);
+/* ---- replay.c ---- */
+void replay_watch_gossip(struct sequencer *q);
+void replay_on_time(struct sequencer *q);
+/* Takes the blocks that replay_on_time has requested. Returns false if the message is for somebody else. */
+bool replay_on_export_result(struct sequencer *q, const struct chan_msg *msg);
 /* op-node's answer to these blocks. */
-void feed_on_result(struct sequencer *q, const struct msg_node_result *res);
+void replay_on_result(struct sequencer *q, const struct msg_node_result *res);
 /* Consensus has given blocks up: an export that is under way may have them. */
-void feed_cancel(struct sequencer *q);
+void replay_cancel(struct sequencer *q);
 /* Whether op-node has got the next block of consensus, and has not taken it although nothing else is wrong. An op-node
  * that stands still refuses nothing, so it must have read a new L1 block since. */
-bool feed_is_refused(const struct sequencer *q);
+bool replay_is_refused(const struct sequencer *q);
 
 #endif

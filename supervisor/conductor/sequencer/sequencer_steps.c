@@ -146,8 +146,7 @@ void sequencer_on_time(struct sequencer *q)
         work_handle(q, EVENT_TIMEOUT, &(struct work_result){.rc = OC_EDEADLINE, .text = texts[q->step]});
     if (q->permit.state == PERMIT_HELD)
         q->permit.held_ns = q->facts->now_ns;
-    leave_on_time(q);
-    feed_on_time(q);
+    replay_watch_gossip(q);
 }
 
 uint64_t sequencer_wake_ns(const struct sequencer *q)

@@ -3,7 +3,6 @@
 
 #include "shared/base/err.h"
 #include "shared/base/log.h"
-#include "supervisor/conductor/decide/course.h"
 
 #include <string.h>
 
@@ -69,7 +68,7 @@ void start_on_export_result(struct sequencer *q, const struct chan_msg *msg)
     if (!work_is_waiting(q, WORK_EXPORT, msg->request_id))
         return;
     q->work.is_partial = res->is_partial != 0;
-    enum course_way way = course_of(f).way;
+    enum course_way way = q->plan.course.way;
     if (rc == 0 && way != WAY_JOIN && (way != WAY_REJOIN || q->work.is_adoption)) /* op-node has gone back meanwhile */
         sequencer_on_event(q, EVENT_CANCEL);
     else
@@ -114,7 +113,7 @@ void start_on_result(struct sequencer *q, const struct work_result *r)
         work_report(q, OUTCOME_OWN_HEAD, res, NULL);
     } else if (q->work.is_partial && (res->rc == NODE_OK || res->rc == NODE_AHEAD)) {
         q->permit.left_number = res->head.number + 1; /* the next decision asks for more */
-        work_report(q, OUTCOME_FED, res, NULL);
+        work_report(q, OUTCOME_REPLAYED, res, NULL);
     } else if (!q->work.is_on_own_head && (res->rc == NODE_OK || res->rc == NODE_ALREADY || moved_on)) {
         note_start(q, res);
     } else {

@@ -6,15 +6,6 @@
 
 /* ---- the last block ---- */
 
-/* A new leader's first block has flashblocks, too. */
-static bool is_in_block(const struct facts *f)
-{
-    if (facts_is_halted_by_order(f))
-        return false;
-    return facts_is_building(f) || (f->node.sequencer == SEQUENCER_RUNS && cluster_is_led_here(&f->cluster) &&
-                                    facts_head(f) != NULL && f->now_ns < f->cluster.since_ns + facts_late_ns(f));
-}
-
 void sequencer_hand_over(struct sequencer *q, const struct handover *handover)
 {
     struct handover *running = &q->work.handover;
@@ -25,7 +16,7 @@ void sequencer_hand_over(struct sequencer *q, const struct handover *handover)
         return;
     }
     sequencer_on_event(q, EVENT_CANCEL);
-    bool is_planned = !handover->is_urgent && is_in_block(q->facts);
+    bool is_planned = handover->kind == TRANSFER_PLANNED && q->facts->now_ns < q->plan.block_due_ns;
     work_begin(q, is_planned ? EVENT_WANT_PLANNED : EVENT_WANT_HANDOVER, &(struct work){.handover = *handover});
 }
 
@@ -41,10 +32,7 @@ void handover_request_last_block(struct sequencer *q)
     const struct facts *f = q->facts;
     const struct msg_last_block body = {.term = f->cluster.last.term, .is_wanted = 1};
     q->closes_relay = true;
-    work_request(q, ROLE_CONSENSUS, MSG_LAST_BLOCK, &body, -1, f->now_ns);
-    if (q->step ==
-        WORK_LAST_BLOCK) /* the block may have been committed a moment ago, so the next one gets its full time */
-        q->work.deadline_ns = f->now_ns + limit_shorter(facts_late_ns(f), LIMIT_TRY_MS * MS_NS);
+    work_request(q, ROLE_CONSENSUS, MSG_LAST_BLOCK, &body, -1, q->plan.block_due_ns);
 }
 
 void sequencer_on_last_block(struct sequencer *q, const struct msg_last_block *m)
@@ -69,7 +57,7 @@ static uint64_t stop_timeout_ms(const struct sequencer *q)
 {
     if (q->step != WORK_STOP_FIRST)
         return LIMIT_STOP_MS;
-    if (q->work.handover.is_urgent)
+    if (q->work.handover.kind != TRANSFER_PLANNED)
         return LIMIT_STOP_LATE_MS;
     return limit_shorter(facts_pace(q->facts).block_ms + LIMIT_WORKER_MS, LIMIT_STOP_MS);
 }
@@ -127,7 +115,7 @@ void handover_request_transfer(struct sequencer *q)
     const struct page_server *heir = cluster_find_member(&q->facts->cluster, h->target.target_id);
     /* An operator wants that very node, and a true answer. Else a slow disk is not worth the wait. */
     h->target.timeout_ms = (uint32_t)limit_transfer_ms(heir != NULL && h->asked_verb != 0 ? heir->record.disk_ms : 0);
-    h->target.steps_down = h->is_urgent && h->asked_verb == 0 && !h->stays;
+    h->target.steps_down = h->kind == TRANSFER_OR_STEP_DOWN && h->asked_verb == 0;
     LOG_INFO("transferring leadership", LOG_S("server", q->facts->opts->server_id), LOG_S("to", h->target.target_id));
     work_request(q, ROLE_CONSENSUS, MSG_TRANSFER, &h->target, -1, sequencer_after(q, h->target.timeout_ms));
 }
@@ -170,13 +158,25 @@ static bool has_successor(const struct known_cluster *k)
     return false;
 }
 
+bool handover_on_plan(struct sequencer *q)
+{
+    if (q->step != WORK_LAST_BLOCK)
+        return false;
+    /* An automatic transfer lets a slow block finish. An operator or a service manager does not wait that long. */
+    const uint64_t patience_ns = sequencer_is_asked(q) ? q->work.begun_ns + LIMIT_TRY_MS * MS_NS : UINT64_MAX;
+    q->work.deadline_ns = limit_shorter(q->plan.block_due_ns, patience_ns) + LIMIT_WORKER_MS * MS_NS;
+    if (q->facts->now_ns < q->plan.block_due_ns)
+        return false;
+    q->work.handover.kind = TRANSFER_OR_STEP_DOWN;
+    sequencer_on_event(q, EVENT_TIMEOUT);
+    return true;
+}
+
 bool handover_on_time(struct sequencer *q)
 {
     const struct facts *f = q->facts;
     bool is_over = f->now_ns >= q->work.deadline_ns;
-    if (q->step == WORK_LAST_BLOCK && (is_over || !is_in_block(f))) {
-        q->work.handover.is_urgent = true;
-    } else if (q->step == WORK_SUCCESSOR && has_successor(&f->cluster)) {
+    if (q->step == WORK_SUCCESSOR && has_successor(&f->cluster)) {
         work_report(q, OUTCOME_SUCCESSOR, NULL, NULL);
     } else if (q->step == WORK_SUCCESSOR && is_over) {
         work_report(q, OUTCOME_SUCCESSOR, NULL,

@@ -168,7 +168,7 @@ static void test_a_restart_that_has_not_helped_is_not_repeated_soon(void **state
     facts_init(&facts, &f->opts, f->now_ns);
     facts.node.is_managed = true;
     *client = (struct client_report){.trouble = tried.trouble = TROUBLE_STUCK, .block = tried.block};
-    facts.now_ns += LIMIT_TRIED_MAX_MS * MS_NS - 1;
+    facts.now_ns += LIMIT_BACKOFF_MAX_MS * MS_NS - 1;
     assert_null(remedy_for_trouble(&facts, &tried).why);
     client->block = fake_block(8);
     assert_non_null(remedy_for_trouble(&facts, &tried).why);

@@ -21,8 +21,10 @@ static unsigned take(unsigned *code, unsigned count)
 static bool make_input(unsigned code, struct decide_input *in)
 {
     static const enum wait_reason steps[] = {WAIT_NONE, WAIT_START, WAIT_STOP, WAIT_BLOCK_END, WAIT_HANDOVER};
-    static const struct give_way verdicts[] = {
-        {.why = ""}, {.why = "", .wait = {WAIT_LASTING_FAULT, LATER}}, {.is_due = true, .why = "outranked"}};
+    static const struct failover verdicts[] = {
+        {.why = ""},
+        {.outranked = 1, .why = "outranked", .wait = {WAIT_LASTING_FAULT, LATER}},
+        {.outranked = 1, .why = "outranked"}};
     *in = (struct decide_input){.now_ns = NOW};
     in->standing = take(&code, STANDING_COUNT);
     in->standing_since_ns = take(&code, 2) != 0 ? NOW : 0;
@@ -36,7 +38,7 @@ static bool make_input(unsigned code, struct decide_input *in)
     in->start = take(&code, 2) != 0 ? (struct wait){WAIT_QUIET, LATER} : (struct wait){0};
     in->stop = (struct wait){WAIT_RETRY, take(&code, 2) != 0 ? LATER : NOW};
     in->block = take(&code, 2) != 0 ? (struct wait){WAIT_BLOCK, LATER} : (struct wait){WAIT_NONE, NOW};
-    in->give_way = verdicts[take(&code, 3)];
+    in->failover = verdicts[take(&code, 3)];
     return code == 0;
 }
 
@@ -63,7 +65,7 @@ static bool is_allowed(const struct decide_input *in, enum decide_action action)
                (leads ? in->must_stop || (in->way != WAY_JOIN && in->permit != PERMIT_GIVEN)
                       : in->standing != STANDING_OUTSIDER);
     case DECIDE_TRANSFER:
-        return leads && in->give_way.is_due && in->step != WAIT_BLOCK_END && in->step != WAIT_HANDOVER;
+        return leads && failover_is_due(&in->failover) && in->step != WAIT_BLOCK_END && in->step != WAIT_HANDOVER;
     case DECIDE_PERMIT:
         return leads && in->step == WAIT_NONE && in->sequencer == SEQUENCER_RUNS && in->permit == PERMIT_EARNED;
     default:
@@ -93,7 +95,7 @@ static const char *find_broken_rule(const struct decide_input *in, const struct 
         return "a wait ends in the future";
     if (leads && !builds && out->wait.reason == WAIT_NONE)
         return "a leader that does not build names what it waits for";
-    if (leads && (in->give_way.wait.until_ns == LATER || in->block.until_ns == LATER) && out->wait.until_ns != LATER)
+    if (leads && (in->failover.wait.until_ns == LATER || in->block.until_ns == LATER) && out->wait.until_ns != LATER)
         return "a leader wakes when its block or its handover is due";
     return NULL;
 }
@@ -126,7 +128,7 @@ static void test_the_eight_cases_of_the_go_conductor(void **state)
                                         .sequencer = active ? SEQUENCER_RUNS : SEQUENCER_IDLE,
                                         .may_command = true,
                                         .permit = leader && active ? PERMIT_GIVEN : NO_PERMIT,
-                                        .give_way = {.is_due = leader && !healthy, .why = "unhealthy"}};
+                                        .failover = {.outranked = leader && !healthy, .why = "unhealthy"}};
         assert_int_equal(decide_next(&in).action, actions[leader][healthy][active]);
     }
 }

@@ -117,6 +117,7 @@ void fake_open(struct fake_node *f, const char *id, bool managed)
     f->opts.node_kind = CLIENT_OP_NODE; /* until a report says otherwise */
     f->opts.health_interval_ms = 1000;
     f->opts.election_timeout_ms = 300;
+    f->opts.max_deadline_ms = 30000;
     f->opts.window_payloads = 64;
     f->opts.window_bytes = 64 << 20;
     f->argv[0] = (char *)"op-node";

@@ -191,10 +191,10 @@ static void test_a_voter_whose_disk_hangs_is_not_fully_able(void **state)
 {
     (void)state;
     fake_leadership(f, 2, false, "b");
-    f->consensus.servers[0].record.disk_ms = 1000;
+    f->consensus.disk_ms = 1000;
     stay(250, 13, NODE_NO);
     assert_int_equal(f->record.fitness.ability, ABILITY_FULL);
-    f->consensus.servers[0].record.disk_ms = 1001;
+    f->consensus.disk_ms = 1001;
     stay(250, 13, NODE_NO);
     assert_int_equal(f->record.fitness.ability, ABILITY_MAYBE);
 }

@@ -35,12 +35,12 @@ static unsigned outranks(const struct msg_self_record *a, const struct msg_self_
 static struct msg_self_record flawed(unsigned grounds)
 {
     struct msg_self_record r = fit;
-    r.fitness.failing |= (grounds & GROUND_BIT(GROUND_CHECKS)) != 0 ? FAILS(PEERS) : 0;
-    r.fitness.is_behind = (grounds & GROUND_BIT(GROUND_HEAD)) != 0;
-    r.fitness.l1_timestamp -= (grounds & GROUND_BIT(GROUND_L1)) != 0 ? 31 : 30;
-    r.fitness.failing |= (grounds & GROUND_BIT(GROUND_BUILDER)) != 0 ? FAILS(BOOST_PARTIAL) : 0;
-    r.fitness.failing |= (grounds & GROUND_BIT(GROUND_SAFE)) != 0 ? FAILS(SAFE_LAG) : 0;
-    r.disk_ms = (grounds & GROUND_BIT(GROUND_DISK)) != 0 ? 151 : 150;
+    r.fitness.failing |= (grounds & CRITERION_BIT(CRITERION_CHECKS)) != 0 ? FAILS(PEERS) : 0;
+    r.fitness.is_behind = (grounds & CRITERION_BIT(CRITERION_HEAD)) != 0;
+    r.fitness.l1_timestamp -= (grounds & CRITERION_BIT(CRITERION_L1)) != 0 ? 31 : 30;
+    r.fitness.failing |= (grounds & CRITERION_BIT(CRITERION_BUILDER)) != 0 ? FAILS(BOOST_PARTIAL) : 0;
+    r.fitness.failing |= (grounds & CRITERION_BIT(CRITERION_SAFE)) != 0 ? FAILS(SAFE_LAG) : 0;
+    r.disk_ms = (grounds & CRITERION_BIT(CRITERION_DISK)) != 0 ? 151 : 150;
     return r;
 }
 
@@ -50,10 +50,10 @@ static void test_every_pair_of_flaws(void **state)
     (void)state;
     reset();
     page.servers[0].record.safe_head.number = fit.safe_head.number + 1;
-    for (unsigned a = 0; a < GROUND_BIT(GROUND_COUNT); a += 2)
-        for (unsigned b = 0; b < GROUND_BIT(GROUND_COUNT); b += 2) {
+    for (unsigned a = 0; a < CRITERION_BIT(CRITERION_COUNT); a += 2)
+        for (unsigned b = 0; b < CRITERION_BIT(CRITERION_COUNT); b += 2) {
             const struct msg_self_record x = flawed(a), y = flawed(b);
-            bool is_better = a != b && (b & GROUND_BIT(__builtin_ctz(a ^ b))) != 0;
+            bool is_better = a != b && (b & CRITERION_BIT(__builtin_ctz(a ^ b))) != 0;
             assert_int_equal(outranks(&x, &y), is_better ? b & ~a : 0);
         }
 }
@@ -67,7 +67,7 @@ static void test_ability_comes_first_and_flaws_count_only_among_the_able(void **
             struct msg_self_record bad = flawed(~0U), good = fit;
             bad.fitness.ability = a;
             good.fitness.ability = b;
-            assert_int_equal(outranks(&bad, &good), a > b ? GROUND_BIT(GROUND_ABILITY) : 0);
+            assert_int_equal(outranks(&bad, &good), a > b ? CRITERION_BIT(CRITERION_ABILITY) : 0);
             assert_int_equal(outranks(&good, &bad) != 0, b > a || b == ABILITY_FULL);
         }
 }
@@ -78,11 +78,11 @@ static void test_failed_checks(void **state)
         uint32_t better, worse;
         unsigned grounds;
     } rows[] = {
-        {FAILS(PEERS), FAILS(PEERS) | FAILS(EL_PEERS), GROUND_BIT(GROUND_CHECKS)},
+        {FAILS(PEERS), FAILS(PEERS) | FAILS(EL_PEERS), CRITERION_BIT(CRITERION_CHECKS)},
         {FAILS(PEERS), FAILS(EL_PEERS), 0},
         {0, FAILS(UNSAFE_LAG), 0}, /* only is_behind says whose fault that is */
         {0, FAILS(SAFE_LAG), 0},   /* they have the same safe head */
-        {FAILS(BOOST_PARTIAL), FAILS(BOOST_UNHEALTHY), GROUND_BIT(GROUND_BUILDER)},
+        {FAILS(BOOST_PARTIAL), FAILS(BOOST_UNHEALTHY), CRITERION_BIT(CRITERION_BUILDER)},
         {FAILS(BOOST_UNHEALTHY), FAILS(BOOST_UNREACHABLE), 0},
     };
     (void)state;
@@ -104,7 +104,7 @@ static void test_an_old_safe_head_counts_if_it_is_lower(void **state)
     newer->safe_head.number = lower.safe_head.number + 1;
     assert_int_equal(outranks(newer, &lower), 0);
     lower.fitness.failing = FAILS(SAFE_LAG);
-    assert_int_equal(outranks(newer, &lower), GROUND_BIT(GROUND_SAFE));
+    assert_int_equal(outranks(newer, &lower), CRITERION_BIT(CRITERION_SAFE));
     newer->fitness.failing = FAILS(SAFE_LAG); /* a batch has only reached it first */
     assert_int_equal(outranks(newer, &lower), 0);
 }
@@ -116,7 +116,7 @@ static void test_no_heir_that_does_not_follow(void **state)
     (void)state;
     reset();
     const struct rank_scale scale = rank_scale_of(&page, true, &pace);
-    const struct rank_filter filter = {.self_id = "a"};
+    const struct rank_filter filter = {.self_id = "a", .other_id = "", .tolerated = DIVERGENCE_AHEAD};
     assert_string_equal(rank_find_best(&scale, &filter, &rank)->id, "b");
     page.servers[1].is_absent = 1;
     assert_string_equal(rank_find_best(&scale, &filter, &rank)->id, "c");
@@ -135,7 +135,7 @@ static void test_an_earlier_release(void **state)
     for (uint32_t reason = 0; reason < READY_REASON_COUNT; reason++) {
         const struct rank r = rank_of(&(struct msg_self_record){.reason = reason}, &scale);
         assert_int_equal(r.ability, abilities[reason] != ABILITY_UNTOLD ? abilities[reason] : ABILITY_NONE);
-        assert_int_equal(r.flaws[GROUND_L1], 0);
+        assert_int_equal(r.flaws[CRITERION_L1], 0);
     }
 }
 
@@ -145,6 +145,8 @@ static char find_best(struct rank_filter filter)
     const struct rank_scale scale = rank_scale_of(&page, true, &pace);
     struct rank rank;
     filter.self_id = "a";
+    if (filter.other_id == NULL)
+        filter.other_id = "";
     const struct page_server *best = rank_find_best(&scale, &filter, &rank);
     return best != NULL ? best->id[0] : '-';
 }
@@ -161,21 +163,21 @@ static void test_who_is_never_chosen(void **state)
     (void)state;
     reset();
     page.server_count = 2;
-    assert_int_equal(find_best((struct rank_filter){0}), 'b');
+    assert_int_equal(find_best((struct rank_filter){.tolerated = DIVERGENCE_AHEAD}), 'b');
     assert_int_equal(find_best((struct rank_filter){.other_id = "b"}), '-');
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         page.servers[1] = rows[i];
-        assert_int_equal(find_best((struct rank_filter){0}), '-');
+        assert_int_equal(find_best((struct rank_filter){.tolerated = DIVERGENCE_AHEAD}), '-');
     }
     page.server_count = UINT32_MAX; /* the page may hold garbage */
-    assert_int_equal(find_best((struct rank_filter){0}), 'c');
+    assert_int_equal(find_best((struct rank_filter){.tolerated = DIVERGENCE_AHEAD}), 'c');
 }
 
 /* Each step outweighs all before it. */
 static void test_the_choice_among_equals(void **state)
 {
     struct msg_self_record *b = &page.servers[1].record, *c = &page.servers[2].record;
-    struct rank_filter filter = {0};
+    struct rank_filter filter = {.tolerated = DIVERGENCE_AHEAD};
     (void)state;
     reset();
     assert_int_equal(find_best(filter), 'b');
@@ -188,7 +190,7 @@ static void test_the_choice_among_equals(void **state)
     assert_int_equal(outranks(b, c) | outranks(c, b), 0); /* none of that is a reason to hand over */
     c->disk_ms = 1000;
     assert_int_equal(find_best(filter), 'b');
-    filter.failed_places = 1U << 1;
+    filter.failed_targets = 1U << 1;
     assert_int_equal(find_best(filter), 'c');
     c->fitness.ability = ABILITY_DOUBTED;
     assert_int_equal(find_best(filter), 'b');
@@ -200,7 +202,7 @@ static void test_voters_that_may_be_able_take_turns(void **state)
     reset();
     page.servers[1].record.fitness = (struct fitness){.ability = ABILITY_MAYBE, .failures = 1, .l1_timestamp = L1_NOW};
     page.servers[2].record.fitness = (struct fitness){.ability = ABILITY_MAYBE, .failing = FAILS(PEERS)};
-    assert_int_equal(find_best((struct rank_filter){0}), 'c');
+    assert_int_equal(find_best((struct rank_filter){.tolerated = DIVERGENCE_AHEAD}), 'c');
 }
 
 static void test_a_voter_on_other_blocks(void **state)
@@ -209,16 +211,16 @@ static void test_a_voter_on_other_blocks(void **state)
     (void)state;
     reset();
     b->unsafe_head.number = 101;
-    assert_int_equal(outranks(&fit, b), GROUND_BIT(GROUND_ABILITY));
+    assert_int_equal(outranks(&fit, b), CRITERION_BIT(CRITERION_ABILITY));
     const struct rank_scale of_follower = rank_scale_of(&page, false, &pace);
     assert_int_equal(rank_of(b, &of_follower).ability, ABILITY_FULL); /* gossip may be faster than consensus */
     page.servers[2].record.fitness.ability = ABILITY_TRIED;
-    assert_int_equal(find_best((struct rank_filter){0}), 'b');
-    assert_int_equal(find_best((struct rank_filter){.no_ahead = true}), 'c');
+    assert_int_equal(find_best((struct rank_filter){.tolerated = DIVERGENCE_AHEAD}), 'b');
+    assert_int_equal(find_best((struct rank_filter){.tolerated = DIVERGENCE_BRANCH}), 'c');
     b->unsafe_head.number = 100;
     b->reason = READY_OTHER_BRANCH;
-    assert_int_equal(find_best((struct rank_filter){.no_ahead = true}), 'b');
-    assert_int_equal(find_best((struct rank_filter){.no_astray = true}), 'c');
+    assert_int_equal(find_best((struct rank_filter){.tolerated = DIVERGENCE_BRANCH}), 'b');
+    assert_int_equal(find_best((struct rank_filter){.tolerated = DIVERGENCE_NONE}), 'c');
 }
 
 static void test_without_a_head_the_highest_goes_first(void **state)
@@ -228,7 +230,7 @@ static void test_without_a_head_the_highest_goes_first(void **state)
     page.head_valid = 0;
     page.servers[2].record = flawed(~0U);
     page.servers[2].record.unsafe_head.number = 101;
-    assert_int_equal(find_best((struct rank_filter){0}), 'c');
+    assert_int_equal(find_best((struct rank_filter){.tolerated = DIVERGENCE_AHEAD}), 'c');
 }
 
 int main(void)

@@ -3,7 +3,6 @@
 
 #include "shared/proto/ready_reason.h"
 #include "supervisor/conductor/conductor_internal.h"
-#include "supervisor/conductor/decide/readiness.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -72,6 +71,12 @@ static struct fence fence;
 static struct tenure tenure;
 static const struct situation situation = {.facts = &in, .fence = &fence, .tenure = &tenure};
 
+static struct assessment assess_now(void)
+{
+    in.timing.pace = facts_pace(&in);
+    return assess(&situation);
+}
+
 /* A healthy follower that is ten blocks behind. */
 static int make_fit(void **state)
 {
@@ -96,29 +101,29 @@ static int make_fit(void **state)
 static void test_reasons_of_the_node(void **state)
 {
     (void)state;
-    assert_int_equal(readiness_of_node(&situation), READY_OK);
+    assert_int_equal(assess_now().rank.readiness, READY_OK);
     in.cluster.last.head.number = 154;
-    assert_int_equal(readiness_of_node(&situation), READY_OK);
-    tenure = (struct tenure){.failures = 1, .failed_ns = in.now_ns};
-    assert_int_equal(readiness_of_node(&situation), READY_HELD_DOWN);
+    assert_int_equal(assess_now().rank.readiness, READY_OK);
+    tenure = (struct tenure){.failures = 1, .failed_as = ABILITY_FULL};
+    assert_int_equal(assess_now().rank.readiness, READY_HELD_DOWN);
     /* From here on, each reason takes precedence over the ones before. */
     in.cluster.last.head.number = 155;
-    assert_int_equal(readiness_of_node(&situation), READY_LAGGING);
+    assert_int_equal(assess_now().rank.readiness, READY_LAGGING);
     in.node.health.el_syncing = NODE_YES;
-    assert_int_equal(readiness_of_node(&situation), READY_EL_SYNCING);
+    assert_int_equal(assess_now().rank.readiness, READY_EL_SYNCING);
     in.node.is_healthy = false;
     in.node.failing = HEALTH_BIT(HEALTH_PEERS);
-    assert_int_equal(readiness_of_node(&situation), READY_UNHEALTHY);
+    assert_int_equal(assess_now().rank.readiness, READY_UNHEALTHY);
     in.node.health.node_reachable = 0;
-    assert_int_equal(readiness_of_node(&situation), READY_NODE_DOWN);
+    assert_int_equal(assess_now().rank.readiness, READY_NODE_DOWN);
     in.node.health.conductor_enabled = NODE_NO;
-    assert_int_equal(readiness_of_node(&situation), READY_CONDUCTOR_DISABLED);
+    assert_int_equal(assess_now().rank.readiness, READY_CONDUCTOR_DISABLED);
     in.node.is_checked = false;
-    assert_int_equal(readiness_of_node(&situation), READY_UNKNOWN);
+    assert_int_equal(assess_now().rank.readiness, READY_UNKNOWN);
     in.node.sequencer = SEQUENCER_DOWN;
-    assert_int_equal(readiness_of_node(&situation), READY_NODE_DOWN);
+    assert_int_equal(assess_now().rank.readiness, READY_NODE_DOWN);
     opts.raft_witness = true;
-    assert_int_equal(readiness_of_node(&situation), READY_WITNESS);
+    assert_int_equal(assess_now().rank.readiness, READY_WITNESS);
 }
 
 /* A health check counts for three seconds, or for two intervals if that is longer. */
@@ -126,11 +131,11 @@ static void test_a_verdict_runs_out(void **state)
 {
     (void)state;
     in.now_ns = 3900 * MS - 1;
-    assert_int_equal(readiness_of_node(&situation), READY_OK);
+    assert_int_equal(assess_now().rank.readiness, READY_OK);
     in.now_ns = 3900 * MS;
-    assert_int_equal(readiness_of_node(&situation), READY_UNKNOWN);
+    assert_int_equal(assess_now().rank.readiness, READY_UNKNOWN);
     opts.health_interval_ms = 5000;
-    assert_int_equal(readiness_of_node(&situation), READY_OK);
+    assert_int_equal(assess_now().rank.readiness, READY_OK);
     opts.health_interval_ms = 1000;
 }
 
@@ -141,39 +146,39 @@ static void test_an_old_head_of_the_whole_chain(void **state)
     in.node.is_healthy = false;
     in.node.failing = HEALTH_BIT(HEALTH_UNSAFE_LAG);
     in.node.health.unsafe_head.number = 100;
-    assert_int_equal(readiness_of_node(&situation), READY_OK);
+    assert_int_equal(assess_now().rank.readiness, READY_OK);
     in.cluster.last.head.number = 101;
-    assert_int_equal(readiness_of_node(&situation), READY_OK);
+    assert_int_equal(assess_now().rank.readiness, READY_OK);
     in.cluster.last.leader_id[0] = 'b';
     in.cluster.last.head.number = 102; /* the chain continues, but this op-node does not follow */
-    assert_int_equal(readiness_of_node(&situation), READY_UNHEALTHY);
+    assert_int_equal(assess_now().rank.readiness, READY_UNHEALTHY);
     in.cluster.last.head.number = 100;
-    tenure = (struct tenure){.failures = 1, .failed_ns = in.now_ns};
-    assert_int_equal(readiness_of_node(&situation), READY_HELD_DOWN);
+    tenure = (struct tenure){.failures = 1, .failed_as = ABILITY_FULL};
+    assert_int_equal(assess_now().rank.readiness, READY_HELD_DOWN);
     in.node.failing |= HEALTH_BIT(HEALTH_PEERS);
-    assert_int_equal(readiness_of_node(&situation), READY_UNHEALTHY);
+    assert_int_equal(assess_now().rank.readiness, READY_UNHEALTHY);
     in.node.failing = HEALTH_BIT(HEALTH_UNSAFE_LAG);
     in.cluster.standing = STANDING_LEADER; /* it is this node that stands still */
-    assert_int_equal(readiness_of_node(&situation), READY_UNHEALTHY);
+    assert_int_equal(assess_now().rank.readiness, READY_UNHEALTHY);
     in.cluster.standing = STANDING_OUTSIDER;
     in.cluster.last.head_valid = 0;
-    assert_int_equal(readiness_of_node(&situation), READY_UNHEALTHY);
+    assert_int_equal(assess_now().rank.readiness, READY_UNHEALTHY);
 }
 
 static void test_doubt_explains_an_old_head_but_no_other_fault(void **state)
 {
     (void)state;
     in.place.placement = PLACED_IN_DOUBT;
-    assert_int_equal(readiness_of_node(&situation), READY_COMPARING);
+    assert_int_equal(assess_now().rank.readiness, READY_COMPARING);
     in.node.is_healthy = false;
     in.node.failing = HEALTH_BIT(HEALTH_PEERS);
-    assert_int_equal(readiness_of_node(&situation), READY_UNHEALTHY);
+    assert_int_equal(assess_now().rank.readiness, READY_UNHEALTHY);
     in.node.failing = HEALTH_BIT(HEALTH_UNSAFE_LAG);
-    assert_int_equal(readiness_of_node(&situation), READY_COMPARING);
+    assert_int_equal(assess_now().rank.readiness, READY_COMPARING);
     in.cluster.standing = STANDING_LEADER;
     in.node.failing |= HEALTH_BIT(HEALTH_EL_LOST);
     in.now_ns = in.node.verdict_ns = in.place.went_back_ns = 4000 * MS;
-    assert_int_equal(readiness_of_node(&situation), READY_UNHEALTHY);
+    assert_int_equal(assess_now().rank.readiness, READY_UNHEALTHY);
 }
 
 /* The window may be unlimited. */
@@ -182,9 +187,9 @@ static void test_a_window_without_limit(void **state)
     (void)state;
     opts.window_payloads = UINT64_MAX;
     in.cluster.last.head.number = UINT64_MAX;
-    assert_int_equal(readiness_of_node(&situation), READY_OK);
+    assert_int_equal(assess_now().rank.readiness, READY_OK);
     opts.window_payloads = 64;
-    assert_int_equal(readiness_of_node(&situation), READY_LAGGING);
+    assert_int_equal(assess_now().rank.readiness, READY_LAGGING);
 }
 
 static void test_reasons_of_the_cluster(void **state)
@@ -215,8 +220,8 @@ static void test_reasons_of_the_cluster(void **state)
         in.cluster.view.server_count = rows[i].is_member; /* both names are empty */
         in.cluster.leaderless_ns = rows[i].leaderless_ms != 0 ? in.now_ns - rows[i].leaderless_ms * MS : 0;
         opts.election_timeout_ms = rows[i].election_ms;
-        if (readiness_for_people(&situation) != rows[i].want)
-            fail_msg("row %zu: %s", i, ready_reason_words(readiness_for_people(&situation))->sentence);
+        if (assess_now().readiness != rows[i].want)
+            fail_msg("row %zu: %s", i, ready_reason_words(assess_now().readiness)->sentence);
     }
 }
 

@@ -1,4 +1,4 @@
-/* What a node remembers of its time as leader, and for how long. */
+/* What a node remembers of its terms as leader, and for how long. */
 #include "supervisor/conductor/decide/tenure.h"
 
 #include <setjmp.h>
@@ -9,115 +9,107 @@
 
 #define S UINT64_C(1000000000)
 #define THEN (100 * S)
+#define BACKS_OFF (COND(HELD_DOWN) | COND(BACKOFF))
 
-/* It leads, and ends that at THEN. tried_as: see struct tenure. */
-static void fail_once(struct tenure *t, enum ability tried_as)
+/* The node leads, and fails over at THEN. */
+static void fail_once(struct tenure *t, uint64_t conditions, enum ability health)
 {
-    tenure_begin(t, 10, false, THEN - S);
-    tenure_take_look(t, &(struct tenure_look){.tried_as = tried_as}, THEN);
-    tenure_note_giving_way(t, true);
+    tenure_begin(t, 10, THEN - S);
+    t->term.conditions = conditions;
+    t->term.health = health;
+    t->term.leaves_for = CRITERION_BIT(CRITERION_ABILITY);
     tenure_end(t, THEN);
 }
 
-static void test_each_failure_doubles_the_wait_up_to_a_cap(void **state)
+static void follow(struct tenure *t, uint64_t steady_ns, uint64_t now_ns)
 {
-    static const uint64_t doubts_s[] = {5, 10, 20, 40, 80, 160, 320, 640, 1280, 1800, 1800};
-    struct tenure t = {0};
+    static struct facts facts;
+    facts.now_ns = now_ns;
+    facts.progress.steady_ns = steady_ns;
+    tenure_update(t, &facts, &(struct assessment){0}, 0);
+}
+
+static void each_failure_doubles_the_backoff_up_to_a_cap(void **state)
+{
     (void)state;
-    for (size_t i = 0; i < sizeof doubts_s / sizeof doubts_s[0]; i++) {
-        uint64_t doubted_ns = THEN + doubts_s[i] * S, tried_ns = THEN + limit_shorter(doubts_s[i], 60) * S;
-        fail_once(&t, ABILITY_FULL);
-        /* The chain stands still. */
-        assert_int_equal(tenure_judge(&t, ABILITY_FULL, 0, tried_ns - 1), ABILITY_TRIED);
-        assert_int_equal(tenure_judge(&t, ABILITY_FULL, 0, tried_ns), ABILITY_MAYBE);
-        /* Another node has committed a row of blocks. */
-        assert_int_equal(tenure_judge(&t, ABILITY_FULL, THEN + 1, doubted_ns - 1), ABILITY_DOUBTED);
-        assert_int_equal(tenure_judge(&t, ABILITY_FULL, THEN + 1, doubted_ns), ABILITY_FULL);
+    static const uint64_t late_s[] = {5, 10, 20, 40, 60, 60}, rejected_s[] = {5, 10, 15, 15, 15, 15};
+    struct tenure late = {0}, rejected = {0};
+    for (size_t i = 0; i < sizeof late_s / sizeof late_s[0]; i++) {
+        fail_once(&late, COND(TIMED_OUT), ABILITY_FULL);
+        assert_int_equal(tenure_penalty(&late, ABILITY_FULL, THEN + late_s[i] * S - 1), BACKS_OFF);
+        assert_int_equal(tenure_penalty(&late, ABILITY_FULL, THEN + late_s[i] * S), COND(HELD_DOWN));
+        fail_once(&rejected, COND(REJECTED), ABILITY_FULL);
+        assert_int_equal(tenure_penalty(&rejected, ABILITY_FULL, THEN + rejected_s[i] * S - 1), BACKS_OFF);
+        assert_int_equal(tenure_penalty(&rejected, ABILITY_FULL, THEN + rejected_s[i] * S), COND(HELD_DOWN));
     }
 }
 
-static void test_what_counts_as_a_try(void **state)
+static void the_penalty_ends_with_its_cause(void **state)
 {
-    static const struct {
-        enum ability tried_as, looks, want;
-    } rows[] = {
-        {ABILITY_NONE, ABILITY_FULL, ABILITY_DOUBTED}, /* it gave way, but was not late */
-        {ABILITY_NONE, ABILITY_MAYBE, ABILITY_MAYBE},   {ABILITY_FULL, ABILITY_MAYBE, ABILITY_TRIED},
-        {ABILITY_MAYBE, ABILITY_FULL, ABILITY_DOUBTED}, /* the cause is gone */
-        {ABILITY_FULL, ABILITY_NONE, ABILITY_NONE},
-    };
     (void)state;
-    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        struct tenure t = {0};
-        fail_once(&t, rows[i].tried_as);
-        assert_int_equal(tenure_judge(&t, rows[i].looks, 0, THEN), rows[i].want);
+    static const enum tenure_event events[] = {TENURE_CHOSEN, TENURE_REWOUND, TENURE_REPAIRED};
+    struct tenure t = {0};
+    for (size_t i = 0; i < sizeof events / sizeof events[0]; i++) {
+        fail_once(&t, COND(TIMED_OUT), ABILITY_MAYBE);
+        assert_int_equal(tenure_penalty(&t, ABILITY_MAYBE, THEN), BACKS_OFF);
+        assert_int_equal(tenure_penalty(&t, ABILITY_FULL, THEN), 0);
+        tenure_note(&t, events[i], THEN);
+        assert_int_equal(tenure_penalty(&t, ABILITY_MAYBE, THEN), 0);
     }
 }
 
-static void test_what_is_no_failure(void **state)
+static void after_the_stall_failures_only_order_candidates(void **state)
 {
-    struct tenure t = {0};
     (void)state;
-    tenure_begin(&t, 10, false, THEN);
-    tenure_note_giving_way(&t, true);
+    struct tenure t = {0};
+    fail_once(&t, COND(TIMED_OUT), ABILITY_FULL);
+    follow(&t, 0, THEN + 9000 * S);
+    assert_int_equal(tenure_penalty(&t, ABILITY_FULL, THEN), BACKS_OFF);
+    follow(&t, THEN + 1, THEN + 1);
+    assert_int_equal(tenure_penalty(&t, ABILITY_FULL, THEN), 0);
+    assert_int_equal(t.failures, 1);
+    follow(&t, THEN + 601 * S, THEN + 601 * S);
+    assert_int_equal(t.failures, 0);
+}
+
+static void a_lost_election_is_no_failure(void **state)
+{
+    (void)state;
+    struct tenure t = {.term.leaves_for = CRITERION_BIT(CRITERION_CHECKS)};
     tenure_note_failed_transfer(&t, 1, THEN);
-    tenure_end(&t, THEN); /* it lost an election, or an operator moved leadership */
-    assert_int_equal(tenure_judge(&t, ABILITY_FULL, 0, THEN), ABILITY_FULL);
+    tenure_end(&t, THEN);
+    assert_int_equal(t.failures, 0);
 }
 
-static void test_how_failures_are_forgotten(void **state)
+static void a_deadline_never_moves_back(void **state)
 {
-    struct tenure t = {0};
     (void)state;
-    fail_once(&t, ABILITY_FULL);
-    assert_int_equal(tenure_count_failures(&t, 0, THEN + 9000 * S), 1); /* never while the chain stands still */
-    assert_int_equal(tenure_count_failures(&t, THEN + 1, THEN + 65 * S - 1), 1);
-    assert_int_equal(tenure_count_failures(&t, THEN + 1, THEN + 65 * S), 0);
-    tenure_begin(&t, 10, false, THEN);
-    assert_true(tenure_is_doubted(&t, THEN));
-    tenure_take_look(&t, &(struct tenure_look){.has_succeeded = true}, THEN);
-    assert_false(tenure_is_doubted(&t, THEN));
-    fail_once(&t, ABILITY_FULL);
-    tenure_begin(&t, 10, true, THEN);
-    assert_false(tenure_is_doubted(&t, THEN));
+    struct tenure t = {0};
+    tenure_note(&t, TENURE_REWOUND, THEN);
+    tenure_note(&t, TENURE_SUSPENDED, THEN);
+    assert_int_equal(t.term.from_ns, THEN + S);
 }
 
-static void test_what_earns_time(void **state)
+static void failed_targets_come_last_until_all_have_failed(void **state)
 {
-    struct tenure t = {0};
     (void)state;
-    tenure_begin(&t, 10, false, THEN);
-    for (uint64_t i = 1; i < 5; i++) /* only the first start does */
-        tenure_take_look(&t, &(struct tenure_look){.sequences = i % 2 == 1}, THEN + i * S);
-    assert_int_equal(t.allowed_ns, THEN + S);
-    tenure_take_look(&t, &(struct tenure_look){.is_excused = true}, THEN + 5 * S);
-    assert_int_equal(t.allowed_ns, THEN + 5 * S);
-    tenure_note_rewind(&t, THEN + 6 * S);
-    tenure_allow(&t, THEN + 6 * S);
-    assert_int_equal(t.allowed_ns, THEN + 7 * S);
-}
-
-static void test_failed_targets_come_last_until_all_have_failed(void **state)
-{
     struct tenure t = {0};
-    (void)state;
     tenure_note_failed_transfer(&t, 1, THEN);
     tenure_note_failed_transfer(&t, 2, THEN);
-    tenure_note_failed_transfer(&t, CLUSTER_SERVERS_MAX, THEN);
-    assert_int_equal(t.failed_places, 6);
+    assert_int_equal(t.term.failed_targets, 6);
     tenure_note_failed_transfer(&t, 1, THEN);
-    assert_int_equal(t.failed_places, 2);
+    assert_int_equal(t.term.failed_targets, 2);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_each_failure_doubles_the_wait_up_to_a_cap),
-        cmocka_unit_test(test_what_counts_as_a_try),
-        cmocka_unit_test(test_what_is_no_failure),
-        cmocka_unit_test(test_how_failures_are_forgotten),
-        cmocka_unit_test(test_what_earns_time),
-        cmocka_unit_test(test_failed_targets_come_last_until_all_have_failed),
+        cmocka_unit_test(each_failure_doubles_the_backoff_up_to_a_cap),
+        cmocka_unit_test(the_penalty_ends_with_its_cause),
+        cmocka_unit_test(after_the_stall_failures_only_order_candidates),
+        cmocka_unit_test(a_lost_election_is_no_failure),
+        cmocka_unit_test(a_deadline_never_moves_back),
+        cmocka_unit_test(failed_targets_come_last_until_all_have_failed),
     };
     return cmocka_run_group_tests_name("tenure", tests, NULL, NULL);
 }

@@ -98,6 +98,8 @@ static const struct value_case value_cases[] = {
     {"supervisor.rpc", "http://sup:3", NULL, NULL},
     {"l1.rpc", "https://l1:4/key", NULL, NULL},
     {"sequencer.max-safe-lag", "40", NULL, NULL},
+    {"failover.min-deadline", "5s", NULL, NULL},
+    {"failover.max-deadline", "1m", NULL, NULL},
     {"node.command", "/usr/bin/op-node", NULL, NULL},
     {"node.stop-timeout", "3s", "3", NULL},
     {"node.restart-delay-max", "250ms", "250", NULL},

@@ -1,0 +1,118 @@
+/* Finds a leader's progress deadlines, and whether it has missed them. */
+#include "supervisor/conductor/decide/assessment.h"
+
+#include "supervisor/conductor/decide/tenure.h"
+
+/* Then the next command only replays blocks, and starts nothing. */
+static bool is_far_behind(const struct situation *s)
+{
+    const struct facts *f = s->facts;
+    const uint64_t next = limit_longer(op_node_reach(&f->node) + 1, s->doing.next_number); /* the status lags */
+    return f->cluster.last.head.number >= next + EXPORT_BLOCKS_MAX && facts_can_catch_up(f);
+}
+
+static bool is_any_voter_within_safe_lag(const struct known_cluster *k, const struct rank_scale *scale)
+{
+    for (const struct page_server *s = NULL; (s = cluster_next_other(k, s)) != NULL;)
+        if (rank_is_candidate(s) && rank_of(&s->record, scale).ability > ABILITY_MAYBE &&
+            s->record.safe_head.number >= scale->safe_needed)
+            return true;
+    return false;
+}
+
+static enum activity find_activity(const struct situation *s, const struct assessment *a)
+{
+    const struct facts *f = s->facts;
+    const bool is_manual = facts_is_left_alone(f);
+    if (f->node.sequencer == SEQUENCER_RUNS && facts_is_at_safe_lag(f)) {
+        if (!is_any_voter_within_safe_lag(&f->cluster, &a->scale))
+            return ACTIVITY_AT_SAFE_LAG;
+        if (f->now_ns < s->tenure->term.grace_ns) /* the batch that ends the stall may reach another voter first */
+            return ACTIVITY_EXCUSED;
+    }
+    if (facts_is_halted_by_order(f) || (!is_manual && !s->doing.has_permit && f->now_ns < a->fence.until_ns))
+        return ACTIVITY_EXCUSED;
+    if (assessment_has(a, COND(NODE_UNRESPONSIVE) | COND(EL_UNRESPONSIVE)))
+        return ACTIVITY_UNRESPONSIVE;
+    if (is_manual || a->health.ability != ABILITY_FULL || f->place.placement != PLACED_ON_CHAIN || facts_is_ahead(f))
+        return ACTIVITY_RECOVERING;
+    return ACTIVITY_BUILDING;
+}
+
+/* op-node builds no block before its timestamp, and a leader with a fast clock may have left the head seconds ahead.
+ * This uses the members' clock if that is later, because a slow local clock is no excuse. */
+static uint64_t find_head_time_ns(const struct facts *f)
+{
+    const uint64_t now_ms = limit_longer(f->wall_ms, f->wall_ms - (uint64_t)f->clock.offset_ms);
+    const uint64_t head_ms = f->node.health.unsafe_timestamp * 1000;
+    const uint64_t same_second_ms = 1000 - limit_shorter(f->timing.pace.block_ms, 1000);
+    if (head_ms <= now_ms + LIMIT_WORKER_MS || f->node.health.unsafe_head.number > f->progress.head.number)
+        return 0;
+    return f->now_ns + (limit_shorter(head_ms - now_ms, PACE_ANSWER_MS) + same_second_ms) * MS_NS;
+}
+
+static uint64_t find_from_ns(const struct situation *s, const struct assessment *a)
+{
+    const struct facts *f = s->facts;
+    const struct term *t = &s->tenure->term;
+    const uint64_t from_ns = limit_longer(limit_longer(t->from_ns, f->progress.block_ns), find_head_time_ns(f));
+    if (a->activity >= ACTIVITY_EXCUSED)
+        return limit_longer(from_ns, f->now_ns);
+    /* A cluster is being formed beside a sequencer that does not commit to it yet. */
+    if (facts_head(f) == NULL && f->node.sequencer == SEQUENCER_RUNS)
+        return limit_longer(from_ns, f->node.moved_ns + PACE_ANSWER_MS * MS_NS + facts_late_ns(f));
+    return from_ns;
+}
+
+static void set_deadlines(const struct situation *s, struct assessment *a)
+{
+    const struct facts *f = s->facts;
+    const struct term *t = &s->tenure->term;
+    const uint64_t base_ns = deadline_base_ms(&f->timing) * MS_NS;
+    const uint64_t first_ns = a->activity == ACTIVITY_UNRESPONSIVE ? base_ns : facts_late_ns(f);
+    const uint64_t start_ns = t->has_started ? 0 : limit_statuses_ms(f->node.health.client.status_ms) * MS_NS;
+    const uint64_t from_ns = a->from_ns + start_ns;
+    uint64_t recovered_ns = t->recovering_ns + first_ns;
+    a->soft_ns = a->hard_ns = from_ns + (first_ns << f->deadline.timeouts);
+    /* After a long stall, the doubled deadline is minutes. A voter that was repaired meanwhile need not wait for a
+     * leader that has already had its turn. */
+    if (assessment_has(a, COND(HELD_DOWN)))
+        a->soft_ns = from_ns + first_ns;
+    if (a->activity == ACTIVITY_RECOVERING) {
+        a->soft_ns = from_ns + base_ns;
+        recovered_ns = UINT64_MAX;
+    }
+    const uint64_t grace_ns = limit_longer(from_ns + LIMIT_TRY_MS * MS_NS, t->grace_ns);
+    a->hard_ns = limit_longer(a->hard_ns, limit_shorter(recovered_ns, grace_ns));
+}
+
+static bool is_rejected(const struct situation *s)
+{
+    const struct facts *f = s->facts;
+    const uint64_t future_ns = f->progress.future_ns;
+    /* op-node also rejects starts while it resets. */
+    const bool is_resetting = facts_head(f) != NULL && !hash_is_known(f->node.health.unsafe_head.hash);
+    return (s->doing.start_refusals >= LIMIT_REFUSALS_IN_A_ROW && !is_resetting) ||
+           (future_ns > f->cluster.since_ns && f->now_ns < future_ns + deadline_base_ms(&f->timing) * MS_NS);
+}
+
+void assess_leader(const struct situation *s, struct assessment *a)
+{
+    const struct facts *f = s->facts;
+    const bool has_started = s->tenure->term.has_started;
+    a->fence = fence_hold_start(s->fence, f, !s->doing.has_tried_start && !is_far_behind(s));
+    a->activity = find_activity(s, a);
+    a->from_ns = find_from_ns(s, a);
+    set_deadlines(s, a);
+    if (has_started && f->node.sequencer >= SEQUENCER_MAY_RUN && !f->node.health.node_gone)
+        a->block_due_ns = a->soft_ns;
+    /* Being elected earns a new attempt, but until it has begun, a voter that has not failed goes first. */
+    a->conditions &= ~(COND(BACKOFF) | COND_IF(HELD_DOWN, has_started));
+    a->conditions |= COND_IF(LATE, f->now_ns >= a->soft_ns) | COND_IF(TIMED_OUT, f->now_ns >= a->hard_ns);
+    if (facts_is_drained(f))
+        a->conditions |= facts_is_building(f) ? COND(WITHDRAWING) : COND(WITHDRAWN);
+    else if (facts_is_left_alone(f))
+        a->conditions |= f->now_ns < a->hard_ns ? COND(WITHDRAWING) : COND(WITHDRAWN);
+    else
+        a->conditions |= COND_IF(REJECTED, is_rejected(s));
+}

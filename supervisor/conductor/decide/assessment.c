@@ -1,0 +1,110 @@
+#include "supervisor/conductor/decide/assessment.h"
+
+#include "supervisor/conductor/decide/tenure.h"
+#include "supervisor/conductor/observe/gossip.h"
+
+/* An old head is not this node's fault while it catches up, or while the whole chain is stalled. A follower may lack
+ * the last block if the leader failed before it could gossip it. */
+static bool is_as_old_as_the_chain(const struct facts *f)
+{
+    if (cluster_is_led_here(&f->cluster) && !facts_is_halted_by_order(f))
+        return facts_is_building(f) && !progress_falls_behind(&f->progress, f->now_ns);
+    return facts_head(f) != NULL && f->node.health.unsafe_head.number + 1 >= facts_head(f)->number;
+}
+
+static uint64_t check_clients(const struct facts *f)
+{
+    const struct op_node *n = &f->node;
+    const struct msg_health *h = &n->health;
+    const enum ready_reason owner = facts_ownership(f).reason;
+    uint64_t found =
+        COND_IF(OTHER_CHAIN, owner == READY_OTHER_CHAIN) | COND_IF(SHARED_NODE, owner == READY_SHARED_NODE);
+    found |= COND_IF(CONDUCTOR_DISABLED, h->conductor_enabled == NODE_NO);
+    found |= COND_IF(NODE_UNRESPONSIVE, !op_node_answers(n));
+    found |= COND_IF(EL_LOST_BLOCKS, op_node_fails(n, HEALTH_EL_LOST));
+    found |= COND_IF(WEDGED, op_node_fails(n, HEALTH_WEDGED));
+    found |= COND_IF(CHECK_FAILS, !op_node_is_well_but_old(n));
+    if (op_node_fails(n, HEALTH_EL_GONE))
+        found |= h->el_times_out ? COND(EL_UNRESPONSIVE) : COND(EL_EXITED);
+    if (h->el_syncing == NODE_YES)
+        found |= op_node_needs_blocks(n) ? COND(EL_AWAITS_REPLAY) : COND(EL_SYNCING);
+    return found;
+}
+
+static uint64_t check_head(const struct situation *s, const struct course *course)
+{
+    const struct facts *f = s->facts;
+    const struct op_node *n = &f->node;
+    uint64_t found = COND_IF(REWOUND, course->reason == READY_COMPARING);
+    found |= COND_IF(DIVERGED, course->reason == READY_OTHER_BRANCH);
+    found |= COND_IF(REJECTS_BLOCK, s->doing.is_refused && course->reason == READY_OK);
+    found |= COND_IF(NO_HEAD,
+                     facts_head(f) != NULL && (!hash_is_known(n->health.unsafe_head.hash) || op_node_needs_blocks(n)));
+    if (f->place.placement == PLACED_LEFT) /* the blocks that it lacks are orphaned */
+        return found;
+    return found | COND_IF(STALE_HEAD, n->failing != 0 && !is_as_old_as_the_chain(f)) |
+           COND_IF(LAGGING, !facts_is_near(f));
+}
+
+static uint64_t check_health(const struct situation *s, const struct course *course)
+{
+    const struct facts *f = s->facts;
+    uint64_t found =
+        COND_IF(WITNESS, f->opts->raft_witness) | COND_IF(NODE_EXITED, f->node.sequencer == SEQUENCER_DOWN);
+    if (!rpcd_health_serves(&f->rpcd, f->now_ns))
+        found |= f->rpcd.down_ns != 0 ? COND(RPCD_DOWN) : COND(RPCD_UNSTABLE);
+    /* A leader's sequencer leaves orphaned blocks by itself, and its disk shows in its commits. */
+    if (!cluster_is_led_here(&f->cluster))
+        found |= COND_IF(ORPHANED, f->place.placement == PLACED_DOOMED) |
+                 COND_IF(DISK_HANGS, f->cluster.view.disk_ms > LIMIT_TRANSFER_MS);
+    return found | check_head(s, course) | (f->now_ns < facts_verdict_ends_ns(f) ? check_clients(f) : COND(UNCHECKED));
+}
+
+static uint64_t check_orders(const struct situation *s)
+{
+    const struct facts *f = s->facts;
+    /* A new cluster must see that a witness has no head to wait for. */
+    const bool is_new_witness = f->opts->raft_witness && f->orders.pause == PAUSE_UNSTARTED;
+    uint64_t found = COND_IF(STOPPED, f->orders.stopped || f->orders.is_shutting_down);
+    found |= COND_IF(PAUSED, facts_is_paused(f) && !is_new_witness);
+    found |= COND_IF(DRAINED, facts_is_drained(f));
+    return found | COND_IF(SPLIT_BRAIN, fence_sees_rival(s->fence, f));
+}
+
+static uint64_t check_cluster(const struct situation *s)
+{
+    const struct facts *f = s->facts;
+    const struct known_cluster *k = &f->cluster;
+    uint64_t found = COND_IF(REMOVED, k->view.outside[0] != '\0') | COND_IF(NO_CONSENSUS, !k->is_up);
+    found |= COND_IF(NOT_MEMBER, k->view_valid && cluster_find_member(k, k->self_id) == NULL);
+    found |= COND_IF(NO_LEADER, k->leaderless_ns != 0 &&
+                                    f->now_ns - k->leaderless_ns > limit_no_leader_ms(&f->timing.pace) * MS_NS);
+    /* After an operator's request, op-node may be about to stop. */
+    if (s->doing.step == WAIT_HANDOVER)
+        found |= s->tenure->term.leaves_for != 0 ? COND(FAILING_OVER) : COND(LEAVING);
+    /* The voter that passes leadership on may hear from this node before it hears from the sequencer. */
+    return found | COND_IF(LEAVING, f->now_ns < s->tenure->leaving_until_ns);
+}
+
+struct assessment assess(const struct situation *s)
+{
+    const struct facts *f = s->facts;
+    const bool leads = cluster_is_led_here(&f->cluster);
+    struct assessment a = {.course = course_of(f),
+                           .scale = rank_scale_of(&f->cluster.view, leads, &f->timing.pace),
+                           .gossip = s->doing.gossip};
+    a.scale.safe_needed = facts_safe_needed(f);
+    a.conditions = check_health(s, &a.course) | check_orders(s) | check_cluster(s);
+    a.health = conditions_evaluate(a.conditions, SCOPE_HEALTH, ABILITY_NONE);
+    a.conditions |= tenure_penalty(s->tenure, a.health.ability, f->now_ns);
+    if (leads) {
+        a.gossip = gossip_of_leader(&f->cluster);
+        assess_leader(s, &a);
+    }
+    /* Blocks that arrive on time outweigh the health checks: only a fully eligible voter is then better. */
+    const enum ability floor = f->now_ns < a.block_due_ns ? ABILITY_SHAKY : ABILITY_NONE;
+    a.rank = conditions_evaluate(a.conditions, SCOPE_RANK, floor);
+    a.peers = conditions_evaluate(a.conditions, SCOPE_PEERS, floor);
+    a.readiness = conditions_evaluate(a.conditions, SCOPE_OPERATOR, floor).readiness;
+    return a;
+}

@@ -1,0 +1,46 @@
+/* The state of this node as a sequencer, computed once for each decision. Decisions, status reports and the status page
+ * all read it, so they cannot disagree. Pure. */
+#ifndef OC_SUPERVISOR_CONDUCTOR_DECIDE_ASSESSMENT_H
+#define OC_SUPERVISOR_CONDUCTOR_DECIDE_ASSESSMENT_H
+
+#include "supervisor/conductor/decide/conditions.h"
+#include "supervisor/conductor/decide/course.h"
+#include "supervisor/conductor/decide/ranking.h"
+#include "supervisor/conductor/decide/situation.h"
+
+/* What a leader spends its time on. This selects its deadlines. */
+enum activity {
+    ACTIVITY_BUILDING,     /* nothing is known to be wrong */
+    ACTIVITY_UNRESPONSIVE, /* a client does not answer, which slow blocks do not explain */
+    ACTIVITY_RECOVERING,   /* op-node must first reset, catch up or be started by an operator */
+    ACTIVITY_EXCUSED,      /* any other leader would have to wait as well */
+    ACTIVITY_AT_SAFE_LAG,  /* the same, because every voter is at --sequencer.max-safe-lag */
+};
+
+struct assessment {
+    uint64_t conditions;
+    struct course course;
+    struct consequences health, rank, peers; /* see enum condition_scope */
+    enum ready_reason readiness;             /* for operators */
+    enum gossip_state gossip;
+    struct rank_scale scale;
+    /* Only for a leader: */
+    enum activity activity;
+    struct wait fence;     /* see fence_hold_start() */
+    uint64_t from_ns;      /* the deadlines count from this time */
+    uint64_t soft_ns;      /* from then on, it yields to a voter that can build at once */
+    uint64_t hard_ns;      /* from then on, it yields to any voter that might build */
+    uint64_t block_due_ns; /* until then, its sequencer is working on a block; 0: it is not */
+};
+
+struct assessment assess(const struct situation *s);
+
+static inline bool assessment_has(const struct assessment *a, uint64_t any_of)
+{
+    return (a->conditions & any_of) != 0;
+}
+
+/* assess_leader.c: sets the leader's fields, and adds the conditions that follow from them. */
+void assess_leader(const struct situation *s, struct assessment *a);
+
+#endif

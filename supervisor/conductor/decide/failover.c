@@ -1,0 +1,182 @@
+#include "supervisor/conductor/decide/failover.h"
+
+#include "supervisor/conductor/decide/self_report.h"
+#include "supervisor/conductor/decide/tenure.h"
+#include "supervisor/conductor/decide/wait.h"
+
+/* clang-format off */
+static const struct {
+    unsigned checks;    /* the difference must last so many health checks, in case the fault reaches all nodes, */
+    uint64_t delay_ms;  /* and this long, */
+    uint64_t repeat_ms; /* and this long, doubling, if this node's last transfer did not cure it */
+    const char *why;
+} criteria[CRITERION_COUNT] = {
+    [CRITERION_ABILITY]    = {1, 0,               LIMIT_NOTICE_MS, NULL},
+    [CRITERION_PUBLISHING] = {0, 0,               0,               "no follower receives this node's blocks over P2P"},
+    [CRITERION_CHECKS]     = {1, 0,               LIMIT_NOTICE_MS, "this node fails more health checks than another voter"},
+    [CRITERION_HEAD]       = {1, 0,               LIMIT_MEMORY_MS, "this node's unsafe head is stale and is not catching up"},
+    [CRITERION_L1]         = {1, LIMIT_NOTICE_MS, LIMIT_NOTICE_MS, "this node's L1 head is behind that of another voter"},
+    [CRITERION_SAFE]       = {1, LIMIT_NOTICE_MS, LIMIT_NOTICE_MS, "this node's safe head is stale, and another voter's is not"},
+    [CRITERION_BUILDER]    = {1, 0,               LIMIT_NOTICE_MS, "the builder of another voter is healthier"},
+    [CRITERION_DISK]       = {1, LIMIT_NOTICE_MS, LIMIT_NOTICE_MS, "this node's disk is slow, and another voter's is not"},
+};
+/* clang-format on */
+
+/* A batch reaches one node before another, and disks have bad moments, so one sample of these says little. */
+#define CRITERIA_NOISY (CRITERION_BIT(CRITERION_SAFE) | CRITERION_BIT(CRITERION_DISK))
+
+static const char *explain(const struct assessment *a, unsigned outranked)
+{
+    static const char *const by_ability[ABILITY_COUNT] = {
+        [ABILITY_NONE] = "this node cannot sequence, and another voter may be able to",
+        [ABILITY_TRIED] = "this node commits no blocks, and another voter may be able to",
+        [ABILITY_MAYBE] = "this node cannot build blocks now, and another voter can",
+        [ABILITY_SHAKY] = "this node is still building blocks but is not ready, and another voter is ready",
+    };
+    const char *why = criteria[__builtin_ctz(outranked)].why;
+    if (assessment_has(a, COND(DRAINED)))
+        return "this node is drained";
+    return why != NULL ? why : by_ability[a->rank.ability];
+}
+
+/* ---- to whom ---- */
+
+static const struct page_server *find_target(const struct situation *s, const struct assessment *a,
+                                             enum divergence tolerated, struct rank *ret_rank)
+{
+    const struct rank_filter filter = {s->facts->cluster.self_id, "", tolerated, s->tenure->term.failed_targets};
+    return rank_find_best(&a->scale, &filter, ret_rank);
+}
+
+const struct page_server *failover_find_any_target(const struct situation *s, const struct assessment *a)
+{
+    struct rank rank;
+    return find_target(s, a, DIVERGENCE_AHEAD, &rank);
+}
+
+/* A voter on other blocks would do no better than an op-node that is only restarting. The chain waits for that once,
+ * not once for each leader. */
+static enum divergence find_tolerated(const struct facts *f)
+{
+    if (f->now_ns < f->progress.moved_ns + LIMIT_NO_BLOCK_MS * MS_NS)
+        return DIVERGENCE_NONE;
+    return facts_may_be_adopted(f) ? DIVERGENCE_BRANCH : DIVERGENCE_AHEAD;
+}
+
+/* A voter that hears a possible sequencer which this leader does not reach. That sequencer lacks the newest entries and
+ * cannot win an election, so the voter must lead first. */
+static const struct page_server *find_intermediary(const struct known_cluster *k)
+{
+    uint64_t unreachable = 0;
+    for (const struct page_server *s = NULL; (s = cluster_next_other(k, s)) != NULL;)
+        unreachable |= (uint64_t)!rank_is_reachable(s) << (s - k->view.servers);
+    for (const struct page_server *s = NULL; (s = cluster_next_other(k, s)) != NULL;)
+        if (rank_is_reachable(s) && (s->record.failover.sequencers & unreachable) != 0)
+            return s;
+    return NULL;
+}
+
+/* ---- when ---- */
+
+/* On a paused node, the operator controls the sequencer, unless the chain stalls. A new cluster is still being set up
+ * until another node has led it. */
+static bool is_kept_by_operator(const struct facts *f, const struct assessment *a)
+{
+    const bool may_run = f->node.sequencer > SEQUENCER_IDLE && a->health.readiness != READY_NODE_DOWN;
+    const bool is_new = f->cluster.last.fresh_bootstrap != 0 && !f->cluster.others_led;
+    return (facts_is_halted(f) && !facts_is_drained(f)) ||
+           (facts_is_left_alone(f) && (is_new || (may_run && f->now_ns < a->hard_ns)));
+}
+
+/* Reasons to stay for a moment, although another voter looks better. */
+static struct wait find_reprieve(const struct situation *s, const struct assessment *a)
+{
+    const struct facts *f = s->facts;
+    const bool is_chosen = f->cluster.last.asked != 0 && !assessment_has(a, COND(EL_LOST_BLOCKS));
+    const uint64_t start_ns = f->cluster.since_ns + LIMIT_START_MS * MS_NS;
+    const struct wait waits[] = {
+        {WAIT_BLOCK, is_chosen ? (s->tenure->term.has_started ? limit_shorter(start_ns, a->soft_ns) : start_ns) : 0},
+        {WAIT_HEALTH_CHECK, facts_first_check_ns(f)},
+        {WAIT_EVIDENCE, assessment_has(a, COND(REWOUND)) ? a->soft_ns : 0},
+        {WAIT_SAFE_HEAD, a->activity == ACTIVITY_AT_SAFE_LAG ? UINT64_MAX : 0}, /* each start builds one more block */
+        /* Another leader would build on the old head, beside blocks that a quorum may have. */
+        {WAIT_ADOPTION, facts_may_be_adopted(f) ? a->hard_ns : 0},
+    };
+    if (a->health.ability == ABILITY_NONE || assessment_has(a, COND(DRAINED) | COND(REJECTED)))
+        return (struct wait){0};
+    /* A paused leader starts nothing, but an operator who chose it may be about to. */
+    return wait_find_first(waits, facts_is_left_alone(f) ? 1 : sizeof waits / sizeof waits[0], f->now_ns);
+}
+
+/* When the first of the criteria has applied for long enough. */
+static uint64_t find_delay_end_ns(const struct situation *s, unsigned outranked)
+{
+    const struct tenure *t = s->tenure;
+    uint64_t end_ns = UINT64_MAX;
+    for (; outranked != 0; outranked &= outranked - 1) {
+        const int c = __builtin_ctz(outranked);
+        const uint64_t since_ns =
+            (t->term.outranked & CRITERION_BIT(c)) != 0 ? t->term.outranked_ns[c] : s->facts->now_ns;
+        uint64_t ms = limit_longer(criteria[c].checks * limit_settle_ms(&s->facts->timing.pace), criteria[c].delay_ms);
+        if (t->criteria[c].transfers > 0)
+            ms = limit_longer(ms, limit_backoff_ms(t->criteria[c].transfers, criteria[c].repeat_ms, LIMIT_MEMORY_MS));
+        end_ns = limit_shorter(end_ns, since_ns + ms * MS_NS);
+    }
+    return end_ns;
+}
+
+static struct wait find_wait(const struct situation *s, const struct assessment *a, const struct failover *out)
+{
+    const struct term *t = &s->tenure->term;
+    const bool is_planned = out->kind == TRANSFER_PLANNED;
+    /* A transfer is free before the sequencer has started. */
+    const bool is_free = !t->has_started && a->activity < ACTIVITY_EXCUSED && (out->outranked & ~CRITERIA_NOISY) != 0;
+    /* Each failed transfer interrupts the sequencer, so a leader that still builds tries less often. */
+    const uint64_t pause_ms = is_planned
+                                  ? limit_backoff_ms(t->failed_transfers, LIMIT_BACKOFF_FIRST_MS, LIMIT_MEMORY_MS)
+                                  : limit_backoff_ms(t->failed_transfers, LIMIT_RETRY_MS, LIMIT_TRANSFER_MS);
+    const struct wait waits[] = {
+        find_reprieve(s, a),
+        {WAIT_RETRY, t->failed_transfers > 0 ? t->failed_transfer_ns + pause_ms * MS_NS : 0},
+        {WAIT_LASTING_FAULT,
+         is_planned && !is_free && a->rank.ability > ABILITY_MAYBE ? find_delay_end_ns(s, out->outranked) : 0},
+    };
+    return wait_find_first(waits, sizeof waits / sizeof waits[0], s->facts->now_ns);
+}
+
+static struct failover decide_indirect(const struct situation *s, const struct assessment *a)
+{
+    const struct facts *f = s->facts;
+    const struct page_server *target = find_intermediary(&f->cluster);
+    /* A new leader has not heard from every voter yet. */
+    const uint64_t earliest_ns =
+        limit_longer(s->tenure->step_down_ns, f->cluster.since_ns + f->timing.pace.election_ms * MS_NS);
+    if (target == NULL || a->rank.ability > ABILITY_TRIED || facts_is_halted(f) || f->now_ns < earliest_ns)
+        return (struct failover){0};
+    return (struct failover){
+        .outranked = CRITERION_BIT(CRITERION_ABILITY),
+        .target = target,
+        .kind = TRANSFER_INDIRECT,
+        .why = "this node cannot sequence, and only another voter reaches a node that may be able to"};
+}
+
+struct failover failover_decide(const struct situation *s, const struct assessment *a)
+{
+    const struct facts *f = s->facts;
+    const struct rank own = self_rank(s, a);
+    struct rank best;
+    struct failover out = {.target = find_target(s, a, find_tolerated(f), &best)};
+    if (is_kept_by_operator(f, a))
+        return (struct failover){0};
+    out.outranked = rank_outranks(&best, &own);
+    if (out.outranked == 0) {
+        out = decide_indirect(s, a);
+    } else {
+        out.why = explain(a, out.outranked);
+        if (a->rank.is_urgent || (own.ability <= ABILITY_MAYBE && f->now_ns >= a->block_due_ns))
+            out.kind = f->now_ns < s->tenure->step_down_ns ? TRANSFER_URGENT : TRANSFER_OR_STEP_DOWN;
+    }
+    if (out.outranked != 0)
+        out.wait = find_wait(s, a, &out);
+    return out;
+}

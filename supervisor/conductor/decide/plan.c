@@ -1,0 +1,38 @@
+#include "supervisor/conductor/decide/plan.h"
+
+#define CONDS_NO_COMMANDS                                                                                              \
+    (COND(STOPPED) | COND(NODE_EXITED) | COND(UNCHECKED) | COND(NODE_UNRESPONSIVE) | COND(OTHER_CHAIN) |               \
+     COND(SHARED_NODE))
+
+/* A follower gets only blocks that the leader has acknowledged, as it would by gossip. A block that is merely committed
+ * may still be replaced, and op-node would not leave it again. */
+static struct block_id find_replay_target(const struct facts *f, const struct assessment *a)
+{
+    const struct page_server *leader = cluster_find_member(&f->cluster, f->cluster.last.leader_id);
+    const bool is_resetting =
+        block_id_equal(&f->node.health.unsafe_head, &(struct block_id){0}) && !op_node_needs_blocks(&f->node);
+    if (assessment_has(a, COND(PAUSED) | COND(EL_SYNCING)) || f->node.sequencer != SEQUENCER_IDLE || is_resetting ||
+        !facts_can_catch_up(f))
+        return (struct block_id){0};
+    if (cluster_is_led_here(&f->cluster) && a->course.may_go_back) /* its client cannot leave orphaned blocks itself */
+        return f->cluster.view.last_good;
+    if (f->cluster.standing != STANDING_FOLLOWER || leader == NULL || leader->record_age_ms > RECORD_MAX_AGE_MS ||
+        !course_gives_blocks(a->course.way) || leader->record.reason == READY_COMPARING)
+        return (struct block_id){0};
+    /* The leader's report lags. A client that takes any block would rewind to it, and miss the next one again. */
+    return op_node_has(&f->node, HABIT_TAKES_ANY) ? f->cluster.view.head : leader->record.acknowledged;
+}
+
+struct plan plan_make(const struct situation *s, const struct assessment *a)
+{
+    const struct facts *f = s->facts;
+    const struct msg_health *h = &f->node.health;
+    struct plan plan = {.course = a->course};
+    if (a->activity < ACTIVITY_EXCUSED && facts_head(f) != NULL && !a->rank.is_urgent)
+        plan.block_due_ns = a->block_due_ns;
+    if (s->doing.step != WAIT_NONE || !f->healthd_up || assessment_has(a, CONDS_NO_COMMANDS))
+        return plan;
+    plan.replay_to = find_replay_target(f, a);
+    plan.may_reset = h->client.kind != CLIENT_AUTO && block_id_equal(&f->cluster.view.placed_head, &h->unsafe_head);
+    return plan;
+}

@@ -1,0 +1,77 @@
+#include "supervisor/conductor/decide/self_report.h"
+
+#include "supervisor/conductor/decide/tenure.h"
+
+/* So many blocks may be on their way to op-node. Catching up with more could cost a slot. */
+#define LAG_MAX_BLOCKS 2
+
+/* A follower that depends on replay lags on purpose while it tests gossip (observe/gossip.h). */
+static bool is_current(const struct facts *f)
+{
+    return f->node.lag_blocks <= LAG_MAX_BLOCKS;
+}
+
+static void describe(const struct situation *s, const struct assessment *a, struct msg_self_record *r)
+{
+    const struct facts *f = s->facts;
+    r->failover.suspected_term = s->tenure->suspected_term;
+    r->safe_head = f->node.health.safe_head;
+    r->disk_ms = f->cluster.view.disk_ms;
+    r->fitness = (struct fitness){
+        .ability = a->rank.ability,
+        .failures = s->tenure->failures,
+        .failing = assessment_has(a, COND(UNCHECKED)) ? 0 : f->node.failing,
+        .is_behind = op_node_fails(&f->node, HEALTH_UNSAFE_LAG) && !is_current(f),
+        .l1_timestamp = f->node.health.l1_timestamp,
+    };
+    if (facts_is_at_safe_lag(f))
+        r->fitness.failing |= HEALTH_BIT(HEALTH_SAFE_LAG);
+    if (!cluster_is_led_here(&f->cluster))
+        return;
+    r->fitness.is_behind = progress_falls_behind(&f->progress, f->now_ns);
+    /* Without new blocks, rollup-boost only says that the head is old, and it does so at a different time on each node.
+     */
+    if (s->tenure->term.has_started && !facts_is_building(f))
+        r->fitness.failing &= ~HEALTH_BITS_BUILDER;
+}
+
+struct rank self_rank(const struct situation *s, const struct assessment *a)
+{
+    struct msg_self_record record = {0};
+    struct rank_scale scale = a->scale;
+    scale.safe_needed = 0; /* the next batch may come in time, and otherwise the deadline passes */
+    describe(s, a, &record);
+    return rank_of(&record, &scale);
+}
+
+/* A voter that is still deriving blocks from L1 is not worth two elections. */
+static uint64_t find_sequencers(const struct known_cluster *k)
+{
+    const enum ability needed = k->view.recovery.state == RECOVERY_CATCHING_UP ? ABILITY_FULL : ABILITY_MAYBE;
+    uint64_t positions = 0;
+    for (const struct page_server *s = NULL; (s = cluster_next_other(k, s)) != NULL;)
+        if (rank_is_candidate(s) && s->record.fitness.ability >= needed)
+            positions |= UINT64_C(1) << (s - k->view.servers);
+    return positions;
+}
+
+void self_report(const struct situation *s, const struct assessment *a, struct msg_self_record *r)
+{
+    const struct facts *f = s->facts;
+    /* An election is for the time when the last leader is gone. */
+    const struct rank_filter others = {f->cluster.self_id, f->cluster.leader_id, DIVERGENCE_AHEAD, 0};
+    struct rank best;
+    r->failover = (struct failover_report){.deadline = f->deadline,
+                                           .gossip = a->gossip,
+                                           .gossip_term = f->cluster.last.term,
+                                           .sequencers = find_sequencers(&f->cluster),
+                                           .empty_blocks = f->node.health.empty_blocks};
+    describe(s, a, r);
+    r->reason = a->peers.readiness;
+    r->fitness.ability = a->peers.ability;
+    const struct rank own = rank_of(r, &a->scale);
+    (void)rank_find_best(&a->scale, &others, &best);
+    r->goes_later = own.ability <= ABILITY_MAYBE || rank_outranks(&best, &own) != 0;
+    if (!r->goes_later && is_current(f))
+        r->priority = f->opts->raft_priority;
+}

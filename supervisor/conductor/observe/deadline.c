@@ -1,0 +1,53 @@
+#include "supervisor/conductor/observe/deadline.h"
+
+/* This allows for days, and keeps the shifted deadline within 64 bits. */
+#define TIMEOUTS_MAX 20
+
+static uint64_t allow_for(const struct deadline_settings *s, uint64_t block_ms)
+{
+    return 2 * block_ms + s->pace.election_ms + 2 * s->disk_ms;
+}
+
+/* The remembered duration decays with the chain's height, so that a stall does not erase it. */
+static uint64_t decayed_ms(const struct deadline_state *d, const struct deadline_settings *s, uint64_t height)
+{
+    const uint64_t lifetime = LIMIT_MEMORY_MS / s->pace.block_ms + 1;
+    const uint64_t age = limit_longer(height, d->slow_number) - limit_shorter(height, d->slow_number);
+    return limit_shorter(d->slow_ms, s->max_ms) * (lifetime - limit_shorter(age, lifetime)) / lifetime;
+}
+
+uint64_t deadline_base_ms(const struct deadline_settings *s)
+{
+    return limit_longer(allow_for(s, s->pace.block_ms), s->min_ms);
+}
+
+uint64_t deadline_first_ms(const struct deadline_state *d, const struct deadline_settings *s)
+{
+    return limit_longer(deadline_base_ms(s), limit_shorter(allow_for(s, decayed_ms(d, s, d->head.number)), s->max_ms));
+}
+
+void deadline_merge(struct deadline_state *d, const struct deadline_settings *s, const struct deadline_state *other)
+{
+    if (block_id_equal(&d->head, &other->head))
+        d->timeouts = limit_shorter(limit_longer(d->timeouts, other->timeouts), TIMEOUTS_MAX);
+    if (decayed_ms(other, s, d->head.number) > decayed_ms(d, s, d->head.number)) {
+        d->slow_ms = other->slow_ms;
+        d->slow_number = other->slow_number;
+    }
+}
+
+void deadline_take_head(struct deadline_state *d, const struct deadline_settings *s, const struct block_id *head,
+                        uint64_t build_ms)
+{
+    const uint64_t first_ms = deadline_first_ms(d, s), base_ms = deadline_base_ms(s);
+    uint64_t slow_ms = limit_shorter(build_ms, first_ms << d->timeouts);
+    /* All nodes import a heavy block for 3 s. The leader times out after 2.3 s, and its successor needs only the
+     * remaining 0.7 s. If only that were remembered, every such block would cost a transfer. After a real hang, the
+     * successor commits at once. */
+    if (d->timeouts > 0 && build_ms > limit_longer(base_ms / 4, s->pace.election_ms))
+        slow_ms = limit_longer(slow_ms, first_ms);
+    d->head = *head;
+    d->timeouts = 0;
+    if (slow_ms > 2 * s->pace.block_ms)
+        deadline_merge(d, s, &(struct deadline_state){.slow_ms = slow_ms, .slow_number = head->number});
+}

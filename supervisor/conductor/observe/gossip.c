@@ -1,0 +1,62 @@
+#include "supervisor/conductor/observe/gossip.h"
+
+/* The first replay brings one block, and each of the next two brings two. */
+#define MISSES_NEEDED 3
+/* op-node's gossip drops blocks that are older than 60 s, so a chain that is catching up proves nothing. */
+#define FRESH_S 50
+
+void gossip_reset(struct gossip *g, const struct known_cluster *k)
+{
+    /* A follower may not have applied the previous leader's last block yet. */
+    *g = (struct gossip){.term = k->last.term, .explained = k->view.head.number + 1};
+}
+
+void gossip_take_head(struct gossip *g, uint64_t number, uint64_t now_ns)
+{
+    if (number > g->explained)
+        *g = (struct gossip){.term = g->term, .explained = number, .received_ns = now_ns};
+}
+
+void gossip_take_replay(struct gossip *g, const struct msg_node_result *result, uint64_t target, uint64_t age_s,
+                        uint64_t now_ns)
+{
+    const uint64_t head = result->head.number;
+    gossip_take_head(g, head - limit_shorter(result->posted_count, head), now_ns);
+    g->explained = limit_longer(g->explained, target);
+    if (result->rc != NODE_OK || result->posted_count == 0 || now_ns < g->probe_ns)
+        return;
+    if (age_s > FRESH_S) {
+        g->misses = 1;
+        g->probe_ns = now_ns + LIMIT_NO_BLOCK_MS * MS_NS;
+    } else if (++g->misses >= MISSES_NEEDED) {
+        /* If replay always came first, a repair of gossip would go unnoticed. */
+        g->probe_ns = now_ns + LIMIT_NOTICE_MS * MS_NS;
+    }
+}
+
+uint64_t gossip_wait_ns(const struct gossip *g, uint64_t interval_ns, uint64_t now_ns)
+{
+    return now_ns < g->probe_ns ? 0 : LIMIT_GOSSIP_MS * MS_NS + limit_shorter(g->misses, 1) * interval_ns;
+}
+
+enum gossip_state gossip_of_follower(const struct gossip *g, uint64_t block_ns)
+{
+    if (g->misses >= MISSES_NEEDED)
+        return GOSSIP_MISSING;
+    return g->received_ns != 0 && block_ns < g->received_ns + LIMIT_NO_BLOCK_MS * MS_NS ? GOSSIP_RECEIVED
+                                                                                        : GOSSIP_UNKNOWN;
+}
+
+enum gossip_state gossip_of_leader(const struct known_cluster *k)
+{
+    unsigned missing = 0, undecided = 0;
+    for (const struct page_server *s = NULL; (s = cluster_next_reporting(k, s)) != NULL;) {
+        const struct msg_self_record *r = &s->record;
+        const uint64_t state = r->failover.gossip_term == k->last.term ? r->failover.gossip : GOSSIP_UNKNOWN;
+        if (state == GOSSIP_RECEIVED)
+            return GOSSIP_RECEIVED;
+        missing += state == GOSSIP_MISSING && (r->fitness.failing & HEALTH_BIT(HEALTH_PEERS)) == 0;
+        undecided += state == GOSSIP_UNKNOWN && r->reason == READY_OK;
+    }
+    return missing > 0 && undecided == 0 ? GOSSIP_MISSING : GOSSIP_UNKNOWN;
+}

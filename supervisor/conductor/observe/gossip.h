@@ -1,0 +1,33 @@
+/* Finds out whether the leader's blocks arrive over P2P. Pure.
+ *
+ * No RPC shows how op-node got a block, and one that is still being executed looks missing. So after a replay, the
+ * follower twice waits a whole block interval longer. Gossip is missing only if op-node's head never moved by itself.
+ */
+#ifndef OC_SUPERVISOR_CONDUCTOR_OBSERVE_GOSSIP_H
+#define OC_SUPERVISOR_CONDUCTOR_OBSERVE_GOSSIP_H
+
+#include "supervisor/conductor/observe/cluster.h"
+
+struct gossip {
+    uint64_t term;        /* the evidence is about this term's leader */
+    uint64_t explained;   /* blocks up to this number were replayed or counted, or are from an earlier leader */
+    uint64_t received_ns; /* when op-node last got a block by itself; 0: not in this term */
+    uint64_t probe_ns;    /* until then, blocks are replayed without waiting for gossip */
+    unsigned misses;      /* consecutive replays that op-node needed */
+};
+
+/* Starts over after a change of leader or a rewind. */
+void gossip_reset(struct gossip *g, const struct known_cluster *k);
+/* op-node has this head, and no replay is in progress. */
+void gossip_take_head(struct gossip *g, uint64_t number, uint64_t now_ns);
+/* A replay up to block `target` has ended. age_s is the age of op-node's head. */
+void gossip_take_replay(struct gossip *g, const struct msg_node_result *result, uint64_t target, uint64_t age_s,
+                        uint64_t now_ns);
+/* How long gossip may take for the next block. interval_ns is the time between the last two commits. */
+uint64_t gossip_wait_ns(const struct gossip *g, uint64_t interval_ns, uint64_t now_ns);
+/* What a follower reports. block_ns is the time of the last commit. */
+enum gossip_state gossip_of_follower(const struct gossip *g, uint64_t block_ns);
+/* What a leader concludes from those reports. */
+enum gossip_state gossip_of_leader(const struct known_cluster *k);
+
+#endif

@@ -1,0 +1,124 @@
+/* Replays the blocks that gossip does not bring, so that a follower can take over at any time. decide/plan.h says which
+ * blocks op-node may get. */
+#include "supervisor/conductor/sequencer/sequencer_internal.h"
+
+#include "shared/base/log.h"
+
+void replay_watch_gossip(struct sequencer *q)
+{
+    const struct facts *f = q->facts;
+    const uint64_t number = f->node.health.unsafe_head.number;
+    if (q->gossip.term != f->cluster.last.term || !op_node_answers(&f->node))
+        gossip_reset(&q->gossip, &f->cluster);
+    else if (number > q->replay.target)
+        gossip_take_head(&q->gossip, number, f->now_ns);
+}
+
+static bool is_overdue(const struct sequencer *q)
+{
+    const struct facts *f = q->facts;
+    /* op-node's known head may be a second old. While gossip works, only a later check shows that a block is missing.
+     */
+    const uint64_t seen_ns = q->gossip.misses == 0 ? f->node.health.checked_mono_ns : f->now_ns;
+    return f->node.health.unsafe_head.number < q->replay.awaited.number &&
+           seen_ns >= q->replay.awaited_ns + gossip_wait_ns(&q->gossip, f->progress.interval_ns, f->now_ns);
+}
+
+void replay_on_time(struct sequencer *q)
+{
+    const struct facts *f = q->facts;
+    struct replay *replay = &q->replay;
+    const struct block_id *has = &f->node.health.unsafe_head, *newest = &q->plan.replay_to;
+    if (!block_id_equal(&replay->posted_above, has)) /* op-node has moved on */
+        replay->posted_above = (struct block_id){0};
+    if (has->number >= replay->awaited.number || bring_is_needed(q) || newest->number < replay->awaited.number) {
+        replay->awaited = *newest;
+        replay->awaited_ns = f->now_ns;
+    }
+    if (f->cluster.view.head.number < newest->number) /* this node has not applied it yet */
+        newest = &replay->awaited;
+    if (newest->number == 0 || f->cluster.view.head.number < newest->number || f->now_ns < replay->not_before_ns ||
+        !(bring_is_needed(q) || is_overdue(q)))
+        return;
+    const struct msg_export body = {.above_number = bring_above(q, newest->number, replay->failures),
+                                    .up_to = *newest,
+                                    .deadline_mono_ns = sequencer_after(q, PACE_ANSWER_MS),
+                                    .is_local = 1};
+    replay->request_id = ++q->request_count;
+    replay->not_before_ns = body.deadline_mono_ns; /* in case no answer comes */
+    (void)sequencer_send(q, ROLE_CONSENSUS, MSG_EXPORT, replay->request_id, &body, -1);
+}
+
+bool replay_on_export_result(struct sequencer *q, const struct chan_msg *msg)
+{
+    const struct facts *f = q->facts;
+    struct replay *replay = &q->replay;
+    const struct msg_export_result *res = msg->body;
+    struct msg_node_cmd cmd = bring_command(q, NODE_CMD_FOLLOW, LIMIT_FOLLOW_MS);
+    cmd.head_valid = res->head_valid;
+    cmd.head = res->head;
+    cmd.record_count = res->record_count;
+    if (replay->request_id == 0 || msg->request_id != replay->request_id)
+        return false;
+    if (res->rc != 0 || msg->fd < 0 || q->plan.replay_to.number < res->head.number) {
+        replay->awaited = (struct block_id){0};
+        return true;
+    }
+    if (!block_id_equal(&replay->posted_above, &f->node.health.unsafe_head)) {
+        replay->posted_above = f->node.health.unsafe_head;
+        replay->posted_ns = f->now_ns;
+        replay->posted_l1 = f->node.health.derived_l1;
+    }
+    replay->target = res->head.number;
+    replay->posted_from = f->node.health.unsafe_head.number;
+    replay->not_before_ns = cmd.deadline_mono_ns + PACE_ANSWER_MS * MS_NS;
+    (void)sequencer_send(q, ROLE_HEALTHD, MSG_NODE_CMD, replay->request_id, &cmd, msg->fd);
+    return true;
+}
+
+static void note_gossip(struct sequencer *q, const struct msg_node_result *res)
+{
+    const struct facts *f = q->facts;
+    const uint64_t now_s = f->wall_ms / 1000, probe_ns = q->gossip.probe_ns;
+    gossip_take_replay(&q->gossip, res, q->replay.target, now_s - limit_shorter(f->node.health.unsafe_timestamp, now_s),
+                       f->now_ns);
+    if (q->gossip.probe_ns > probe_ns)
+        LOG_WARN("op-node is not receiving blocks over P2P in time; replaying them from consensus. If this repeats, "
+                 "check its peers and the leader's signer",
+                 LOG_U("number", res->head.number));
+}
+
+void replay_on_result(struct sequencer *q, const struct msg_node_result *res)
+{
+    struct replay *replay = &q->replay;
+    bool has_moved = res->head.number > replay->posted_from; /* a client may need longer for many blocks */
+    note_gossip(q, res);
+    if (has_moved && res->rc != NODE_BAD_HASH && !bring_is_needed(q))
+        replay->failures = 0;
+    if (res->rc != NODE_TIMEOUT && res->rc != NODE_STUCK) /* it took them, or did not even look at them */
+        replay->posted_above = (struct block_id){0};
+    if (res->rc != NODE_OK && res->rc != NODE_AHEAD) {
+        replay->not_before_ns =
+            sequencer_after(q, limit_backoff_ms(++replay->failures, LIMIT_RETRY_MS, LIMIT_FOLLOW_MS));
+        return;
+    }
+    /* Until healthd and consensus have looked again, the need seems to remain. */
+    replay->not_before_ns = bring_is_needed(q) ? sequencer_after(q, PACE_REPORT_MS) : 0;
+    q->replayed_total += res->posted_count;
+}
+
+void replay_cancel(struct sequencer *q)
+{
+    q->replay = (struct replay){0};
+    gossip_reset(&q->gossip, &q->facts->cluster);
+}
+
+bool replay_is_refused(const struct sequencer *q)
+{
+    const struct facts *f = q->facts;
+    const struct msg_health *h = &f->node.health;
+    return h->unsafe_head.number != 0 && block_id_equal(&h->unsafe_head, &q->replay.posted_above) &&
+           h->checked_mono_ns >= q->replay.posted_ns + LIMIT_TAKE_MS * MS_NS && h->derived_l1 > q->replay.posted_l1 &&
+           f->cluster.last.head.number > h->unsafe_head.number && h->el_syncing != NODE_YES &&
+           op_node_answers(&f->node) && op_node_is_well_but_old(&f->node);
+}

@@ -1,0 +1,169 @@
+/* When and to whom a leader transfers. "a" has committed blocks 11 to 13 at 1 s, and "b" is a healthy voter. */
+#include "fixture.h"
+
+#include "shared/base/err.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+
+#include <cmocka.h>
+
+#define TB(name) cmocka_unit_test_setup_teardown(name, setup_building, teardown)
+
+static struct msg_self_record *report_of(unsigned position)
+{
+    return &f->consensus.servers[position].record;
+}
+
+static void add_voter(enum ready_reason reason, enum ability ability)
+{
+    fake_add_server(f, "c", reason)->record.fitness.ability = ability;
+}
+
+static void report_gossip(unsigned position, enum gossip_state gossip)
+{
+    report_of(position)->failover.gossip = gossip;
+    report_of(position)->failover.gossip_term = 1;
+}
+
+/* Builds blocks until a planned transfer begins, and returns how many; 100: none begins. */
+static unsigned blocks_until_transfer(void)
+{
+    unsigned blocks = 0;
+    for (; blocks < 100 && f->page.wait_reason != WAIT_BLOCK_END; blocks++)
+        build_blocks(1, 1000);
+    return blocks;
+}
+
+static void a_transfer_for_lateness_doubles_the_deadline_until_the_next_commit(void **state)
+{
+    (void)state;
+    stay(2500, 13, NODE_YES);
+    fake_transfer_result(f, stop_for_transfer().request_id, 0);
+    assert_int_equal(f->record.failover.deadline.timeouts, 1);
+    assert_int_equal(f->page.progress_deadline_ms, 4600);
+    build_blocks(1, 100);
+    assert_int_equal(f->page.progress_deadline_ms, 2300);
+}
+
+static void a_successor_has_the_doubled_deadline_and_remembers_its_build(void **state)
+{
+    (void)state;
+    report_of(1)->failover.deadline = (struct deadline_state){.head = fake_block(13), .timeouts = 1};
+    stay(4000, 13, NODE_YES);
+    build_blocks(1, 0);
+    stay(8250, 14, NODE_YES);
+    assert_int_equal(f->sent_count, 0);
+    stay(250, 14, NODE_YES);
+    (void)stop_for_transfer();
+}
+
+static void slow_blocks_do_not_excuse_an_unresponsive_client(void **state)
+{
+    (void)state;
+    report_of(1)->failover.deadline = (struct deadline_state){.slow_ms = 9000, .slow_number = 13};
+    stay(3000, 13, NODE_YES);
+    assert_int_equal(f->sent_count, 0);
+    f->more.failing = HEALTH_BIT(HEALTH_EL_GONE);
+    f->more.el_times_out = 1;
+    stay(250, 13, NODE_YES);
+    (void)stop_for_transfer();
+}
+
+static void a_block_from_the_future_fails_over_at_once(void **state)
+{
+    (void)state;
+    f->consensus.future_blocks_total++;
+    stay(250, 13, NODE_YES);
+    (void)stop_for_transfer();
+}
+
+static void no_block_is_due_before_the_timestamp_of_the_head(void **state)
+{
+    (void)state;
+    f->more.unsafe_timestamp += 5;
+    stay(6000, 13, NODE_YES);
+    assert_int_equal(f->sent_count, 0);
+    stay(1500, 13, NODE_YES);
+    (void)stop_for_transfer();
+}
+
+static void a_leader_is_suspected_only_if_every_follower_misses_its_blocks(void **state)
+{
+    (void)state;
+    add_voter(READY_OK, ABILITY_FULL);
+    report_gossip(1, GOSSIP_MISSING);
+    assert_int_equal(blocks_until_transfer(), 100);
+    report_gossip(2, GOSSIP_RECEIVED);
+    assert_int_equal(blocks_until_transfer(), 100);
+    report_gossip(2, GOSSIP_MISSING);
+    assert_in_range(blocks_until_transfer(), 1, 2);
+}
+
+static void the_last_suspected_sequencer_stays(void **state)
+{
+    (void)state;
+    add_voter(READY_OK, ABILITY_FULL);
+    report_of(0)->fitness.ability = ABILITY_FULL;
+    for (unsigned i = 1; i <= 2; i++) {
+        report_gossip(i, GOSSIP_MISSING);
+        report_of(i)->failover.suspected_term = i;
+    }
+    assert_int_equal(blocks_until_transfer(), 100);
+    assert_int_equal(f->record.failover.gossip, GOSSIP_MISSING);
+}
+
+static void a_broken_leader_transfers_to_the_witness_that_hears_a_sequencer(void **state)
+{
+    (void)state;
+    add_voter(READY_WITNESS, ABILITY_NONE);
+    f->consensus.servers[1].contact_age_ms = UINT64_MAX;
+    stay(10000, 13, NODE_YES);
+    assert_int_equal(f->sent_count, 0);
+    report_of(2)->failover.sequencers = 1U << 1;
+    stay(250, 13, NODE_YES);
+    const struct fake_sent transfer = stop_for_transfer();
+    assert_string_equal(transfer.body.transfer.target_id, "c");
+    assert_int_equal(f->record.fitness.ability, ABILITY_NONE);
+    fake_transfer_result(f, transfer.request_id, OC_EDEADLINE);
+    stay(4000, 13, NODE_NO);
+    fake_expect_none(f, MSG_TRANSFER);
+}
+
+static void a_slow_disk_must_last_for_30_s(void **state)
+{
+    (void)state;
+    f->consensus.disk_ms = 200;
+    assert_int_equal(blocks_until_transfer(), 31);
+}
+
+static void a_failed_planned_transfer_is_retried_after_a_backoff(void **state)
+{
+    (void)state;
+    f->more.failing = HEALTH_BIT(HEALTH_PEERS);
+    assert_int_equal(blocks_until_transfer(), 3);
+    end_block();
+    fake_transfer_result(f, stop_for_transfer().request_id, OC_EDEADLINE);
+    fake_export_result(f, fake_take(f, MSG_EXPORT).request_id, 0);
+    const struct fake_sent start = expect_command(NODE_CMD_TAKEOVER);
+    fake_node_result(f, &start, NODE_OK, NODE_YES);
+    assert_int_equal(blocks_until_transfer(), 5);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TB(a_transfer_for_lateness_doubles_the_deadline_until_the_next_commit),
+        TB(a_successor_has_the_doubled_deadline_and_remembers_its_build),
+        TB(slow_blocks_do_not_excuse_an_unresponsive_client),
+        TB(a_block_from_the_future_fails_over_at_once),
+        TB(no_block_is_due_before_the_timestamp_of_the_head),
+        TB(a_leader_is_suspected_only_if_every_follower_misses_its_blocks),
+        TB(the_last_suspected_sequencer_stays),
+        TB(a_broken_leader_transfers_to_the_witness_that_hears_a_sequencer),
+        TB(a_slow_disk_must_last_for_30_s),
+        TB(a_failed_planned_transfer_is_retried_after_a_backoff),
+    };
+    return cmocka_run_group_tests_name("failover", tests, NULL, NULL);
+}
