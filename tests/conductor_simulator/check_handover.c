@@ -13,6 +13,7 @@
 #define FLAWS_REMEMBERED (FLAW(WORKER) | FLAW(L1) | FLAW(RESET) | FLAW(ASTRAY))
 /* Nobody can overlook these for long. */
 #define FLAWS_PLAIN (FLAW(FORBIDDEN) | FLAW(GONE) | FLAW(CONSENSUS))
+#define NOT_CATCHING_UP_MS 12000
 /* The conductor only knows the block time that it has measured. */
 #define LATE_SLACK_MS 50
 /* A node that gave way pauses this long, twice as long each further time, and at most so long. */
@@ -49,6 +50,16 @@ static bool is_worse(const struct host *from, const struct host *to, bool commit
             return true;
     }
     return false;
+}
+
+/* Its blocks take so long that the head is stale. Only a transfer can show whether another node is faster. */
+static bool falls_behind(const struct host *h)
+{
+    const struct world *w = h->world;
+    uint64_t timestamp_ms = w->blocks[h->opnode.head].slot_ms / 1000 * 1000;
+    return is_recent(w, h->truth.last_ms[FLAW_SLOW_BLOCKS], STALE_MS) &&
+           !is_recent(w, h->truth.elected_ms, NOT_CATCHING_UP_MS) &&
+           timestamp_ms + h->options.unsafe_interval_ms < world_true_ms(w);
 }
 
 /* The target reaches a possible sequencer that the leader does not, so it need not be able to sequence itself. */
@@ -126,7 +137,7 @@ void check_handover(struct host *from, const struct host *to)
     bool is_late = is_recent(w, late_ms, late_ms > t->sequencer_since_ms ? STALE_MS : LATE_SLACK_MS);
     bool is_held = (from->truth.flaws & FLAW(HELD)) != 0 && (to == NULL || (to->truth.flaws & FLAW(HELD)) != 0);
     bool is_preferred = !has_committed && to != NULL && to->options.raft_priority > from->options.raft_priority;
-    bool is_suspected = from->truth.suspected_until_ms > w->now_ms;
+    bool is_suspected = from->truth.suspected_until_ms > w->now_ms || falls_behind(from);
     if (to != NULL)
         check_target(from, to);
     if (!is_worse(from, to, has_committed) && !is_preferred && !is_suspected && (!is_late || is_held))

@@ -84,6 +84,9 @@ void deadline_note_commit(struct host *h)
     struct true_deadline *d = &w->truth.deadline;
     uint64_t outage_ms = later(outage_end_ms(h, FLAW_GONE), outage_end_ms(h, FLAW_HELD));
     uint64_t took_ms = earlier(attempt_ms(h), w->now_ms - outage_ms + SLACK_MS);
+    /* A new cluster first watches for other sequencers, which is no part of building a block. */
+    if (w->truth.committed_ms == 0 && !w->truth.is_rough)
+        took_ms = 0;
     bool is_shared = d->timeouts > 0 && took_ms > later(NODE_ET_MS, deadline_normal_ms(w) / 4);
     if (is_shared)
         took_ms = later(took_ms, base_ms(w) + 2 * truth_write_ms(w) + SLACK_MS);

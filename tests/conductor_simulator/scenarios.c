@@ -251,18 +251,29 @@ static void scenario_useless_leader(struct world *w)
 
 /* ---- gossip fails: the conductors give the followers the blocks, but only for that time ---- */
 
+static void expect_replay(struct world *w, uint64_t within_ms)
+{
+    uint32_t block = w->last_acked;
+    run_ms(w, within_ms + FED_STATUSES * w->status_ms);
+    for (const struct host *h = w->hosts; h < w->hosts + w->host_count; h++)
+        if (world_is_voter(h) && !h->witness && !block_is_ancestor(w, block, h->opnode.head))
+            world_fail(w, "without gossip, the op-node of %s lags by over %" PRIu64 " ms", h->options.server_id,
+                       within_ms);
+}
+
 static void scenario_no_gossip(struct world *w)
 {
     expect_settled(w);
     w->gossip_loss_percent = 100;
-    run_ms(w, 3000 + w->block_time_ms);
-    for (unsigned round = 0; round < 5; round++) {
-        uint32_t block = w->last_acked;
-        run_ms(w, FED_MS + FED_STATUSES * w->status_ms);
-        for (const struct host *h = w->hosts; h < w->hosts + w->host_count; h++)
-            if (world_is_voter(h) && !h->witness && !block_is_ancestor(w, block, h->opnode.head))
-                world_fail(w, "without gossip, the op-node of %s lags", h->options.server_id);
+    /* Each sequencer is tried once. Followers first wait for the gossip of each new leader, and then replay at once. */
+    const uint64_t begin_ms = w->now_ms, leaders = w->leaders_seen, trial_ms = 3000 + 7 * w->block_time_ms;
+    while (w->now_ms < later(begin_ms, w->truth.sequencer_since_ms) + trial_ms + FED_STATUSES * w->status_ms) {
+        expect_replay(w, UINT64_C(2) * FED_MS + w->block_time_ms);
+        if (w->leaders_seen > leaders + world_count_voters(w))
+            world_fail(w, "without gossip, leadership keeps moving");
     }
+    for (unsigned round = 0; round < 5; round++)
+        expect_replay(w, FED_MS);
     w->gossip_loss_percent = 0;
     run_ms(w, 35000);
     uint64_t fed_count = w->fed_count;
