@@ -70,7 +70,7 @@ static void set_deadlines(const struct situation *s, struct assessment *a)
     const struct term *t = &s->tenure->term;
     const uint64_t base_ns = deadline_base_ms(&f->timing) * MS_NS;
     const uint64_t first_ns = a->activity == ACTIVITY_UNRESPONSIVE ? base_ns : facts_late_ns(f);
-    const uint64_t start_ns = t->has_started ? 0 : limit_statuses_ms(f->node.health.client.status_ms) * MS_NS;
+    const uint64_t start_ns = t->has_started ? 0 : f->timing.start_ms * MS_NS;
     const uint64_t from_ns = a->from_ns + start_ns;
     uint64_t recovered_ns = t->recovering_ns + first_ns;
     a->soft_ns = a->hard_ns = from_ns + (first_ns << f->deadline.timeouts);

@@ -8,12 +8,13 @@ static uint64_t allow_for(const struct deadline_settings *s, uint64_t block_ms)
     return 2 * block_ms + s->pace.election_ms + 2 * s->disk_ms;
 }
 
-/* The remembered duration decays with the chain's height, so that a stall does not erase it. */
+/* The remembered duration decays to the block time with the chain's height, so that a stall does not erase it. */
 static uint64_t decayed_ms(const struct deadline_state *d, const struct deadline_settings *s, uint64_t height)
 {
     const uint64_t lifetime = LIMIT_MEMORY_MS / s->pace.block_ms + 1;
     const uint64_t age = limit_longer(height, d->slow_number) - limit_shorter(height, d->slow_number);
-    return limit_shorter(d->slow_ms, s->max_ms) * (lifetime - limit_shorter(age, lifetime)) / lifetime;
+    const uint64_t excess_ms = limit_longer(limit_shorter(d->slow_ms, s->max_ms), s->pace.block_ms) - s->pace.block_ms;
+    return s->pace.block_ms + excess_ms * (lifetime - limit_shorter(age, lifetime)) / lifetime;
 }
 
 uint64_t deadline_base_ms(const struct deadline_settings *s)
@@ -36,18 +37,27 @@ void deadline_merge(struct deadline_state *d, const struct deadline_settings *s,
     }
 }
 
+/* All nodes import a heavy block for 3 s. The leader times out after 2.3 s, and its successor needs only the remaining
+ * 0.7 s. So a successor's time is added to what its predecessors had, or every such block would cost a transfer. After
+ * a real hang it commits almost at once, and a series of hangs must not add up to a slow block. */
+static uint64_t duration_after_timeout_ms(const struct deadline_state *d, const struct deadline_settings *s,
+                                          uint64_t build_ms)
+{
+    if (build_ms > s->start_ms + s->pace.election_ms)
+        return build_ms + decayed_ms(d, s, d->head.number) * ((UINT64_C(1) << d->timeouts) - 1);
+    return build_ms > s->start_ms + LIMIT_RETRY_MS ? build_ms + s->pace.block_ms : 0;
+}
+
 void deadline_take_head(struct deadline_state *d, const struct deadline_settings *s, const struct block_id *head,
                         uint64_t build_ms)
 {
-    const uint64_t first_ms = deadline_first_ms(d, s), base_ms = deadline_base_ms(s);
-    uint64_t slow_ms = limit_shorter(build_ms, first_ms << d->timeouts);
-    /* All nodes import a heavy block for 3 s. The leader times out after 2.3 s, and its successor needs only the
-     * remaining 0.7 s. If only that were remembered, every such block would cost a transfer. After a real hang, the
-     * successor commits at once. */
-    if (d->timeouts > 0 && build_ms > limit_longer(base_ms / 4, s->pace.election_ms))
-        slow_ms = limit_longer(slow_ms, first_ms);
+    struct deadline_state sample = {.slow_number = head->number};
+    build_ms = limit_shorter(build_ms, deadline_first_ms(d, s) << d->timeouts);
+    if (d->timeouts > 0)
+        sample.slow_ms = duration_after_timeout_ms(d, s, build_ms);
+    else if (build_ms > 2 * s->pace.block_ms)
+        sample.slow_ms = build_ms;
     d->head = *head;
     d->timeouts = 0;
-    if (slow_ms > 2 * s->pace.block_ms)
-        deadline_merge(d, s, &(struct deadline_state){.slow_ms = slow_ms, .slow_number = head->number});
+    deadline_merge(d, s, &sample);
 }

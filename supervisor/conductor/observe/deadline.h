@@ -9,6 +9,7 @@
 struct deadline_settings {
     struct pace pace;
     uint64_t disk_ms;        /* one write on the fastest other voter: no leader could commit sooner */
+    uint64_t start_ms;       /* what a slow status adds to each start of the sequencer */
     uint64_t min_ms, max_ms; /* --failover.min-deadline and --failover.max-deadline */
 };
 

@@ -6,7 +6,8 @@ static void update_timing(struct facts *f)
     for (const struct page_server *s = NULL; (s = cluster_next_reporting(&f->cluster, s)) != NULL;)
         if (s->suffrage == SUFFRAGE_VOTER)
             disk_ms = limit_shorter(disk_ms, limit_shorter(s->record.disk_ms, LIMIT_TRY_MS));
-    f->timing = (struct deadline_settings){facts_pace(f), disk_ms != UINT64_MAX ? disk_ms : 0, f->opts->min_deadline_ms,
+    f->timing = (struct deadline_settings){facts_pace(f), disk_ms != UINT64_MAX ? disk_ms : 0,
+                                           limit_statuses_ms(f->node.health.client.status_ms), f->opts->min_deadline_ms,
                                            f->opts->max_deadline_ms};
 }
 

@@ -163,8 +163,9 @@ bool handover_on_plan(struct sequencer *q)
     if (q->step != WORK_LAST_BLOCK)
         return false;
     /* An automatic transfer lets a slow block finish. An operator or a service manager does not wait that long. */
-    const uint64_t patience_ns = sequencer_is_asked(q) ? q->work.begun_ns + LIMIT_TRY_MS * MS_NS : UINT64_MAX;
-    q->work.deadline_ns = limit_shorter(q->plan.block_due_ns, patience_ns) + LIMIT_WORKER_MS * MS_NS;
+    const uint64_t patience_ns = sequencer_is_asked(q) ? LIMIT_TRY_MS * MS_NS : UINT64_MAX;
+    q->work.deadline_ns =
+        q->work.begun_ns + limit_shorter(facts_late_ns(q->facts) << q->facts->deadline.timeouts, patience_ns);
     if (q->facts->now_ns < q->plan.block_due_ns)
         return false;
     q->work.handover.kind = TRANSFER_OR_STEP_DOWN;

@@ -108,6 +108,7 @@ static void test_a_stand_still_makes_nothing_late(void **state)
     assert_int_equal(f->sent_count, 0);
     /* The same is true for an operation that is under way. */
     fake_admin(f, 7, ADMIN_TRANSFER_TO, "b");
+    end_block();
     struct fake_sent s = fake_take(f, MSG_NODE_CMD);
     f->now_ns += UINT64_C(8000000000);
     (void)conductor_tick(f->c, f->now_ns);
@@ -256,10 +257,7 @@ static void test_unhealthy_leader_hands_over(void **state)
     fake_run_ms(f, 2000);
     assert_int_equal(f->sent_count, 0);
     fake_health(f, true, NODE_NO);
-    assert_int_equal(f->record.reason, READY_HELD_DOWN);
-    fake_run_ms(f, 2500);
-    fake_health(f, true, NODE_NO);
-    fake_run_ms(f, 700);
+    assert_int_equal(f->record.fitness.failures, 1); /* this only orders the candidates */
     assert_int_equal(f->record.reason, READY_OK);
 }
 

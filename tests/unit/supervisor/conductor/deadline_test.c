@@ -27,15 +27,20 @@ static void a_slow_block_is_remembered_and_decays(void **state)
 {
     (void)state;
     struct deadline_state d = {.timeouts = 1};
-    assert_int_equal(commit(&d, 1, 4000), 8300);
-    assert_in_range(commit(&d, 301, 1000), 4300, 4310);
-    assert_int_equal(commit(&d, 601, 1000), 2300);
+    assert_int_equal(commit(&d, 1, 3000), 8300);
+    assert_in_range(commit(&d, 301, 1000), 5300, 5310);
+    assert_int_equal(commit(&d, 602, 1000), 2300);
 }
 
 static void a_successor_that_also_waited_shows_a_shared_slowdown(void **state)
 {
     (void)state;
-    assert_int_equal(commit(&(struct deadline_state){.timeouts = 1}, 1, 700), 4900);
+    assert_int_equal(commit(&(struct deadline_state){.timeouts = 1}, 1, 700), 3700);
+    struct deadline_state d = {0};
+    for (uint64_t hang = 1; hang < 10; hang++) {
+        d.timeouts = 1;
+        assert_int_equal(commit(&d, hang, 150), 2600);
+    }
 }
 
 static void time_beyond_the_deadline_is_an_outage(void **state)

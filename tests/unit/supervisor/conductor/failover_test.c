@@ -51,7 +51,7 @@ static void a_successor_has_the_doubled_deadline_and_remembers_its_build(void **
 {
     (void)state;
     report_of(1)->failover.deadline = (struct deadline_state){.head = fake_block(13), .timeouts = 1};
-    stay(4000, 13, NODE_YES);
+    stay(3000, 13, NODE_YES);
     build_blocks(1, 0);
     stay(8250, 14, NODE_YES);
     assert_int_equal(f->sent_count, 0);
@@ -82,10 +82,10 @@ static void a_block_from_the_future_fails_over_at_once(void **state)
 static void no_block_is_due_before_the_timestamp_of_the_head(void **state)
 {
     (void)state;
-    f->more.unsafe_timestamp += 5;
-    stay(6000, 13, NODE_YES);
+    build_blocks(5, 0);
+    stay(6000, 18, NODE_YES);
     assert_int_equal(f->sent_count, 0);
-    stay(1500, 13, NODE_YES);
+    stay(1500, 18, NODE_YES);
     (void)stop_for_transfer();
 }
 

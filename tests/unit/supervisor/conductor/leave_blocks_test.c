@@ -420,7 +420,7 @@ static void test_a_failed_try_is_forgotten_when_the_head_goes_back(void **state)
     fake_leadership(f, 2, false, "b");
     assert_int_equal(f->record.fitness.ability, ABILITY_TRIED);
     rewind_to_7();
-    assert_int_equal(f->record.fitness.ability, ABILITY_DOUBTED);
+    assert_int_equal(f->record.fitness.ability, ABILITY_FULL);
 }
 
 static void test_that_op_node_went_back_is_forgotten_when_healthd_ends(void **state)

@@ -322,12 +322,12 @@ static void hand_over_and_recover(void)
     build_blocks(3, 1000);
     end_block();
     const struct fake_sent transfer = stop_for_transfer();
-    assert_int_equal(f->record.fitness.ability, ABILITY_DOUBTED); /* else the heir could hand back */
+    assert_int_equal(f->record.fitness.ability, ABILITY_MAYBE); /* or the target could transfer back */
     fake_transfer_result(f, transfer.request_id, 0);
     fake_leadership(f, 2, false, "b");
     fake_set_head(f, f->consensus.head.number + 1);
     fake_health(f, true, NODE_NO);
-    assert_int_equal(f->record.reason, READY_HELD_DOWN);
+    assert_int_equal(f->record.fitness.failures, 1);
     f->sent_count = 0;
 }
 
@@ -343,7 +343,7 @@ static void get_leadership(uint32_t asked)
     fake_say(f, MSG_LEADERSHIP, &m);
 }
 
-/* A doubt is for choosing an heir. It is no proof that another voter is better. */
+/* A past failure orders the candidates. It is no proof that another voter is better. */
 static void test_held_down_it_starts_when_it_is_elected(void **state)
 {
     (void)state;

@@ -36,6 +36,7 @@ static struct msg_self_record flawed(unsigned grounds)
 {
     struct msg_self_record r = fit;
     r.fitness.failing |= (grounds & CRITERION_BIT(CRITERION_CHECKS)) != 0 ? FAILS(PEERS) : 0;
+    r.failover.suspected_term = grounds & CRITERION_BIT(CRITERION_PUBLISHING);
     r.fitness.is_behind = (grounds & CRITERION_BIT(CRITERION_HEAD)) != 0;
     r.fitness.l1_timestamp -= (grounds & CRITERION_BIT(CRITERION_L1)) != 0 ? 31 : 30;
     r.fitness.failing |= (grounds & CRITERION_BIT(CRITERION_BUILDER)) != 0 ? FAILS(BOOST_PARTIAL) : 0;

@@ -55,7 +55,7 @@ static void expect_feeding(uint64_t above, uint64_t up_to, uint32_t posted_count
 {
     answer_export(above, up_to);
     const struct fake_sent s = fake_take(f, MSG_NODE_CMD);
-    const struct msg_node_result done = {.verb = NODE_CMD_FOLLOW, .posted_count = posted_count};
+    const struct msg_node_result done = {.verb = NODE_CMD_FOLLOW, .posted_count = posted_count, .head.number = up_to};
     struct chan_msg msg = {
         .type = MSG_NODE_RESULT, .request_id = s.request_id, .body = &done, .body_len = sizeof done, .fd = -1};
     assert_int_equal(s.body.node_cmd.verb, NODE_CMD_FOLLOW);
@@ -67,21 +67,44 @@ static void expect_feeding(uint64_t above, uint64_t up_to, uint32_t posted_count
 static void gossip_goes_first_while_it_works(void **state)
 {
     (void)state;
+    f->more.unsafe_timestamp = FAKE_WALL_MS / 1000;
     check_after(300, 7);
     fake_run_ms(f, 1000);
     fake_expect_none(f, MSG_EXPORT);
     check_after(0, 7);
     expect_feeding(7, 10, 3);
-    acknowledge(11);
-    expect_feeding(10, 11, 1);
-    check_after(30000, 11);
-    acknowledge(12);
+    /* Twice, gossip gets one block interval more. */
+    for (uint64_t head = 10; head < 14; head += 2) {
+        assert_int_not_equal(f->record.failover.gossip, GOSSIP_MISSING);
+        acknowledge(head + 1);
+        check_after(800, head);
+        acknowledge(head + 2);
+        fake_expect_none(f, MSG_EXPORT);
+        check_after(800, head);
+        expect_feeding(head, head + 2, 2);
+    }
+    assert_int_equal(f->record.failover.gossip, GOSSIP_MISSING);
+    acknowledge(15);
+    expect_feeding(14, 15, 1);
+    assert_int_equal(f->page.replayed_blocks_total, 8);
+    check_after(30000, 15);
+    acknowledge(16);
+    check_after(500, 16);
     fake_expect_none(f, MSG_EXPORT);
-    fake_run_ms(f, 1000);
-    expect_feeding(11, 12, 0);
-    acknowledge(13);
-    fake_run_ms(f, 1000);
-    fake_expect_none(f, MSG_EXPORT);
+    assert_int_equal(f->record.failover.gossip, GOSSIP_RECEIVED);
+}
+
+static void old_blocks_are_no_evidence_against_gossip(void **state)
+{
+    (void)state;
+    f->more.unsafe_timestamp = FAKE_WALL_MS / 1000 - 100;
+    check_after(1000, 7);
+    expect_feeding(7, 10, 3);
+    for (uint64_t head = 10; head < 20; head++) {
+        acknowledge(head + 1);
+        expect_feeding(head, head + 1, 1);
+    }
+    assert_int_not_equal(f->record.failover.gossip, GOSSIP_MISSING);
 }
 
 static void from_the_genesis_block_on(void **state)
@@ -233,6 +256,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TF(gossip_goes_first_while_it_works),
+        TF(old_blocks_are_no_evidence_against_gossip),
         TF(from_the_genesis_block_on),
         TF(not_after_a_pause),
         TF(not_while_the_leader_waits_for_evidence),
