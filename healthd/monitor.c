@@ -183,7 +183,7 @@ static void take_active(struct monitor *m, enum node_tristate active)
  * does not count as gone: an operator who does not need it may have configured any address. */
 static bool el_is_gone(struct monitor *m, const struct round_facts *f, uint64_t now_ns)
 {
-    bool is_slow = f->el_late > 0 && now_ns < m->head_moved_ns + LIMIT_SLOW_CLIENT_MS * MS_NS;
+    bool is_slow = f->el_late > 0 && now_ns < m->head_moved_ns + LIMIT_CLIENT_MS * MS_NS;
     m->el_seen |= f->el_answered;
     if (!m->el_seen || f->el_silent < ROUND_EL_CALLS || is_slow) {
         m->el_silent_checks = 0;

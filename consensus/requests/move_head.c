@@ -127,7 +127,7 @@ static bool is_due(const struct node *n, const struct leader_view *v, bool is_se
         return verdict->head.number >= chain_record_marks(v->chain.record).safe;
     case EVIDENCE_REFUSED:
         return n->config.drop_refused != 0 && advise_names_head(n, &verdict->head) &&
-               now_ms >= n->recovery.since_ms + LIMIT_REFUSAL_MS;
+               now_ms >= n->recovery.since_ms + LIMIT_EVIDENCE_MS;
     case EVIDENCE_DESCENDS:
         if (v->is_halted) /* else a halted chain would grow by gossip */
             return false;
@@ -136,7 +136,7 @@ static bool is_due(const struct node *n, const struct leader_view *v, bool is_se
         if (block_id_equal(&verdict->head, &n->head_watch.refused) && v->chain.count == 0)
             return true;
         return (is_sequencing || !n->commits.is_paused) && v->chain.count == 0 &&
-               now_ms >= n->self_moved_ms + LIMIT_ADOPT_MS && now_ms >= n->head_changed_ms + LIMIT_NO_BLOCK_MS;
+               now_ms >= n->self_moved_ms + LIMIT_EVIDENCE_MS && now_ms >= n->head_changed_ms + LIMIT_NO_BLOCK_MS;
     default:
         return false;
     }

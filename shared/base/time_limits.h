@@ -20,8 +20,6 @@ struct pace {
 /* op-node gives a commit this long, and pauses as long after a failed one. We expect its answers within the same time.
  */
 #define PACE_ANSWER_MS UINT64_C(1000)
-/* op-node asks for L1's head this often, and L1 has a new one this often. */
-#define PACE_L1_MS UINT64_C(12000)
 /* The block time of most chains. It counts until op-node names or shows its own. */
 #define PACE_USUAL_BLOCK_MS UINT64_C(2000)
 
@@ -34,15 +32,16 @@ struct pace {
 /* A member whose last report is older counts as silent. */
 #define RECORD_MAX_AGE_MS (PACE_ANSWER_MS + 5 * PACE_REPORT_MS / 2)
 /* After this silence, people are told that contact is lost. */
-#define LIMIT_CONTACT_MS (2 * PACE_ANSWER_MS)
-/* What another server has said stays evidence for this long: of the chain, and that it and its cluster are alive. */
-#define LIMIT_EVIDENCE_MS (5 * PACE_ANSWER_MS)
+#define LIMIT_CONTACT_MS UINT64_C(2000)
+/* What another server has said stays evidence for this long: of the chain, and that it and its cluster are alive.
+ * So a rejected block or a higher head must persist for as long before consensus acts on it. */
+#define LIMIT_EVIDENCE_MS UINT64_C(5000)
 /* No election waits for a voter with a higher priority whose report is older than this. */
 #define LIMIT_PREFERRED_MS (5 * PACE_REPORT_MS)
 /* The supervisor wakes for each report. After this long without a turn, it stood still itself. */
 #define LIMIT_STANDSTILL_MS (5 * PACE_REPORT_MS)
 /* A clock that differs by more is wrong. It is trusted again within RECORD_MAX_AGE_MS. */
-#define LIMIT_CLOCK_MS (2 * PACE_ANSWER_MS)
+#define LIMIT_CLOCK_MS UINT64_C(2000)
 
 static inline uint64_t limit_longer(uint64_t a, uint64_t b)
 {
@@ -69,37 +68,31 @@ static inline uint64_t limit_no_leader_ms(const struct pace *p)
     return limit_longer(3 * p->election_ms, PACE_ANSWER_MS);
 }
 
-/* A new leader waits this long for its first health check. */
-#define LIMIT_FIRST_CHECK_MS (3 * PACE_ANSWER_MS)
+/* A client has this long for a request that may wait behind a block: a health check, a stop or a replay. */
+#define LIMIT_CLIENT_MS UINT64_C(3000)
 /* A health check counts for this long. A full one may take two answers' time. */
 static inline uint64_t limit_verdict_ms(const struct pace *p)
 {
-    return limit_longer(2 * p->check_ms, LIMIT_FIRST_CHECK_MS);
+    return limit_longer(2 * p->check_ms, LIMIT_CLIENT_MS);
 }
 
 /* ---- progress ---- */
 
 /* Slow blocks and failures as leader are remembered for this long. */
 #define LIMIT_MEMORY_MS UINT64_C(600000)
-/* So long may a leader try that is known to need time. It has then seen a new L1 block. */
-#define LIMIT_TRY_MS PACE_L1_MS
+/* A leader has this long to recover. By then op-node has polled L1 again, and L1 has a new block. */
+#define LIMIT_TRY_MS UINT64_C(12000)
 /* A leader whose op-node went back waits at most this long for evidence. Then another node may go on from the old head.
  */
-#define LIMIT_COMPARE_MS (3 * PACE_ANSWER_MS)
+#define LIMIT_COMPARE_MS UINT64_C(3000)
 /* Within this time every op-node that has L1 notices what happened there, and acts on it. */
-#define LIMIT_NOTICE_MS (5 * PACE_L1_MS / 2)
+#define LIMIT_NOTICE_MS UINT64_C(30000)
 /* An op-node that went back is evidence until two others have led, noticed a reorg and reset, one after the other. */
 #define LIMIT_WENT_BACK_MS (4 * LIMIT_NOTICE_MS)
 /* After this long without a block, no op-node is merely late in leaving blocks that were given up. */
 #define LIMIT_RETURN_MS (2 * LIMIT_NOTICE_MS)
-/* After this long without a block, consensus looks for the cause among the op-nodes' heads … */
-#define LIMIT_NO_BLOCK_MS (10 * PACE_ANSWER_MS)
-/* … and adopts a higher one once that has stood still for this long. Else another sequencer still builds on it. */
-#define LIMIT_ADOPT_MS (LIMIT_NO_BLOCK_MS / 2)
-/* A majority must refuse a block this long before it is given up. */
-#define LIMIT_REFUSAL_MS LIMIT_EVIDENCE_MS
-/* An execution client that is only slow counts as gone if op-node's head has not moved for this long either. */
-#define LIMIT_SLOW_CLIENT_MS (3 * PACE_ANSWER_MS)
+/* After this long without a block, consensus looks for the cause among the op-nodes' heads. */
+#define LIMIT_NO_BLOCK_MS UINT64_C(10000)
 
 /* ---- handovers ---- */
 
@@ -128,41 +121,35 @@ static inline uint64_t limit_disk_ms(const struct pace *p)
 /* ---- steps ---- */
 
 /* The first pause after a step has failed. It doubles up to the step's own limit. */
-#define LIMIT_RETRY_MS (PACE_REPORT_MS / 2)
-#define LIMIT_EXPORT_MS (2 * PACE_ANSWER_MS)
-/* For a start, and for each block that op-node must take before it. */
-#define LIMIT_START_MS (2 * PACE_ANSWER_MS)
-#define LIMIT_POST_MS (PACE_ANSWER_MS / 10)
+#define LIMIT_RETRY_MS UINT64_C(100)
+/* For each step of a start, and for each block that op-node must take before it. */
+#define LIMIT_START_MS UINT64_C(2000)
+#define LIMIT_POST_MS UINT64_C(100)
 /* A command reads op-node's status before and after it posts, each time perhaps behind a health check. */
 static inline uint64_t limit_statuses_ms(uint64_t status_ms)
 {
     return 4 * limit_shorter(status_ms, LIMIT_START_MS);
 }
 /* op-node answers a stop when its commit has ended. A leader that is late does not wait for that. */
-#define LIMIT_STOP_MS (3 * PACE_ANSWER_MS)
-#define LIMIT_STOP_LATE_MS (PACE_ANSWER_MS / 10)
+#define LIMIT_STOP_LATE_MS UINT64_C(100)
 #define LIMIT_TRANSFER_MS PACE_ANSWER_MS
 /* Workers keep a step's deadline themselves. The supervisor waits this much longer, to notice a worker that hangs. */
-#define LIMIT_WORKER_MS (PACE_ANSWER_MS / 2)
-/* A conductor that stops waits this long until another node sequences, and looks this often. */
-#define LIMIT_SUCCESSOR_MS RECORD_MAX_AGE_MS
-#define LIMIT_SUCCESSOR_LOOK_MS (PACE_REPORT_MS / 40)
+#define LIMIT_WORKER_MS UINT64_C(500)
+/* A conductor that stops looks this often whether another node sequences. */
+#define LIMIT_SUCCESSOR_LOOK_MS UINT64_C(5)
 /* After a leader's last block, its relay stays closed for at most this long. */
-#define LIMIT_RELAY_CLOSED_MS (5 * PACE_ANSWER_MS)
-/* How long a leader's sequencer may keep running after its consensus worker ended, while no other leader is known. */
-#define LIMIT_REJOIN_MS (2 * PACE_ANSWER_MS)
+#define LIMIT_RELAY_CLOSED_MS UINT64_C(5000)
 /* rpcd is unstable if it is down for PACE_ANSWER_MS, or ends twice within this time. It then stays so for
  * LIMIT_NO_BLOCK_MS. */
-#define LIMIT_CRASH_AGAIN_MS (3 * PACE_ANSWER_MS)
+#define LIMIT_CRASH_AGAIN_MS UINT64_C(3000)
 
 /* ---- followers ---- */
 
 /* Gossip has this long to bring a block, and op-node to execute it. Then the conductor brings it. */
-#define LIMIT_GOSSIP_MS (7 * PACE_ANSWER_MS / 10)
-#define LIMIT_FOLLOW_MS (3 * PACE_ANSWER_MS)
+#define LIMIT_GOSSIP_MS UINT64_C(700)
 /* An op-node that has not taken a block after this long refuses it. Generous, because consensus may give that block up.
  */
-#define LIMIT_TAKE_MS (2 * LIMIT_FOLLOW_MS)
+#define LIMIT_TAKE_MS (2 * LIMIT_CLIENT_MS)
 
 /* ---- other sequencers ---- */
 
@@ -172,7 +159,7 @@ static inline uint64_t limit_statuses_ms(uint64_t status_ms)
 #define LIMIT_WATCH_MS (PACE_USUAL_BLOCK_MS + 2 * PACE_ANSWER_MS)
 /* A new cluster's turn is as long as a watch. It may start only at the beginning, so that the next one sees its block.
  */
-#define LIMIT_TURN_OPEN_MS (PACE_ANSWER_MS / 2)
+#define LIMIT_TURN_OPEN_MS UINT64_C(500)
 /* Another sequencer counts as running for this long after its last block, because its cluster may be failing over. */
 #define LIMIT_RIVAL_MS LIMIT_NO_BLOCK_MS
 
@@ -241,9 +228,9 @@ _Static_assert(RECORD_MAX_AGE_MS < LIMIT_CLOCK_MS, "a late report does not make 
 _Static_assert(LIMIT_TRY_MS > LIMIT_NO_BLOCK_MS, "a leader that is ahead stays until consensus can adopt its head");
 _Static_assert(LIMIT_COMPARE_MS < LIMIT_TRY_MS && LIMIT_TRY_MS < LIMIT_NOTICE_MS,
                "others get their try before an op-node that went back gets the blocks again");
-_Static_assert(LIMIT_RELAY_CLOSED_MS > LIMIT_STOP_MS + LIMIT_TRANSFER_MS,
+_Static_assert(LIMIT_RELAY_CLOSED_MS > LIMIT_CLIENT_MS + LIMIT_TRANSFER_MS,
                "the relay stays closed for a whole handover");
-_Static_assert(LIMIT_GOSSIP_MS + LIMIT_FOLLOW_MS < LIMIT_TAKE_MS, "a block is refused only after a whole attempt");
+_Static_assert(LIMIT_GOSSIP_MS + LIMIT_CLIENT_MS < LIMIT_TAKE_MS, "a block is refused only after a whole attempt");
 _Static_assert(LIMIT_LAST_GOSSIP_MS < LIMIT_WATCH_MS && LIMIT_WATCH_MS < LIMIT_RIVAL_MS,
                "a watch outlasts our own blocks, and a rival outlasts a watch");
 

@@ -64,11 +64,13 @@ static bool act(struct conductor *c, const struct decide_input *in, const struct
               LOG_U("term", c->facts.cluster.last.term));
     switch (out->action) {
     case DECIDE_START:
+        sequencer_start(&c->sequencer, NODE_CMD_TAKEOVER);
+        return true;
     case DECIDE_ADOPT:
-        sequencer_start(&c->sequencer, out->action == DECIDE_ADOPT);
+        sequencer_start(&c->sequencer, NODE_CMD_ADOPT);
         return true;
     case DECIDE_RESTART:
-        sequencer_start_on_own_head(&c->sequencer);
+        sequencer_start(&c->sequencer, NODE_CMD_RESTART);
         return true;
     case DECIDE_STOP:
         sequencer_stop(&c->sequencer);

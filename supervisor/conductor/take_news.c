@@ -86,11 +86,11 @@ static void count_start(struct conductor *c, const struct msg_node_result *res)
 
 static void take_start(struct conductor *c, const struct outcome *o)
 {
-    events_note_sequencer(c, o->work->is_adoption ? RECORDED_SEQ_ADOPT : RECORDED_SEQ_START, o);
+    events_note_sequencer(c, o->work->verb == NODE_CMD_ADOPT ? RECORDED_SEQ_ADOPT : RECORDED_SEQ_START, o);
     if (o->has_failed)
         return;
     news_learn(c, NEWS_RUNS);
-    if (!o->work->is_adoption)
+    if (o->work->verb != NODE_CMD_ADOPT)
         count_start(c, o->node);
 }
 

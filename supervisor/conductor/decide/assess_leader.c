@@ -23,18 +23,18 @@ static bool is_any_voter_within_safe_lag(const struct known_cluster *k, const st
 static enum activity find_activity(const struct situation *s, const struct assessment *a)
 {
     const struct facts *f = s->facts;
-    const bool is_manual = facts_is_left_alone(f);
     if (f->node.sequencer == SEQUENCER_RUNS && facts_is_at_safe_lag(f)) {
         if (!is_any_voter_within_safe_lag(&f->cluster, &a->scale))
             return ACTIVITY_AT_SAFE_LAG;
         if (f->now_ns < s->tenure->term.grace_ns) /* the batch that ends the stall may reach another voter first */
             return ACTIVITY_EXCUSED;
     }
-    if (facts_is_halted_by_order(f) || (!is_manual && !s->doing.has_permit && f->now_ns < a->fence.until_ns))
+    if (assessment_has(a, COND(COMMITS_HALTED)) ||
+        (!assessment_has(a, COND(MANUAL)) && !s->doing.has_permit && f->now_ns < a->fence.until_ns))
         return ACTIVITY_EXCUSED;
     if (assessment_has(a, COND(NODE_UNRESPONSIVE) | COND(EL_UNRESPONSIVE)))
         return ACTIVITY_UNRESPONSIVE;
-    if (is_manual || a->health.ability != ABILITY_FULL || f->place.placement != PLACED_ON_CHAIN || facts_is_ahead(f))
+    if (a->health.ability != ABILITY_FULL || assessment_has(a, COND(MANUAL) | COND(OFF_CHAIN) | COND(AHEAD)))
         return ACTIVITY_RECOVERING;
     return ACTIVITY_BUILDING;
 }
@@ -109,9 +109,9 @@ void assess_leader(const struct situation *s, struct assessment *a)
     /* Being elected earns a new attempt, but until it has begun, a voter that has not failed goes first. */
     a->conditions &= ~(COND(BACKOFF) | COND_IF(HELD_DOWN, has_started));
     a->conditions |= COND_IF(LATE, f->now_ns >= a->soft_ns) | COND_IF(TIMED_OUT, f->now_ns >= a->hard_ns);
-    if (facts_is_drained(f))
+    if (assessment_has(a, COND(DRAINED)))
         a->conditions |= facts_is_building(f) ? COND(WITHDRAWING) : COND(WITHDRAWN);
-    else if (facts_is_left_alone(f))
+    else if (assessment_has(a, COND(MANUAL)))
         a->conditions |= f->now_ns < a->hard_ns ? COND(WITHDRAWING) : COND(WITHDRAWN);
     else
         a->conditions |= COND_IF(REJECTED, is_rejected(s));

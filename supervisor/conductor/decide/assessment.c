@@ -40,6 +40,7 @@ static uint64_t check_head(const struct situation *s, const struct course *cours
     found |= COND_IF(REJECTS_BLOCK, s->doing.is_refused && course->reason == READY_OK);
     found |= COND_IF(NO_HEAD,
                      facts_head(f) != NULL && (!hash_is_known(n->health.unsafe_head.hash) || op_node_needs_blocks(n)));
+    found |= COND_IF(AHEAD, facts_is_ahead(f)) | COND_IF(OFF_CHAIN, f->place.placement != PLACED_ON_CHAIN);
     if (f->place.placement == PLACED_LEFT) /* the blocks that it lacks are orphaned */
         return found;
     return found | COND_IF(STALE_HEAD, n->failing != 0 && !is_as_old_as_the_chain(f)) |
@@ -67,7 +68,8 @@ static uint64_t check_orders(const struct situation *s)
     const bool is_new_witness = f->opts->raft_witness && f->orders.pause == PAUSE_UNSTARTED;
     uint64_t found = COND_IF(STOPPED, f->orders.stopped || f->orders.is_shutting_down);
     found |= COND_IF(PAUSED, facts_is_paused(f) && !is_new_witness);
-    found |= COND_IF(DRAINED, facts_is_drained(f));
+    found |= COND_IF(DRAINED, facts_is_drained(f)) | COND_IF(MANUAL, facts_is_left_alone(f));
+    found |= COND_IF(HALTED, facts_is_halted(f)) | COND_IF(COMMITS_HALTED, facts_is_halted_by_order(f));
     return found | COND_IF(SPLIT_BRAIN, fence_sees_rival(s->fence, f));
 }
 

@@ -40,6 +40,12 @@ static inline bool assessment_has(const struct assessment *a, uint64_t any_of)
     return (a->conditions & any_of) != 0;
 }
 
+/* Whether consensus could adopt op-node's higher head. */
+static inline bool assessment_may_be_adopted(const struct assessment *a)
+{
+    return (a->conditions & (COND(AHEAD) | COND(OFF_CHAIN) | COND(NODE_UNRESPONSIVE))) == COND(AHEAD);
+}
+
 /* assess_leader.c: sets the leader's fields, and adds the conditions that follow from them. */
 void assess_leader(const struct situation *s, struct assessment *a);
 

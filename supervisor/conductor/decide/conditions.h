@@ -35,7 +35,12 @@ enum condition {
     COND_NO_HEAD, /* op-node is resetting, or has a head that its execution client lacks */
     COND_ORPHANED,
     COND_DISK_HANGS,
+    COND_AHEAD,     /* op-node is above the consensus head */
+    COND_OFF_CHAIN, /* see enum placement */
     COND_DRAINED,
+    COND_HALTED,         /* by an order or by pausing all members */
+    COND_COMMITS_HALTED, /* by an order, so consensus accepts no block */
+    COND_MANUAL,         /* paused or stopped: an operator controls the sequencer */
     COND_BACKOFF,
     COND_HELD_DOWN,   /* it has failed as leader in this stall */
     COND_LATE,        /* the soft deadline has passed */

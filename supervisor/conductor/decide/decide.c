@@ -16,24 +16,21 @@ static struct decide_output act_after(const struct decide_input *in, const struc
     return in->now_ns >= wait->until_ns ? act(action, why) : wait_for(wait->reason, wait->until_ns);
 }
 
-/* ---- not the leader ---- */
-
-static struct decide_output decide_follower(const struct decide_input *in)
+/* Stops a sequencer that may run, and cancels a start. `idle` is what the node waits for afterwards. */
+static struct decide_output keep_stopped(const struct decide_input *in, enum wait_reason idle, const char *why)
 {
-    bool is_starting = in->step == WAIT_START;
-    uint64_t rejoin_ns = in->standing_since_ns + LIMIT_REJOIN_MS * MS_NS;
-    if (in->step != WAIT_NONE && !is_starting)
-        return wait_for(in->step, DECIDE_NEVER);
-    if (!is_starting && in->sequencer < SEQUENCER_MAY_RUN)
-        return wait_for(WAIT_NONE, DECIDE_NEVER);
-    if (!in->may_command)
-        return wait_for(WAIT_OP_NODE, DECIDE_NEVER);
-    /* The conductor has just started, and finds a running sequencer. Leave it alone until a leader is known. */
-    if (in->standing == STANDING_OUTSIDER && !is_starting)
-        return wait_for(WAIT_LEADER, DECIDE_NEVER);
-    if (in->standing == STANDING_CUT_OFF && !is_starting && in->now_ns < rejoin_ns)
-        return wait_for(WAIT_LEADER, rejoin_ns);
-    return act_after(in, &in->stop, DECIDE_STOP, "not the leader");
+    /* A conductor that has just started and finds a running sequencer leaves it alone until a leader is known. */
+    const uint64_t patience_ns[STANDING_COUNT] = {
+        [STANDING_OUTSIDER] = DECIDE_NEVER, [STANDING_CUT_OFF] = in->standing_since_ns + LIMIT_CONTACT_MS * MS_NS};
+    if (in->step != WAIT_START) {
+        if (in->step != WAIT_NONE)
+            return wait_for(in->step, DECIDE_NEVER);
+        if (in->sequencer < SEQUENCER_MAY_RUN)
+            return wait_for(idle, DECIDE_NEVER);
+        if (in->now_ns < patience_ns[in->standing])
+            return wait_for(WAIT_LEADER, patience_ns[in->standing]);
+    }
+    return in->may_command ? act_after(in, &in->stop, DECIDE_STOP, why) : wait_for(WAIT_OP_NODE, DECIDE_NEVER);
 }
 
 /* ---- the leader ---- */
@@ -70,21 +67,12 @@ static struct decide_output decide_staying(const struct decide_input *in)
     return sequences ? join(in, DECIDE_ADOPT, "the sequencer is already running") : join(in, DECIDE_START, "leading");
 }
 
-static struct decide_output decide_halted(const struct decide_input *in)
-{
-    bool is_starting = in->step == WAIT_START;
-    if (in->step != WAIT_NONE && !is_starting)
-        return wait_for(in->step, DECIDE_NEVER);
-    if ((!is_starting && in->sequencer < SEQUENCER_MAY_RUN) || !in->may_command)
-        return wait_for(WAIT_HALT, DECIDE_NEVER);
-    return act_after(in, &in->stop, DECIDE_STOP, "an operator has halted the chain");
-}
-
 static struct decide_output decide_leader(const struct decide_input *in)
 {
     if (failover_is_due(&in->failover) && in->step != WAIT_BLOCK_END && in->step != WAIT_HANDOVER)
         return act(DECIDE_TRANSFER, in->failover.why);
-    struct decide_output out = in->order == ORDER_HALT ? decide_halted(in) : decide_staying(in);
+    struct decide_output out =
+        in->order == ORDER_HALT ? keep_stopped(in, WAIT_HALT, "an operator has halted the chain") : decide_staying(in);
     if (out.action != DECIDE_NOTHING)
         return out;
     if (out.wait.reason == WAIT_NONE)
@@ -102,5 +90,5 @@ struct decide_output decide_next(const struct decide_input *in)
         return wait_for(in->step, DECIDE_NEVER);
     if (in->standing == STANDING_LEADER)
         return decide_leader(in);
-    return in->order == ORDER_PAUSE ? wait_for(in->step, DECIDE_NEVER) : decide_follower(in);
+    return in->order == ORDER_PAUSE ? wait_for(in->step, DECIDE_NEVER) : keep_stopped(in, WAIT_NONE, "not the leader");
 }

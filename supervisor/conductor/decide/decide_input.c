@@ -3,25 +3,26 @@
 
 #include "supervisor/conductor/decide/wait.h"
 
-/* An operator pauses the leader, and then leadership moves to a voter that is not paused. Once that voter commits, a
- * sequencer that still runs here can only build blocks that are rejected. */
+/* An operator pauses the leader, and then leadership moves to a voter that is not paused. Once that voter sequences, a
+ * sequencer that still runs here can only build blocks that are rejected. One that is ahead of consensus bypasses it on
+ * purpose. */
 static bool is_superseded(const struct facts *f)
 {
     const struct page_server *leader = cluster_find_member(&f->cluster, f->cluster.last.leader_id);
-    return f->cluster.standing == STANDING_FOLLOWER && leader != NULL && !leader->record.paused &&
-           !f->orders.overridden &&
-           leader->record.acknowledged.number >= limit_longer(f->node.health.unsafe_head.number, 1);
+    return f->cluster.standing == STANDING_FOLLOWER && leader != NULL && leader->record.sequencing &&
+           !leader->record.paused && !f->orders.overridden &&
+           f->node.health.unsafe_head.number <= f->cluster.last.head.number;
 }
 
-static enum decide_order find_order(const struct facts *f)
+static enum decide_order find_order(const struct facts *f, const struct assessment *a)
 {
     if (f->orders.is_shutting_down)
         return ORDER_SHUT_DOWN;
-    if (facts_is_halted_by_order(f) && cluster_is_led_here(&f->cluster))
+    if (assessment_has(a, COND(COMMITS_HALTED)) && cluster_is_led_here(&f->cluster))
         return ORDER_HALT;
-    if (facts_is_left_alone(f) && !fence_is_left_over(f) && !is_superseded(f))
+    if (assessment_has(a, COND(MANUAL)) && !fence_is_left_over(f) && !is_superseded(f))
         return ORDER_PAUSE;
-    return facts_is_drained(f) ? ORDER_DRAIN : ORDER_SEQUENCE;
+    return assessment_has(a, COND(DRAINED)) ? ORDER_DRAIN : ORDER_SEQUENCE;
 }
 
 static enum standing find_standing(const struct facts *f)
@@ -44,17 +45,15 @@ static enum course_way find_way(const struct situation *s, enum course_way way)
 }
 
 /* A client that keeps a refused block builds the next one on it, or nothing else. */
-static bool must_stop(const struct situation *s)
+static bool must_stop(const struct situation *s, const struct assessment *a)
 {
-    const struct facts *f = s->facts;
-    const struct op_node *n = &f->node;
-    bool may_have_kept =
-        !op_node_has(n, HABIT_COMMITS_FIRST) && facts_is_ahead(f) && f->place.placement == PLACED_ON_CHAIN;
-    /* After one lost commit, the next is refused. So it gets this far only if its commits keep failing. */
-    bool has_gone_on = op_node_has(n, HABIT_GOSSIPS_REFUSED) && facts_is_ahead(f) &&
-                       n->health.unsafe_head.number - facts_head(f)->number > 2;
-    return has_gone_on ||
-           (s->doing.gives_back && (op_node_has(n, HABIT_GOSSIPS_REFUSED | HABIT_REPEATS_REFUSED) || may_have_kept));
+    const struct op_node *n = &s->facts->node;
+    if (s->doing.gives_back)
+        return op_node_has(n, HABIT_GOSSIPS_REFUSED | HABIT_REPEATS_REFUSED) ||
+               (!op_node_has(n, HABIT_COMMITS_FIRST) && assessment_may_be_adopted(a));
+    /* After one lost commit, the next is rejected. So it gets this far only if its commits keep failing. */
+    return op_node_has(n, HABIT_GOSSIPS_REFUSED) && assessment_has(a, COND(AHEAD)) &&
+           n->health.unsafe_head.number > s->facts->cluster.last.head.number + 2;
 }
 
 /* Until when no permit is given, because the execution client has lost its head. */
@@ -63,16 +62,16 @@ static uint64_t client_head_ns(const struct facts *f)
     return f->node.client_lost_ns != 0 ? f->node.client_lost_ns + LIMIT_NO_BLOCK_MS * MS_NS : 0;
 }
 
-static enum decide_permit find_permit(const struct situation *s)
+static enum decide_permit find_permit(const struct situation *s, const struct assessment *a)
 {
     const struct facts *f = s->facts;
     const struct msg_health *h = &f->node.health;
     if (s->doing.has_permit)
         return PERMIT_GIVEN;
-    if (fence_doubts_sequencer(f) || s->doing.gives_back || f->now_ns < client_head_ns(f) || !f->node.is_checked ||
-        f->node.sequencer != SEQUENCER_RUNS || h->sequencer_active != NODE_YES ||
-        h->checked_mono_ns < f->cluster.since_ns || facts_ownership(f).reason == READY_OTHER_CHAIN ||
-        (h->conductor_enabled == NODE_NO && !facts_is_left_alone(f)))
+    if (fence_doubts_sequencer(f) || s->doing.gives_back || f->now_ns < client_head_ns(f) ||
+        h->sequencer_active != NODE_YES || h->checked_mono_ns < f->cluster.since_ns ||
+        assessment_has(a, COND(UNCHECKED) | COND(OTHER_CHAIN)) ||
+        (a->conditions & (COND(CONDUCTOR_DISABLED) | COND(MANUAL))) == COND(CONDUCTOR_DISABLED))
         return NO_PERMIT;
     return facts_head(f) == NULL || block_id_equal(&h->unsafe_head, facts_head(f)) ? PERMIT_EARNED : NO_PERMIT;
 }
@@ -87,7 +86,7 @@ static struct wait find_start_wait(const struct situation *s, const struct asses
         {WAIT_HEALTH_CHECK, facts_first_check_ns(f)},
         a->fence,
         {WAIT_CLIENT_HEAD, lacks_head ? client_head_ns(f) : 0},
-        {facts_may_be_adopted(f) ? WAIT_ADOPTION : WAIT_RETRY, s->doing.start_retry_ns},
+        {assessment_may_be_adopted(a) ? WAIT_ADOPTION : WAIT_RETRY, s->doing.start_retry_ns},
     };
     return wait_find_first(waits, sizeof waits / sizeof waits[0], f->now_ns);
 }
@@ -100,7 +99,7 @@ static struct wait find_block_wait(const struct facts *f, const struct assessmen
         wait.reason = WAIT_NONE;
     else if (facts_is_at_safe_lag(f))
         wait.reason = WAIT_SAFE_HEAD;
-    else if (facts_is_left_alone(f))
+    else if (assessment_has(a, COND(MANUAL)))
         wait.reason = WAIT_OPERATOR;
     return wait;
 }
@@ -112,7 +111,7 @@ struct decide_input decide_gather_input(const struct situation *s, const struct 
         .now_ns = f->now_ns,
         .standing = find_standing(f),
         .standing_since_ns = f->cluster.since_ns,
-        .order = find_order(f),
+        .order = find_order(f, a),
         .sequencer = f->node.sequencer,
         .step = s->doing.step,
         .may_command = facts_may_command(f),
@@ -121,8 +120,8 @@ struct decide_input decide_gather_input(const struct situation *s, const struct 
     if (in.standing != STANDING_LEADER)
         return in;
     in.way = find_way(s, a->course.way);
-    in.must_stop = a->course.must_stop || must_stop(s);
-    in.permit = find_permit(s);
+    in.must_stop = a->course.must_stop || must_stop(s, a);
+    in.permit = find_permit(s, a);
     in.start = find_start_wait(s, a);
     in.block = find_block_wait(f, a);
     in.failover = failover_decide(s, a);

@@ -56,11 +56,11 @@ const struct page_server *failover_find_any_target(const struct situation *s, co
 
 /* A voter on other blocks would do no better than an op-node that is only restarting. The chain waits for that once,
  * not once for each leader. */
-static enum divergence find_tolerated(const struct facts *f)
+static enum divergence find_tolerated(const struct facts *f, const struct assessment *a)
 {
     if (f->now_ns < f->progress.moved_ns + LIMIT_NO_BLOCK_MS * MS_NS)
         return DIVERGENCE_NONE;
-    return facts_may_be_adopted(f) ? DIVERGENCE_BRANCH : DIVERGENCE_AHEAD;
+    return assessment_may_be_adopted(a) ? DIVERGENCE_BRANCH : DIVERGENCE_AHEAD;
 }
 
 /* A voter that hears a possible sequencer which this leader does not reach. That sequencer lacks the newest entries and
@@ -84,8 +84,8 @@ static bool is_kept_by_operator(const struct facts *f, const struct assessment *
 {
     const bool may_run = f->node.sequencer > SEQUENCER_IDLE && a->health.readiness != READY_NODE_DOWN;
     const bool is_new = f->cluster.last.fresh_bootstrap != 0 && !f->cluster.others_led;
-    return (facts_is_halted(f) && !facts_is_drained(f)) ||
-           (facts_is_left_alone(f) && (is_new || (may_run && f->now_ns < a->hard_ns)));
+    return (a->conditions & (COND(HALTED) | COND(DRAINED))) == COND(HALTED) ||
+           (assessment_has(a, COND(MANUAL)) && (is_new || (may_run && f->now_ns < a->hard_ns)));
 }
 
 /* Reasons to stay for a moment, although another voter looks better. */
@@ -100,12 +100,12 @@ static struct wait find_reprieve(const struct situation *s, const struct assessm
         {WAIT_EVIDENCE, assessment_has(a, COND(REWOUND)) ? a->soft_ns : 0},
         {WAIT_SAFE_HEAD, a->activity == ACTIVITY_AT_SAFE_LAG ? UINT64_MAX : 0}, /* each start builds one more block */
         /* Another leader would build on the old head, beside blocks that a quorum may have. */
-        {WAIT_ADOPTION, facts_may_be_adopted(f) ? a->hard_ns : 0},
+        {WAIT_ADOPTION, assessment_may_be_adopted(a) ? a->hard_ns : 0},
     };
     if (a->health.ability == ABILITY_NONE || assessment_has(a, COND(DRAINED) | COND(REJECTED)))
         return (struct wait){0};
     /* A paused leader starts nothing, but an operator who chose it may be about to. */
-    return wait_find_first(waits, facts_is_left_alone(f) ? 1 : sizeof waits / sizeof waits[0], f->now_ns);
+    return wait_find_first(waits, assessment_has(a, COND(MANUAL)) ? 1 : sizeof waits / sizeof waits[0], f->now_ns);
 }
 
 /* When the first of the criteria has applied for long enough. */
@@ -151,7 +151,7 @@ static struct failover decide_indirect(const struct situation *s, const struct a
     /* A new leader has not heard from every voter yet. */
     const uint64_t earliest_ns =
         limit_longer(s->tenure->step_down_ns, f->cluster.since_ns + f->timing.pace.election_ms * MS_NS);
-    if (target == NULL || a->rank.ability > ABILITY_TRIED || facts_is_halted(f) || f->now_ns < earliest_ns)
+    if (target == NULL || a->rank.ability > ABILITY_TRIED || assessment_has(a, COND(HALTED)) || f->now_ns < earliest_ns)
         return (struct failover){0};
     return (struct failover){
         .outranked = CRITERION_BIT(CRITERION_ABILITY),
@@ -165,7 +165,7 @@ struct failover failover_decide(const struct situation *s, const struct assessme
     const struct facts *f = s->facts;
     const struct rank own = self_rank(s, a);
     struct rank best;
-    struct failover out = {.target = find_target(s, a, find_tolerated(f), &best)};
+    struct failover out = {.target = find_target(s, a, find_tolerated(f, a), &best)};
     if (is_kept_by_operator(f, a))
         return (struct failover){0};
     out.outranked = rank_outranks(&best, &own);

@@ -83,7 +83,7 @@ static void update_term(struct tenure *all, const struct facts *f, const struct 
     if (a->activity == ACTIVITY_AT_SAFE_LAG ||
         (f->cluster.view.recovery.state == RECOVERY_CATCHING_UP && !facts_can_catch_up(f)))
         tenure_note(all, TENURE_PROGRESSED, f->now_ns);
-    else if (facts_is_left_alone(f)) /* an operator can sequence without consensus */
+    else if (assessment_has(a, COND(MANUAL))) /* an operator can sequence without consensus */
         tenure_note(all, TENURE_PROGRESSED, f->node.moved_ns);
     for (unsigned c = 0; c < CRITERION_COUNT; c++)
         if ((t->outranked & CRITERION_BIT(c)) == 0)

@@ -122,7 +122,7 @@ uint64_t facts_verdict_ends_ns(const struct facts *f)
 uint64_t facts_first_check_ns(const struct facts *f)
 {
     bool is_unknown = f->now_ns >= facts_verdict_ends_ns(f) && f->node.sequencer != SEQUENCER_RUNS;
-    return is_unknown ? f->cluster.since_ns + LIMIT_FIRST_CHECK_MS * MS_NS : 0;
+    return is_unknown ? f->cluster.since_ns + LIMIT_CLIENT_MS * MS_NS : 0;
 }
 
 const struct block_id *facts_head(const struct facts *f)
@@ -135,15 +135,10 @@ bool facts_is_ahead(const struct facts *f)
     return facts_head(f) != NULL && f->node.health.unsafe_head.number > facts_head(f)->number;
 }
 
-bool facts_may_be_adopted(const struct facts *f)
-{
-    return facts_is_ahead(f) && f->place.placement == PLACED_ON_CHAIN && op_node_answers(&f->node);
-}
-
 static uint64_t count_lacking(const struct facts *f)
 {
-    return facts_head(f) != NULL ? facts_head(f)->number - limit_shorter(op_node_reach(&f->node), facts_head(f)->number)
-                                 : 0;
+    const uint64_t head = f->cluster.last.head.number;
+    return head - limit_shorter(op_node_reach(&f->node), head);
 }
 
 bool facts_is_near(const struct facts *f)
@@ -162,7 +157,7 @@ bool facts_can_catch_up(const struct facts *f)
 
 uint64_t facts_safe_needed(const struct facts *f)
 {
-    return facts_head(f) != NULL ? safe_lag_needed(&f->safe_lag, f->opts->max_safe_lag, facts_head(f)->number) : 0;
+    return safe_lag_needed(&f->safe_lag, f->opts->max_safe_lag, f->cluster.last.head.number);
 }
 
 bool facts_is_at_safe_lag(const struct facts *f)

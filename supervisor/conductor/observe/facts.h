@@ -73,12 +73,10 @@ bool facts_is_building(const struct facts *f);
 uint64_t facts_verdict_ends_ns(const struct facts *f);
 /* Until when a new leader waits for its first health check; 0: it does not. */
 uint64_t facts_first_check_ns(const struct facts *f);
-/* The consensus head; NULL: none. */
+/* The consensus head. Without one, this is NULL and cluster.last.head is all zero. */
 const struct block_id *facts_head(const struct facts *f);
 /* Whether op-node is above the consensus head. */
 bool facts_is_ahead(const struct facts *f);
-/* Whether consensus could adopt that head: op-node answers, and is not on discarded blocks. */
-bool facts_may_be_adopted(const struct facts *f);
 /* Whether consensus still has the blocks that op-node lacks … */
 bool facts_can_catch_up(const struct facts *f);
 /* … and whether they are few enough to take over at once. */

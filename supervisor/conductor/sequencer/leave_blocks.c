@@ -33,9 +33,9 @@ void leave_on_rewound(struct sequencer *q)
     replay_cancel(q);
     permit_on_event(q, PERMIT_REWOUND, "consensus discarded blocks");
     q->start = (struct retry){0};
-    if (!sequencer_is_starting(q->step) || q->work.is_on_own_head)
+    if (!sequencer_is_starting(q->step) || q->work.verb == NODE_CMD_RESTART)
         return;
-    if (q->work.is_adoption)
+    if (q->work.verb == NODE_CMD_ADOPT)
         sequencer_on_event(q, EVENT_CANCEL);
     else /* it would start on the old head */
         sequencer_stop(q);

@@ -54,7 +54,7 @@ bool replay_on_export_result(struct sequencer *q, const struct chan_msg *msg)
     const struct facts *f = q->facts;
     struct replay *replay = &q->replay;
     const struct msg_export_result *res = msg->body;
-    struct msg_node_cmd cmd = bring_command(q, NODE_CMD_FOLLOW, LIMIT_FOLLOW_MS);
+    struct msg_node_cmd cmd = bring_command(q, NODE_CMD_FOLLOW, LIMIT_CLIENT_MS);
     cmd.head_valid = res->head_valid;
     cmd.head = res->head;
     cmd.record_count = res->record_count;
@@ -99,7 +99,7 @@ void replay_on_result(struct sequencer *q, const struct msg_node_result *res)
         replay->posted_above = (struct block_id){0};
     if (res->rc != NODE_OK && res->rc != NODE_AHEAD) {
         replay->not_before_ns =
-            sequencer_after(q, limit_backoff_ms(++replay->failures, LIMIT_RETRY_MS, LIMIT_FOLLOW_MS));
+            sequencer_after(q, limit_backoff_ms(++replay->failures, LIMIT_RETRY_MS, LIMIT_CLIENT_MS));
         return;
     }
     /* Until healthd and consensus have looked again, the need seems to remain. */

@@ -35,14 +35,9 @@ bool sequencer_follow_plan(struct sequencer *q)
     return handover_on_plan(q);
 }
 
-void sequencer_start(struct sequencer *q, bool is_adoption)
+void sequencer_start(struct sequencer *q, enum node_verb verb)
 {
-    work_begin(q, EVENT_WANT_START, &(struct work){.is_adoption = is_adoption});
-}
-
-void sequencer_start_on_own_head(struct sequencer *q)
-{
-    work_begin(q, EVENT_WANT_RESTART, &(struct work){.is_on_own_head = true});
+    work_begin(q, verb == NODE_CMD_RESTART ? EVENT_WANT_RESTART : EVENT_WANT_START, &(struct work){.verb = verb});
 }
 
 void sequencer_stop(struct sequencer *q)

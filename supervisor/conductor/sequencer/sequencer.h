@@ -21,9 +21,10 @@ struct handover {
 };
 
 struct work {
-    bool is_on_own_head; /* a start where op-node stands: see WAY_OWN_HEAD */
+    /* Of a start: NODE_CMD_TAKEOVER, NODE_CMD_ADOPT if the sequencer already runs, or NODE_CMD_RESTART (WAY_OWN_HEAD).
+     */
+    enum node_verb verb;
     bool is_partial;     /* op-node lacks more blocks than one command brings, so nothing is started yet */
-    bool is_adoption;    /* a start that finds the sequencer already running */
     uint64_t request_id; /* of the command whose answer is awaited */
     uint64_t deadline_ns;
     uint64_t begun_ns;       /* of a planned handover: when the block had ended */
@@ -115,8 +116,8 @@ uint64_t sequencer_wake_ns(const struct sequencer *q);
 /* Replays blocks, resets op-node and stops waiting for the last block, as q->plan says. Returns whether the step of the
  * work has changed. */
 bool sequencer_follow_plan(struct sequencer *q);
-void sequencer_start(struct sequencer *q, bool is_adoption);
-void sequencer_start_on_own_head(struct sequencer *q);
+/* verb: see struct work. */
+void sequencer_start(struct sequencer *q, enum node_verb verb);
 void sequencer_stop(struct sequencer *q);
 /* Returns whether op-node has the permit now. */
 bool sequencer_grant_permit(struct sequencer *q);

@@ -72,7 +72,7 @@ void handover_request_transfer(struct sequencer *q);
 void handover_fail(struct sequencer *q, const struct work_result *r);
 /* Ends the wait for the last block if none is coming. Returns whether it has. */
 bool handover_on_plan(struct sequencer *q);
-/* Ends the steps that wait for facts, not for an answer. Returns whether it has. */
+/* Ends the steps that wait for facts, not for an answer. Returns false if the usual deadline applies. */
 bool handover_on_time(struct sequencer *q);
 
 /* ---- commit_permit.c ---- */

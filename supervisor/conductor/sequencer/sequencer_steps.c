@@ -103,7 +103,7 @@ void work_handle(struct sequencer *q, enum sequencer_event event, const struct w
         handover_request_transfer(q);
         return;
     case DO_SUCCESSOR:
-        q->work.deadline_ns = sequencer_after(q, LIMIT_SUCCESSOR_MS);
+        q->work.deadline_ns = sequencer_after(q, RECORD_MAX_AGE_MS);
         return;
     case DO_FINISH:
         end(q, OUTCOME_END, NULL);

@@ -9,18 +9,18 @@
 void start_request_export(struct sequencer *q)
 {
     const struct facts *f = q->facts;
-    struct msg_export body = {.deadline_mono_ns = sequencer_after(q, LIMIT_EXPORT_MS)};
-    const struct block_id *node = &f->node.health.unsafe_head, *head = facts_head(f);
-    bool is_forked = head != NULL && node->number == head->number && !block_id_equal(node, head);
+    struct msg_export body = {.deadline_mono_ns = sequencer_after(q, LIMIT_START_MS)};
+    const struct block_id *node = &f->node.health.unsafe_head, *head = &f->cluster.last.head;
     /* If op-node has another block at the height of the head, it needs the payload of the head, too. */
-    if (f->node.is_checked && f->node.health.node_reachable)
-        body.above_number = is_forked && node->number > 0 ? node->number - 1 : node->number;
-    if (head != NULL && bring_is_needed(q))
+    const bool is_forked = node->number == head->number && !block_id_equal(node, head);
+    if (bring_is_needed(q))
         body.above_number = bring_above(q, head->number, q->start.failures);
+    else if (f->node.is_checked && f->node.health.node_reachable)
+        body.above_number = node->number - limit_shorter(is_forked, node->number);
     /* op-node needs the blocks that it left, even if its last known head is above them. */
-    if (q->permit.state == PERMIT_GIVING_BACK && q->permit.left_number <= body.above_number)
-        body.above_number = q->permit.left_number > 0 ? q->permit.left_number - 1 : 0;
-    if (!q->work.is_adoption)
+    if (q->permit.state == PERMIT_GIVING_BACK)
+        body.above_number = limit_shorter(body.above_number, limit_longer(q->permit.left_number, 1) - 1);
+    if (q->work.verb != NODE_CMD_ADOPT)
         work_log_begin(q, "starting sequencer");
     work_request(q, ROLE_CONSENSUS, MSG_EXPORT, &body, -1, body.deadline_mono_ns);
 }
@@ -44,7 +44,7 @@ void start_fail(struct sequencer *q, const struct work_result *r)
     q->start.failures += !r->is_excused;
     q->start.refusals = r->node != NULL && r->node->rc == NODE_REFUSED ? q->start.refusals + 1 : 0;
     q->start.not_before_ns = sequencer_after(q, limit_backoff_ms(q->start.failures, LIMIT_RETRY_MS, PACE_ANSWER_MS));
-    work_log_failure(q, q->work.is_adoption ? "adopt sequencer" : "start sequencer", r->text);
+    work_log_failure(q, q->work.verb == NODE_CMD_ADOPT ? "adopt sequencer" : "start sequencer", r->text);
 }
 
 void start_on_export_result(struct sequencer *q, const struct chan_msg *msg)
@@ -53,13 +53,12 @@ void start_on_export_result(struct sequencer *q, const struct chan_msg *msg)
     const struct msg_export_result *res = msg->body;
     uint64_t payloads = limit_shorter(res->record_count, WINDOW_PAYLOADS_MAX);
     int rc = res->rc == 0 && res->term != f->cluster.last.term ? OC_ESTALE : res->rc;
-    enum node_verb verb = q->work.is_adoption ? NODE_CMD_ADOPT : NODE_CMD_TAKEOVER;
     struct work_result r = {
         .rc = rc,
         .text = err_text(rc),
         .is_excused = rc == OC_ENOTLEADER || rc == OC_ETRANSFER || rc == OC_ESTALE,
-        .start =
-            bring_command(q, res->is_partial != 0 ? NODE_CMD_FOLLOW : verb, LIMIT_START_MS + payloads * LIMIT_POST_MS),
+        .start = bring_command(q, res->is_partial != 0 ? NODE_CMD_FOLLOW : q->work.verb,
+                               LIMIT_START_MS + payloads * LIMIT_POST_MS),
         .start_fd = msg->fd,
     };
     r.start.head_valid = res->head_valid;
@@ -69,7 +68,8 @@ void start_on_export_result(struct sequencer *q, const struct chan_msg *msg)
         return;
     q->work.is_partial = res->is_partial != 0;
     enum course_way way = q->plan.course.way;
-    if (rc == 0 && way != WAY_JOIN && (way != WAY_REJOIN || q->work.is_adoption)) /* op-node has gone back meanwhile */
+    if (rc == 0 && way != WAY_JOIN &&
+        (way != WAY_REJOIN || q->work.verb == NODE_CMD_ADOPT)) /* op-node has gone back meanwhile */
         sequencer_on_event(q, EVENT_CANCEL);
     else
         work_handle(q, rc == 0 ? EVENT_DONE : EVENT_FAILED, &r);
@@ -94,9 +94,9 @@ static void note_start(struct sequencer *q, const struct msg_node_result *res)
     q->is_ahead = false;
     q->has_ever_started = true;
     permit_grant(q, q->work.begun_ns);
-    LOG_INFO(q->work.is_adoption  ? "sequencer is already running on the consensus head"
-             : res->rc == NODE_OK ? "started sequencer"
-                                  : "sequencer was already running",
+    LOG_INFO(q->work.verb == NODE_CMD_ADOPT ? "sequencer is already running on the consensus head"
+             : res->rc == NODE_OK           ? "started sequencer"
+                                            : "sequencer was already running",
              LOG_S("server", q->facts->opts->server_id), LOG_U("number", res->head.number),
              LOG_HASH("hash", res->head.hash), LOG_U("posted", res->posted_count), LOG_U("took_us", res->duration_us));
 }
@@ -104,17 +104,17 @@ static void note_start(struct sequencer *q, const struct msg_node_result *res)
 void start_on_result(struct sequencer *q, const struct work_result *r)
 {
     const struct msg_node_result *res = r->node;
-    const struct block_id *head = facts_head(q->facts);
     /* A running sequencer commits blocks during its adoption. So its head may be above the exported one, and still be
      * the current consensus head. */
-    bool moved_on = q->work.is_adoption && res->rc == NODE_AHEAD && head != NULL && block_id_equal(head, &res->head);
+    bool moved_on = q->work.verb == NODE_CMD_ADOPT && res->rc == NODE_AHEAD &&
+                    block_id_equal(&q->facts->cluster.last.head, &res->head);
 
-    if (q->work.is_on_own_head && res->rc == NODE_OK) {
+    if (q->work.verb == NODE_CMD_RESTART && res->rc == NODE_OK) {
         work_report(q, OUTCOME_OWN_HEAD, res, NULL);
     } else if (q->work.is_partial && (res->rc == NODE_OK || res->rc == NODE_AHEAD)) {
         q->permit.left_number = res->head.number + 1; /* the next decision asks for more */
         work_report(q, OUTCOME_REPLAYED, res, NULL);
-    } else if (!q->work.is_on_own_head && (res->rc == NODE_OK || res->rc == NODE_ALREADY || moved_on)) {
+    } else if (q->work.verb != NODE_CMD_RESTART && (res->rc == NODE_OK || res->rc == NODE_ALREADY || moved_on)) {
         note_start(q, res);
     } else {
         if (res->rc == NODE_AHEAD)

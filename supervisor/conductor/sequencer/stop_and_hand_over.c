@@ -23,7 +23,7 @@ void sequencer_hand_over(struct sequencer *q, const struct handover *handover)
 void sequencer_set_target(struct sequencer *q, const struct msg_transfer *target)
 {
     struct handover *h = &q->work.handover;
-    if (q->step == WORK_LAST_BLOCK && h->has_target && h->target.asked == 0)
+    if (h->target.asked == 0)
         h->target = *target;
 }
 
@@ -56,10 +56,10 @@ void handover_open_relay(struct sequencer *q)
 static uint64_t stop_timeout_ms(const struct sequencer *q)
 {
     if (q->step != WORK_STOP_FIRST)
-        return LIMIT_STOP_MS;
+        return LIMIT_CLIENT_MS;
     if (q->work.handover.kind != TRANSFER_PLANNED)
         return LIMIT_STOP_LATE_MS;
-    return limit_shorter(facts_pace(q->facts).block_ms + LIMIT_WORKER_MS, LIMIT_STOP_MS);
+    return limit_shorter(facts_pace(q->facts).block_ms + LIMIT_WORKER_MS, LIMIT_CLIENT_MS);
 }
 
 void handover_request_stop(struct sequencer *q)
@@ -166,7 +166,7 @@ bool handover_on_plan(struct sequencer *q)
     const uint64_t patience_ns = sequencer_is_asked(q) ? LIMIT_TRY_MS * MS_NS : UINT64_MAX;
     q->work.deadline_ns =
         q->work.begun_ns + limit_shorter(facts_late_ns(q->facts) << q->facts->deadline.timeouts, patience_ns);
-    if (q->facts->now_ns < q->plan.block_due_ns)
+    if (q->facts->now_ns < limit_shorter(q->plan.block_due_ns, q->work.deadline_ns))
         return false;
     q->work.handover.kind = TRANSFER_OR_STEP_DOWN;
     sequencer_on_event(q, EVENT_TIMEOUT);
@@ -177,6 +177,8 @@ bool handover_on_time(struct sequencer *q)
 {
     const struct facts *f = q->facts;
     bool is_over = f->now_ns >= q->work.deadline_ns;
+    if (q->step == WORK_LAST_BLOCK) /* see handover_on_plan() */
+        return true;
     if (q->step == WORK_SUCCESSOR && has_successor(&f->cluster)) {
         work_report(q, OUTCOME_SUCCESSOR, NULL, NULL);
     } else if (q->step == WORK_SUCCESSOR && is_over) {

@@ -318,6 +318,7 @@ static void test_which_blocks_are_brought(void **state)
         facts.node.health.client = (struct client_report){.kind = rows[i].kind, .needs_from = rows[i].needs_from};
         facts.cluster.view.replay_depth = rows[i].kept;
         facts.place.placement = rows[i].placement;
+        q.plan.course = course_of(&facts);
         if (bring_above(&q, 100, (unsigned)rows[i].failures) != rows[i].above)
             fail_msg("%s", rows[i].what);
     }
