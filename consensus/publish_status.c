@@ -104,6 +104,7 @@ void publish_page(struct node *n)
     fill_retention(n, &page);
     page.commits_total = n->commits.ok_total;
     page.commits_failed_total = n->commits.failed_total;
+    page.future_blocks_total = n->commits.future_total;
     page.last_commit_us = n->commits.last_us;
     page.window_count = window_count(&n->state->window);
     page.window_bytes = window_bytes(&n->state->window);

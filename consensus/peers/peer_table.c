@@ -29,6 +29,8 @@ static void send_records(struct peers *p, uint64_t now_ms)
     struct frame_out out = {.payload_len = 0};
     struct frame_record record = p->record;
     record.age_ms = record.valid ? (uint32_t)(now_ms - p->record_ms) : 0;
+    /* If this process was frozen, the supervisor's report has waited in the channel, and age_ms does not show that. */
+    record.record.wall_ms = clock_wall_ms() - record.age_ms;
     hint_put_reached(p, &record);
     frame_put_record(&out, &record);
     for (struct peer *peer = p->list; peer != NULL; peer = peer->next)

@@ -242,6 +242,8 @@ uint64_t driver_disk_ms(const struct driver *d, uint64_t now_ms);
 /* When the lease ends for the relay and /leader; 0: there is none. That is half an election timeout before a quorum's
  * grants expire, and conductor_leader uses the remainder too. The lease is valid only together with leader_ready. */
 uint64_t driver_lease_end_ms(const struct driver *d);
+/* How long ago the newest lease request that this peer has answered was sent; UINT64_MAX: it has answered none. */
+uint64_t driver_round_trip_age_ms(const struct driver *d, uint64_t now_ms, uint64_t id);
 /* Whether lost_index waits for this voter, which has not reported yet where its log ends. If all voters have reported:
  * whether its log is longer than ours. */
 bool driver_awaits_log_end_of(const struct driver *d, uint64_t peer_id);

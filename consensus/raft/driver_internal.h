@@ -44,6 +44,7 @@ struct driver_peer {
     struct {            /* the lease grant that this leader holds from the peer */
         uint64_t round; /* next_tick_ms at the last request; 0: none was sent */
         uint64_t end_ms;
+        uint64_t requested_ms; /* when the newest request that it has answered was sent */
         uint64_t round_trips_ms[2];
         bool is_exclusive; /* the peer has no grant to an earlier leader */
     } grant_from;

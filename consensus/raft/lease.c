@@ -116,9 +116,16 @@ static void receive_grant(const struct driver *d, struct driver_peer *p, const s
         limit_shorter(m->append_result.grant_ms, grant_duration_ms(d->options.election_timeout_ms, ROUND_TRIP_MAX_MS));
     const uint64_t end_ms = sent_ms + duration_ms * (100 - CLOCK_DRIFT_PERCENT) / 100;
     p->grant_from.end_ms = limit_longer(p->grant_from.end_ms, end_ms);
+    p->grant_from.requested_ms = limit_longer(p->grant_from.requested_ms, sent_ms);
     p->grant_from.is_exclusive |= m->append_result.has_other_grant == 0;
     p->grant_from.round_trips_ms[1] = p->grant_from.round_trips_ms[0];
     p->grant_from.round_trips_ms[0] = d->now_ms - sent_ms;
+}
+
+uint64_t driver_round_trip_age_ms(const struct driver *d, uint64_t now_ms, uint64_t id)
+{
+    const struct driver_peer *p = driver_find_peer(d, id);
+    return p != NULL && p->grant_from.requested_ms != 0 ? now_ms - p->grant_from.requested_ms : UINT64_MAX;
 }
 
 void driver_receive_lease(struct driver *d, uint64_t from, const struct wire_msg *m)

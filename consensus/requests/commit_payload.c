@@ -1,6 +1,7 @@
 #include "consensus/requests/commit_payload.h"
 
 #include "consensus/dispatch_messages.h"
+#include "consensus/head/quorum_clock.h"
 #include "consensus/node.h"
 #include "consensus/requests/leader_view.h"
 #include "shared/base/clock.h"
@@ -10,8 +11,11 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+
+#define CLOCK_WARNING_PERIOD_MS 60000
 
 static void send_result(struct node *n, const struct commit *p, int rc, const char *text)
 {
@@ -114,6 +118,44 @@ static bool is_held(const struct node *n)
     return storage_identity(n->storage)->fresh_bootstrap || (n->commits.is_paused && state_head(n->state) == NULL);
 }
 
+static struct voter_clock read_clock(const struct node *n, uint64_t id, uint64_t now_ms)
+{
+    struct msg_self_record record;
+    uint64_t age_ms;
+    if (id == n->raft_id)
+        return (struct voter_clock){.wall_ms = clock_wall_ms()};
+    if (!peers_get_record(n->peers, id, now_ms, &record, &age_ms))
+        return (struct voter_clock){0};
+    return (struct voter_clock){record.wall_ms, age_ms, driver_round_trip_age_ms(n->driver, now_ms, id)};
+}
+
+/* This check comes last, because a rejection causes a failover. A block that does not fit the chain must cause none. */
+static void check_timestamp(struct node *n, const struct member_heads *members, const struct payload_view *payload,
+                            struct judge_verdict *verdict)
+{
+    const uint64_t now_ms = clock_mono_ms();
+    struct voter_clock voters[CLUSTER_SERVERS_MAX] = {0};
+    unsigned count = 0;
+    for (unsigned i = 0; i < members->count; i++)
+        if (members->of[i].voter)
+            voters[count++] = read_clock(n, members->of[i].id, now_ms);
+    const uint64_t quorum_ms = quorum_clock_find_ms(voters, count);
+    if (quorum_ms == 0 && now_ms >= n->commits.next_clock_warning_ms) {
+        n->commits.next_clock_warning_ms = now_ms + CLOCK_WARNING_PERIOD_MS;
+        LOG_WARN("Accepting blocks without checking their timestamps, because no quorum of voters has reported clocks "
+                 "that agree. Check time synchronization on all voters");
+    }
+    if (!quorum_clock_is_future(quorum_ms, payload->header.timestamp))
+        return;
+    *verdict = (struct judge_verdict){.answer = JUDGE_REFUSE, .rc = OC_ERANGE};
+    snprintf(verdict->text, sizeof verdict->text,
+             "the timestamp of payload %" PRIu64 " is %" PRIu64
+             " s ahead of the clocks of a quorum: check the clock of op-node's machine",
+             payload->header.block_number, payload->header.timestamp - quorum_ms / 1000);
+    n->commits.future_total++;
+    n->is_dirty = true;
+}
+
 static void judge(struct node *n, const struct block_id *block, const struct payload_view *payload,
                   uint64_t received_ns, struct judge_verdict *verdict)
 {
@@ -136,6 +178,8 @@ static void judge(struct node *n, const struct block_id *block, const struct pay
     leader_view_take(n, &leader);
     in.is_halted = leader.is_halted;
     judge_payload(&in, verdict);
+    if (verdict->answer == JUDGE_EXTEND || verdict->answer == JUDGE_REPLACE)
+        check_timestamp(n, &leader.members, payload, verdict);
     safe_marks_attach(&leader.chain, &leader.members, node_level(n), &verdict->proposal);
     if (verdict->answer == JUDGE_CONFLICT || verdict->answer == JUDGE_GAP)
         note_misfit(n, &in, &leader, verdict->answer == JUDGE_GAP, payload);

@@ -150,6 +150,8 @@ static void test_records_are_exchanged(void **state)
     for (unsigned i = 0; i < 50 && !peers_get_record(b.peers, a.self.raft_id, clock_mono_ms(), &got, &age); i++)
         run_for(100);
     assert_true(peers_get_record(b.peers, a.self.raft_id, clock_mono_ms(), &got, &age));
+    assert_in_range(got.wall_ms + age, clock_wall_ms() - 10000, clock_wall_ms() + 10000); /* set when it is sent */
+    record.wall_ms = got.wall_ms;
     assert_memory_equal(&got, &record, sizeof got);
     assert_true(peers_get_record(a.peers, a.self.raft_id, clock_mono_ms() + 500, &got, &age));
     assert_true(age >= 500);

@@ -51,10 +51,13 @@ static void a_grant_that_waited_during_a_freeze_has_expired(void **state)
 {
     struct world *w = start_leader();
     (void)state;
+    assert_int_equal(driver_round_trip_age_ms(w->driver, w->now, 2), UINT64_MAX);
     w->now += 2 * ET;
     assert_false(has_lease_after_an_answer(w));
+    assert_int_equal(driver_round_trip_age_ms(w->driver, w->now, 2), 2 * ET);
     tick(w);
     assert_true(has_lease_after_an_answer(w));
+    assert_int_equal(driver_round_trip_age_ms(w->driver, w->now, 2), 0);
     end(w);
 }
 

@@ -22,6 +22,7 @@ static struct {
     unsigned proposals, answers, last_blocks;
     bool is_relay_closed; /* by the page, before any answer */
     struct msg_commit_result answer;
+    uint64_t peer_wall_ms, round_trip_age_ms; /* of both followers */
 } played;
 static struct chain_record *history;
 
@@ -67,8 +68,33 @@ void leader_view_take(const struct node *n, struct leader_view *ret)
 {
     (void)n;
     chain_init(&ret->chain, history);
-    ret->members.count = 0;
+    ret->members = (struct member_heads){.count = 3, .voters = 3};
+    for (unsigned i = 0; i < 3; i++)
+        ret->members.of[i] = (struct member_head){.id = i, .voter = true};
     ret->is_halted = false;
+}
+
+bool peers_get_record(const struct peers *p, uint64_t id, uint64_t now_ms, struct msg_self_record *ret_record,
+                      uint64_t *ret_age_ms)
+{
+    (void)p, (void)id, (void)now_ms;
+    *ret_record = (struct msg_self_record){.wall_ms = played.peer_wall_ms};
+    *ret_age_ms = 0;
+    return true;
+}
+
+uint64_t driver_round_trip_age_ms(const struct driver *d, uint64_t now_ms, uint64_t id)
+{
+    (void)d, (void)now_ms, (void)id;
+    return played.round_trip_age_ms;
+}
+
+int driver_barrier(struct driver *d, uint64_t now_ms, uint64_t *ret_index, uint64_t *ret_term)
+{
+    (void)d, (void)now_ms;
+    *ret_index = INDEX;
+    *ret_term = TERM;
+    return 0;
 }
 
 void move_head_on_refused(struct node *n, const struct leader_view *v, const struct block_id *refused,
@@ -114,16 +140,20 @@ static int setup(void **state)
     return 0;
 }
 
-/* The block after the head. */
-static void request(void)
+static void request_number(uint64_t number)
 {
-    struct block_id block = make_block(HEAD + 1, 1);
+    struct block_id block = make_block(number, 1);
     uint8_t record[4096];
     const struct ring_view ring = {.base = record, .bytes = sizeof record};
     const struct msg_commit body = {.len = make_record_len(10), .deadline_mono_ns = deadline_ns, .block = block};
     struct chan_msg msg = {.type = MSG_COMMIT, .request_id = REQUEST, .body = &body, .body_len = sizeof body, .fd = -1};
-    make_record(record, block.number, block.hash, make_block(HEAD, 1).hash, 10);
+    make_record(record, block.number, block.hash, make_block(number - 1, 1).hash, 10);
     commit_request(&node, &msg, &ring);
+}
+
+static void request(void)
+{
+    request_number(HEAD + 1);
 }
 
 static void assert_answer(int rc)
@@ -228,6 +258,40 @@ static void a_refused_block_is_not_the_last(void **state)
     assert_int_equal(played.last_blocks, 0);
 }
 
+#define EARLY_WALL_MS 1000000 /* 202 s before the timestamp of the block after the head */
+
+static void a_future_block_is_rejected_and_counted(void **state)
+{
+    (void)state;
+    played.peer_wall_ms = EARLY_WALL_MS;
+    request();
+    assert_answer(OC_ERANGE);
+    assert_non_null(strstr(played.answer.text, "payload 101 is 202 s ahead"));
+    assert_int_equal(played.proposals, 0);
+    assert_int_equal(node.commits.future_total, 1);
+}
+
+static void only_a_new_block_that_fits_counts_as_future(void **state)
+{
+    (void)state;
+    played.peer_wall_ms = EARLY_WALL_MS;
+    request_number(HEAD);
+    assert_int_equal(played.answers, 0); /* the retry waits for its barrier */
+    request_number(HEAD + 2);
+    assert_answer(OC_EGAP);
+    assert_int_equal(node.commits.future_total, 0);
+}
+
+static void delayed_reports_reject_no_block(void **state)
+{
+    (void)state;
+    played.peer_wall_ms = EARLY_WALL_MS;
+    played.round_trip_age_ms = 202000;
+    request();
+    assert_int_equal(played.proposals, 1);
+    assert_true(node.commits.next_clock_warning_ms > clock_mono_ms());
+}
+
 #define T(f) cmocka_unit_test_setup(f, setup)
 
 int main(void)
@@ -242,6 +306,9 @@ int main(void)
         T(only_a_leader_takes_any),
         T(the_relay_closes_before_the_last_block_is_answered),
         T(a_refused_block_is_not_the_last),
+        T(a_future_block_is_rejected_and_counted),
+        T(only_a_new_block_that_fits_counts_as_future),
+        T(delayed_reports_reject_no_block),
     };
     the_window = state_new(1, 1);
     history = make_history(HEAD, 1);
