@@ -79,7 +79,8 @@ void publish_page(struct node *n)
     page.lease_end_ms = n->publisher.lease_end_ms = driver_lease_end_ms(n->driver);
     page.election_timeout_ms = n->config.election_timeout_ms;
     page.transferring = view.transferring;
-    page.relay_opens_ms = last_block_relay_opens_ms(&n->last_block, view.term);
+    page.relay_opens_ms = limit_longer(last_block_relay_opens_ms(&n->last_block, view.term),
+                                       last_block_relay_opens_ms(&n->members.last_block, view.term));
     page.head_changed_ms = n->head_changed_ms;
     page.commit_index = view.commit_index;
     page.applied_index = view.applied_index;

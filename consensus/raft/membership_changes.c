@@ -44,11 +44,15 @@ void driver_refresh_membership(struct driver *d, bool has_new_change)
 void driver_confirm_membership(struct driver *d, const struct membership *m)
 {
     struct raft_event event = {.type = RAFT_CONFIGURATION};
+    const bool was_leader = driver_is_leader(d);
     event.configuration.index = m->index;
     if (driver_configuration_from(m, &event.configuration.conf) != 0)
         driver_fail(d, -ENOMEM, "out of memory for a configuration");
     else
         driver_step_or_fail(d, &event, "configuration");
+    /* The change has taken this leader's vote. The others need not wait for their election timeout. */
+    if (was_leader && !d->failed && !driver_is_leader(d))
+        driver_resign(d);
 }
 
 /* ---- changes ---- */

@@ -1,6 +1,6 @@
 /* The last block before a planned handover. op-node begins the next block as soon as it has the answer to its commit,
  * and the builder's first flashblock follows within milliseconds. No stop is that fast. So the relay closes before the
- * answer. */
+ * answer. The supervisor asks for this before a transfer, and members.c before the leader is removed or demoted. */
 #ifndef OC_CONSENSUS_REQUESTS_LAST_BLOCK_H
 #define OC_CONSENSUS_REQUESTS_LAST_BLOCK_H
 

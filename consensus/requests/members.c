@@ -71,6 +71,8 @@ static void finish(struct node *n, int rc)
     peer_probe_cancel(m->probe);
     driver_catch_up_cancel(n->driver);
     log_wait_cancel(&n->waits, &m->change);
+    n->is_dirty |= m->last_block.committed_ms != 0; /* the relay opens again if the change has failed */
+    m->last_block = (struct last_block){0};
     m->probe = NULL;
     m->is_committed = false;
     m->text[0] = '\0';
@@ -161,7 +163,7 @@ static int decide(struct node *n)
         return fail(n, OC_ECONFLICT, "%.100s is in --raft.optional-members, and would join again: stop it instead",
                     job->op.id);
     job->target_id = known->id;
-    job->step = job->op.verb == MEMBER_REMOVE ? STEP_REMOVE : STEP_DEMOTE;
+    job->step = STEP_LAST_BLOCK;
     return 0;
 }
 
@@ -239,6 +241,37 @@ static int check_quorum(struct node *n)
         return OC_ENOTYET;
     job->quorum_check_ms = 0;
     return rc ? fail(n, rc, "%s", text) : 0;
+}
+
+/* How long the block that this change would interrupt may take; 0: there is none. With fewer than three voters, the
+ * driver rejects the change. */
+static uint64_t find_block_wait_ms(const struct node *n, uint64_t now_ms)
+{
+    struct msg_self_record self;
+    uint64_t age_ms;
+    if (n->members.jobs[0].target_id != n->raft_id || configuration_count_voters(node_membership(n)) < 3 ||
+        !peers_get_record(n->peers, n->raft_id, now_ms, &self, &age_ms) || !self.sequencing)
+        return 0;
+    return limit_shorter(self.late_ms, LIMIT_TRY_MS);
+}
+
+/* The quorum is checked before the wait, so that a rejected request does not close the relay. submit_change checks it
+ * again, because a voter may fail during the wait. */
+static int await_last_block(struct node *n)
+{
+    struct members *m = &n->members;
+    struct member_job *job = m->jobs;
+    const uint64_t now_ms = clock_mono_ms(), wait_ms = find_block_wait_ms(n, now_ms);
+    if (wait_ms != 0 && job->block_due_ms == 0) {
+        const int quorum_rc = check_quorum(n);
+        if (quorum_rc != 0)
+            return quorum_rc == OC_ENOTYET ? 0 : quorum_rc;
+        m->last_block.term = job->term;
+        job->block_due_ms = now_ms + wait_ms;
+    }
+    if (wait_ms == 0 || m->last_block.committed_ms != 0 || now_ms >= job->block_due_ms)
+        job->step = job->op.verb == MEMBER_REMOVE ? STEP_REMOVE : STEP_DEMOTE;
+    return 0;
 }
 
 static int submit(struct node *n)
@@ -327,6 +360,8 @@ static int take_step(struct node *n)
         return fail(n, OC_EDEADLINE, "the server is gone again");
     if (job->step == STEP_CATCH_UP)
         return catch_up(n);
+    if (job->step == STEP_LAST_BLOCK)
+        return await_last_block(n);
     if (job->step != STEP_REACH)
         return n->members.change.is_waiting ? 0 : submit_change(n);
     if (peers_is_connected(n->peers, job->target_id))

@@ -5,6 +5,7 @@
 #ifndef OC_CONSENSUS_REQUESTS_MEMBERS_H
 #define OC_CONSENSUS_REQUESTS_MEMBERS_H
 
+#include "consensus/requests/last_block.h"
 #include "consensus/requests/log_wait.h"
 #include "shared/ipc/chan.h"
 
@@ -20,6 +21,7 @@ enum member_step {
     STEP_REACH,  /* wait until it is connected */
     STEP_CATCH_UP,
     STEP_PROMOTE,
+    STEP_LAST_BLOCK, /* a leader that gives up its vote finishes its block first */
     STEP_DEMOTE,
     STEP_REMOVE,
 };
@@ -35,6 +37,7 @@ struct member_job {
     struct member added;
     uint64_t reached_ms;      /* when the job last did not wait for a connection to the server */
     uint64_t quorum_check_ms; /* when check_quorum began to wait; 0: it does not */
+    uint64_t block_due_ms;    /* when STEP_LAST_BLOCK stops waiting; 0: it has not begun */
 };
 
 struct members {
@@ -43,6 +46,7 @@ struct members {
     uint64_t next_poll_ns;
     /* Of the first job: */
     struct peer_probe *probe;
+    struct last_block last_block;
     struct log_wait change; /* submitted, but not committed yet */
     bool is_committed;      /* the change was committed */
     char text[TEXT_SIZE];   /* why it failed */

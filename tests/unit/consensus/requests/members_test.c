@@ -23,7 +23,7 @@ static struct {
     struct node node;
     struct membership latest, committed; /* committed.index 0: the latest one is committed */
     peer_probe_fn on_probe;
-    uint64_t term;
+    uint64_t term, late_ms;
     bool leads;
     uint32_t silent; /* by place */
     unsigned submitted, answers;
@@ -108,6 +108,15 @@ uint64_t peers_contact_ms(const struct peers *p, uint64_t id)
     return clock_mono_ms();
 }
 
+bool peers_get_record(const struct peers *p, uint64_t id, uint64_t now_ms, struct msg_self_record *ret_record,
+                      uint64_t *ret_age_ms)
+{
+    (void)p, (void)id, (void)now_ms;
+    *ret_record = (struct msg_self_record){.sequencing = 1, .late_ms = f.late_ms};
+    *ret_age_ms = 0;
+    return true;
+}
+
 bool peers_is_connected(const struct peers *p, uint64_t id)
 {
     (void)p;
@@ -144,6 +153,7 @@ static int setup(void **state)
     f.node.raft_id = SELF;
     f.node.is_started = true;
     f.term = 7;
+    f.late_ms = 10000;
     f.leads = true;
     f.latest = (struct membership){.index = 10, .count = 3};
     for (unsigned i = 0; i < 3; i++) {
@@ -260,6 +270,51 @@ static void it_fails_if_that_change_is_not_committed_in_time(void **state)
     assert_string_equal(f.answer.text, "timed out enqueuing operation");
 }
 
+static void run_until_submitted(void)
+{
+    for (uint64_t end = clock_mono_ns() + 5 * SECOND_NS; clock_mono_ns() < end && f.submitted == 0;)
+        members_tick(&f.node, clock_mono_ns());
+    assert_int_equal(f.submitted, 1);
+}
+
+static void the_leader_leaves_after_its_block(void **state)
+{
+    (void)state;
+    ask(MEMBER_DEMOTE, "a", true);
+    assert_int_equal(f.submitted, 0);
+    assert_int_equal(f.node.members.last_block.term, f.term);
+    f.node.members.last_block.committed_ms = clock_mono_ms();
+    run_until_submitted();
+}
+
+static void the_leader_leaves_if_its_block_is_late(void **state)
+{
+    (void)state;
+    f.late_ms = 20;
+    ask(MEMBER_REMOVE, "a", false);
+    run_until_submitted();
+}
+
+static void the_relay_stays_open_without_a_quorum_for_the_change(void **state)
+{
+    (void)state;
+    f.silent = 1 << 2;
+    ask(MEMBER_REMOVE, "a", false);
+    assert_int_equal(f.node.members.last_block.term, 0);
+}
+
+static void the_leader_stays_if_a_voter_fails_during_its_block(void **state)
+{
+    (void)state;
+    ask(MEMBER_REMOVE, "a", false);
+    f.silent = 1 << 2;
+    f.node.members.last_block.committed_ms = clock_mono_ms();
+    run_s(5);
+    assert_int_equal(f.answer.rc, OC_ERANGE);
+    assert_int_equal(f.submitted, 0);
+    assert_int_equal(f.node.members.last_block.committed_ms, 0);
+}
+
 #define T(name) cmocka_unit_test_setup(name, setup)
 
 int main(void)
@@ -269,6 +324,10 @@ int main(void)
         T(a_lost_change_is_no_success),
         T(a_majority_stays_alive),
         T(unless_it_is_forced),
+        T(the_leader_leaves_after_its_block),
+        T(the_leader_leaves_if_its_block_is_late),
+        T(the_relay_stays_open_without_a_quorum_for_the_change),
+        T(the_leader_stays_if_a_voter_fails_during_its_block),
         T(a_job_waits_for_the_change_before_it),
         T(it_fails_if_that_change_is_not_committed_in_time),
     };
