@@ -1,5 +1,6 @@
 /* Three real workers keep blocks, hand them out, and get them from each other. No block becomes safe here. The tests
  * build on each other. */
+#include "shared/base/clock.h"
 #include "shared/base/err.h"
 #include "shared/base/fd.h"
 #include "three_voters.h"
@@ -10,12 +11,14 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
 #include <cmocka.h>
 
 #define BLOCKS_MAX 400
 #define WAIT_MS 60000
+#define BATCH_MAX_MS 500 /* PATIENCE_NS in export.c: a batch that takes this long ends early */
 #define MARK "damage hits here"
 
 static struct block chain[BLOCKS_MAX];
@@ -96,7 +99,9 @@ static void every_member_gives_all_blocks_in_batches(void **state)
     grow(10, 1 << 20);
     for (unsigned i = 0; i < 3; i++) {
         wait_for_all(i);
-        assert_int_equal(export_all(i), 4);
+        const uint64_t begun_ms = clock_mono_ms();
+        const unsigned batches = export_all(i);
+        assert_in_range(batches, 4, 4 + (clock_mono_ms() - begun_ms) / BATCH_MAX_MS);
         assert_int_equal(node_get_payload(&cluster, i, chain[2].id.number), 0);
         assert_record(cluster.nodes[i].result_fd, 0, &chain[2]);
         assert_int_equal(node_page(&cluster, i).kept_is_capped, 0);
@@ -114,25 +119,39 @@ static void a_member_that_got_a_snapshot_fetches_what_it_missed(void **state)
     export_all(i);
 }
 
-static void a_damaged_block_is_fetched_again(void **state)
+/* The block's offset varies, because the leader writes the entries that raise the feature level between the blocks. */
+static void damage_block(unsigned i, const struct block *b)
 {
-    unsigned i = got_snapshot;
+    static uint8_t start[1 << 20];
     char pattern[300];
     glob_t files;
-    (void)state;
     snprintf(pattern, sizeof pattern, "%s/*.kept", cluster.nodes[i].dir);
     assert_int_equal(glob(pattern, 0, NULL, &files), 0); /* the first is the log that the snapshot has replaced */
-    int fd = open(files.gl_pathv[0], O_WRONLY | O_CLOEXEC);
+    int fd = open(files.gl_pathv[0], O_RDWR | O_CLOEXEC);
     globfree(&files);
-    assert_int_equal(pwrite(fd, MARK, sizeof MARK, 40 * 4096 + 600), sizeof MARK);
+    assert_int_equal(fd_pread_all(fd, start, sizeof start, 0), 0);
+    const uint8_t *found = memmem(start, sizeof start, b->record, b->len);
+    assert_non_null(found);
+    assert_int_equal(pwrite(fd, MARK, sizeof MARK, found - start + 400), sizeof MARK);
     close(fd);
-    unsigned failed = 0;
+}
+
+static void a_damaged_block_is_fetched_again(void **state)
+{
+    const unsigned i = got_snapshot, damaged = 30;
+    (void)state;
+    /* With a peer to fetch from, the background verification could repair the block before the test reads it. */
+    node_kill(&cluster, (i + 1) % 3);
+    node_kill(&cluster, (i + 2) % 3);
+    damage_block(i, &chain[damaged]);
     for (unsigned b = 0; b < 64; b++)
-        failed += node_get_payload(&cluster, i, chain[b].id.number) != 0;
-    assert_int_equal(failed, 1);
+        assert_int_equal(node_get_payload(&cluster, i, chain[b].id.number) != 0, b == damaged);
+    node_start(&cluster, (i + 1) % 3, false);
+    node_start(&cluster, (i + 2) % 3, false);
     grow(1, 1000);
     wait_for_all(i);
     export_all(i);
+    assert_int_equal(node_page(&cluster, i).kept_damaged_total, 1);
 }
 
 static void an_emptied_member_fetches_all_and_keeps_them(void **state)
