@@ -321,6 +321,27 @@ static void a_record_carries_every_fact(void **state)
     assert_memory_equal(&got.record.facts, &sent.record.facts, sizeof sent.record.facts);
 }
 
+/* Fails if struct failover_report gets a field that frame.c does not know. */
+static void a_record_carries_the_failover_report(void **state)
+{
+    static const struct failover_report none;
+    struct frame_out out = {.payload_len = 0};
+    struct frame_record sent = {.valid = true, .record.unacknowledged.number = 9}, got;
+    (void)state;
+    for (size_t i = 0; i < sizeof none; i++)
+        ((uint8_t *)&sent.record.failover)[i] = (uint8_t)(1 + i);
+    frame_put_record(&out, &sent);
+    assert_int_equal(frame_get_record(out.small, out.payload_len, &got), 0);
+    assert_int_equal(got.record.failover.gossip, GOSSIP_UNKNOWN); /* a value of a later release */
+    sent.record.failover.gossip = GOSSIP_MISSING;
+    frame_put_record(&out, &sent);
+    assert_int_equal(frame_get_record(out.small, out.payload_len, &got), 0);
+    assert_memory_equal(&got.record.failover, &sent.record.failover, sizeof none);
+    assert_int_equal(frame_get_record(out.small, out.payload_len - sizeof none, &got), 0);
+    assert_memory_equal(&got.record.failover, &none, sizeof none);
+    assert_int_equal(got.record.unacknowledged.number, 9);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -335,6 +356,7 @@ int main(void)
         cmocka_unit_test(test_chunks_must_fit_their_snapshot),
         cmocka_unit_test(test_random_damage),
         cmocka_unit_test(a_record_carries_every_fact),
+        cmocka_unit_test(a_record_carries_the_failover_report),
         cmocka_unit_test(a_record_of_the_previous_version_has_no_priority),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
