@@ -10,6 +10,8 @@
 
 /* Such a client waits without a limit, and the supervisor may hang. */
 #define END_TIMEOUT_MS UINT64_C(3600000)
+/* A client that is only busy for longer than this is killed needlessly, which is the safe mistake. */
+#define PROBE_TIMEOUT_MS 500
 
 struct held_refusal {
     struct rpc_call *call;
@@ -17,22 +19,64 @@ struct held_refusal {
     char text[600];
 };
 
-static void on_ended(void *ctx, int rc, const void *body, int *fd)
+static void release(struct held_refusal *r)
 {
-    struct held_refusal *r = ctx;
-    (void)rc;
-    (void)body;
-    (void)fd;
     rpc_reply_error(r->call, r->code, "%s", r->text);
     free(r);
 }
 
-static bool must_end_node(struct rpc_call *call, int rc)
+static void on_ended(void *ctx, int rc, const void *body, int *fd)
+{
+    (void)rc;
+    (void)body;
+    (void)fd;
+    release(ctx);
+}
+
+static void end_node(struct held_refusal *r)
+{
+    if (channels_request(r->call->app->channels, ROLE_SUPERVISOR, MSG_END_NODE, &(struct msg_empty){0}, -1,
+                         clock_mono_ns() + END_TIMEOUT_MS * MS_NS, on_ended, r) != 0)
+        release(r);
+}
+
+static bool is_caller_waiting(const struct rpc_call *call)
 {
     const struct http_request *req = rpc_call_request(call);
+    return req != NULL && !http_request_client_closed(req);
+}
+
+static void on_probe(void *ctx, struct http_client_result *result)
+{
+    struct held_refusal *r = ctx;
+    struct json_span value, error;
+    const bool has_answered =
+        result->rc == 0 && jsonrpc_parse_answer(result->body, result->body_len, &value, &error) >= 0 && error.len == 0;
+    if (has_answered || !is_caller_waiting(r->call))
+        release(r);
+    else
+        end_node(r);
+}
+
+/* kona-node commits and serves admin calls in the same task (see "commit hangs" in tests/contract). If it answers one
+ * while this commit is still open, the commit came from someone else. Returns whether the probe was sent.
+ *
+ * The execution client cannot tell us: gossip from a new leader may already have replaced the block there. A missing
+ * token proves nothing either, because the operator may have given the client another URL. */
+static bool probe_node(struct held_refusal *r)
+{
+    static const char body[] = "{\"jsonrpc\":\"2.0\",\"id\":1,\"method\":\"admin_sequencerActive\",\"params\":[]}";
+    const struct rpcd *app = r->call->app;
+    /* Without the proxy, the sandbox denies the connection. */
+    return app->config.enable_proxy && http_client_post(app->client, app->config.node_rpc, "application/json", body,
+                                                        sizeof body - 1, PROBE_TIMEOUT_MS, on_probe, r) == 0;
+}
+
+static bool must_hold(struct rpc_call *call, int rc)
+{
     struct page_supervisor supervisor;
     /* A gap means that the block before is out already. Nobody else builds, so consensus can adopt both. */
-    if (rc == OC_EGAP || req == NULL || http_request_client_closed(req))
+    if (rc == OC_EGAP || !is_caller_waiting(call))
         return false;
     return !status_read_supervisor(&call->app->status, &supervisor) || supervisor.ends_refused != 0;
 }
@@ -40,15 +84,15 @@ static bool must_end_node(struct rpc_call *call, int rc)
 void refuse_commit(struct rpc_call *call, int rc, const char *prefix, const char *text)
 {
     const int code = rc == OC_ERANGE && *prefix == '\0' ? JSONRPC_INVALID_PARAMS : JSONRPC_SERVER;
-    struct held_refusal *r = must_end_node(call, rc) ? malloc(sizeof *r) : NULL;
-    if (r != NULL) {
-        r->call = call;
-        snprintf(r->text, sizeof r->text, "%s%s", prefix, text);
-        r->code = code;
-        if (channels_request(call->app->channels, ROLE_SUPERVISOR, MSG_END_NODE, &(struct msg_empty){0}, -1,
-                             clock_mono_ns() + END_TIMEOUT_MS * MS_NS, on_ended, r) == 0)
-            return;
+    struct held_refusal *r = must_hold(call, rc) ? malloc(sizeof *r) : NULL;
+    if (r == NULL) {
+        rpc_reply_error(call, code, "%s%s", prefix, text);
+        return;
     }
-    free(r);
-    rpc_reply_error(call, code, "%s%s", prefix, text);
+    r->call = call;
+    r->code = code;
+    snprintf(r->text, sizeof r->text, "%s%s", prefix, text);
+    const bool has_own_token = rpc_call_caller(call)->is_local_only;
+    if (has_own_token || !probe_node(r))
+        end_node(r);
 }

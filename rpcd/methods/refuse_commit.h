@@ -1,5 +1,5 @@
 /* Tells the caller that its commit has failed. Some clients gossip the block as soon as they hear that. If op-node is
- * one of them and managed, the supervisor kills it first. */
+ * one of them, is managed and may be the caller, the supervisor kills it first. */
 #ifndef OC_RPCD_METHODS_REFUSE_COMMIT_H
 #define OC_RPCD_METHODS_REFUSE_COMMIT_H
 

@@ -274,7 +274,10 @@ static void serve_upstream(struct fixture *f, int fd)
         body = "{\"jsonrpc\":\"2.0\",\"id\":1,\"error\":{\"code\":-38001,\"message\":\"no\",\"data\":{\"a\":1}}}";
     if (strstr(buf, "miner_setMaxDASize\",\"params\":[\"0x1\",\"0x2\"]") != NULL)
         body = "{\"jsonrpc\":\"2.0\",\"id\":1,\"result\":true}";
+    const bool hangs = f->upstream_hangs;
     pthread_mutex_unlock(&f->lock);
+    if (hangs)
+        (void)helper_drain(fd);
     if (f->upstream_bytes > 0) {
         send_large_answer(f, fd);
         close(fd);

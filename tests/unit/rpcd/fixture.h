@@ -40,7 +40,7 @@ struct fixture {
     uint64_t end_request; /* the id of the last END_NODE, which the test answers */
     struct msg_member_op last_member;
     int member_rc;
-    bool upstream_fails;
+    bool upstream_fails, upstream_hangs;
     size_t upstream_bytes; /* of the result's text when not 0; with upstream_fails its end is missing */
 };
 

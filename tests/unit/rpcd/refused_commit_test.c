@@ -38,6 +38,14 @@ static void play(int commit_rc, bool ends_refused)
     fixture_publish_supervisor(&f);
 }
 
+static void play_client(bool hangs, bool fails)
+{
+    pthread_mutex_lock(&f.lock);
+    f.upstream_hangs = hangs;
+    f.upstream_fails = fails;
+    pthread_mutex_unlock(&f.lock);
+}
+
 static uint64_t end_request(void)
 {
     pthread_mutex_lock(&f.lock);
@@ -93,12 +101,14 @@ static void test_the_refusal_waits_for_the_supervisor(void **state)
 {
     (void)state;
     play(OC_ECONFLICT, true);
+    play_client(true, false);
     int fd = commit_until_held(7);
     report_the_exit();
     expect_answer(fd, "the block conflicts");
     close(fd);
     /* Usually the caller is gone by then. */
     fixture_set_raft(&f, RAFT_ROLE_FOLLOWER, false, "seq-1");
+    play_client(false, true); /* an error does not show that the client is outside a commit */
     close(commit_until_held(8));
     report_the_exit();
     play(0, false);
@@ -117,11 +127,23 @@ static void test_what_ends_no_client(void **state)
     } rows[] = {{0, true, "\"result\":null"}, {OC_EGAP, true, "failed to apply"}, {OC_ECONFLICT, false, "conflicts"}};
     int fd = helper_connect(f.rpc_port);
     (void)state;
+    play_client(true, false);
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         play(rows[i].commit_rc, rows[i].ends_refused);
         send_commit(fd, 7 + i);
         expect_answer(fd, rows[i].answer);
     }
+    assert_int_equal(end_request(), 0);
+    close(fd);
+}
+
+static void test_a_client_that_answers_is_not_the_caller(void **state)
+{
+    int fd = helper_connect(f.rpc_port);
+    (void)state;
+    play(OC_ECONFLICT, true);
+    send_commit(fd, 7);
+    expect_answer(fd, "conflicts");
     assert_int_equal(end_request(), 0);
     close(fd);
 }
@@ -164,6 +186,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         T(test_the_refusal_waits_for_the_supervisor),
         T(test_what_ends_no_client),
+        T(test_a_client_that_answers_is_not_the_caller),
         T(test_only_a_commit_that_comes_back_at_once_is_slowed_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
