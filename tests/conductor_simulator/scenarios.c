@@ -266,7 +266,7 @@ static void scenario_no_gossip(struct world *w)
     expect_settled(w);
     w->gossip_loss_percent = 100;
     /* Each sequencer is tried once. Followers first wait for the gossip of each new leader, and then replay at once. */
-    const uint64_t begin_ms = w->now_ms, leaders = w->leaders_seen, trial_ms = 3000 + 7 * w->block_time_ms;
+    const uint64_t begin_ms = w->now_ms, leaders = w->leaders_seen, trial_ms = 6000 + 6 * w->block_time_ms;
     while (w->now_ms < later(begin_ms, w->truth.sequencer_since_ms) + trial_ms + FED_STATUSES * w->status_ms) {
         expect_replay(w, UINT64_C(2) * FED_MS + w->block_time_ms);
         if (w->leaders_seen > leaders + world_count_voters(w))
