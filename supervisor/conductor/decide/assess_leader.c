@@ -43,7 +43,7 @@ static enum activity find_activity(const struct situation *s, const struct asses
  * This uses the members' clock if that is later, because a slow local clock is no excuse. */
 static uint64_t find_head_time_ns(const struct facts *f)
 {
-    const uint64_t now_ms = limit_longer(f->wall_ms, f->wall_ms - (uint64_t)f->clock.offset_ms);
+    const uint64_t now_ms = limit_longer(f->wall_ms, facts_cluster_wall_ms(f));
     const uint64_t head_ms = f->node.health.unsafe_timestamp * 1000;
     const uint64_t same_second_ms = 1000 - limit_shorter(f->timing.pace.block_ms, 1000);
     if (head_ms <= now_ms + LIMIT_WORKER_MS || f->node.health.unsafe_head.number > f->progress.head.number)

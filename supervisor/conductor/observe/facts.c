@@ -93,6 +93,11 @@ void facts_take_healthd(struct facts *f, bool is_up)
 
 /* ---- what follows from several of them ---- */
 
+uint64_t facts_cluster_wall_ms(const struct facts *f)
+{
+    return f->wall_ms - (uint64_t)f->clock.offset_ms;
+}
+
 struct pace facts_pace(const struct facts *f)
 {
     uint64_t block_ms = f->node.block_time.ms != 0 ? f->node.block_time.ms : f->node.health.block_time_ms;

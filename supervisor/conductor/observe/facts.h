@@ -64,6 +64,8 @@ void facts_take_healthd(struct facts *f, bool is_up);
 
 /* ---- what follows from several of them ---- */
 
+/* The median of the members' clocks, which stays right if this machine's is wrong. */
+uint64_t facts_cluster_wall_ms(const struct facts *f);
 struct pace facts_pace(const struct facts *f);
 /* The progress deadline for the first attempt at a block. */
 uint64_t facts_late_ns(const struct facts *f);

@@ -79,7 +79,7 @@ bool replay_on_export_result(struct sequencer *q, const struct chan_msg *msg)
 static void note_gossip(struct sequencer *q, const struct msg_node_result *res)
 {
     const struct facts *f = q->facts;
-    const uint64_t now_s = f->wall_ms / 1000, probe_ns = q->gossip.probe_ns;
+    const uint64_t now_s = facts_cluster_wall_ms(f) / 1000, probe_ns = q->gossip.probe_ns;
     gossip_take_replay(&q->gossip, res, q->replay.target, now_s - limit_shorter(f->node.health.unsafe_timestamp, now_s),
                        f->now_ns);
     if (q->gossip.probe_ns > probe_ns)
