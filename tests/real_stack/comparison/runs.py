@@ -34,7 +34,7 @@ class Run:
     limits: typing.Callable
     sides: tuple = ("ours",)
     faults: int = 1
-    patience_s: int = 120
+    patience_s: int = 120  # a restarted op-node first walks back through all unsafe blocks
     step: dict = dataclasses.field(default_factory=dict)
     stack: dict = dataclasses.field(default_factory=dict)
 
@@ -53,7 +53,8 @@ class Run:
 
 
 def slowdown(kind, stack=None, **step):
-    return Run(KINDS[kind].text, [kind], limits.throughput, ("ours", "no_failover"), stack=stack or {},
+    """The chain may end up minutes behind the clock, so it gets as long to catch up as the slowdown lasted."""
+    return Run(KINDS[kind].text, [kind], limits.throughput, ("ours", "no_failover"), stack=stack or {}, patience_s=300,
                step={"seconds": 300, "counts_commits": True, **step})
 
 
@@ -69,8 +70,7 @@ def each_once(prefix, check):
 RUNS = {
     # No conductor can publish a block without a signer, so all_signers would compare nothing.
     "sequence": Run("Crashes, hangs, gray failures and shared slowdowns occur in a seeded order.",
-                    [kind for kind in KINDS if kind != "all_signers"], limits.sequence, ("ours", "go"), faults=50,
-                    patience_s=30),
+                    [kind for kind in KINDS if kind != "all_signers"], limits.sequence, ("ours", "go"), faults=50),
     "crashes": each_once("crash", limits.crashes),
     "hangs": each_once("hang", limits.hangs),
     "heavy": Run("Every tenth block takes 3 s longer.", ["heavy_blocks"], limits.heavy, ("ours", "go"),
