@@ -119,7 +119,8 @@ class Commands:
 
     def either_node(self, n):
         """The flags that op-node and kona-node share."""
-        engine = url("engine_proxy", n) if self.s.engine_proxy and n in SEQUENCERS else self.via_boost("engine", n)
+        has_proxy = n == REPLICA or (self.s.engine_proxy and n in SEQUENCERS)
+        engine = url("engine_proxy", n) if has_proxy else self.via_boost("engine", n)
         line = f"""--l1={url("l1_gate", n)} --l1.beacon={url("beacon")} --l2={engine}
             --l2.jwt-secret={self.file("jwt")} --rpc.addr=127.0.0.1 --rpc.port={port("node", n)} --rpc.enable-admin
             --p2p.listen.ip=127.0.0.1 --p2p.listen.tcp={port("node_p2p", n)}

@@ -1,12 +1,13 @@
-"""A proxy in front of one sequencer's Engine API, which simulates slow execution without using the CPU."""
+"""A proxy in front of one node's Engine API, which simulates slow execution without using the CPU."""
 import http.client
 import json
 import threading
 import time
 
 import post_server
-from network import port
+from network import REPLICA, SEQUENCERS, ask, head, port, until
 
+HOLD_MAX_S = 3
 TIMEOUT_S = 120  # longer than op-node's timeouts, so that a hung client still looks hung
 
 
@@ -29,3 +30,19 @@ class EngineProxy:
             if int(result["executionPayload"]["blockNumber"], 16) % self.every == 0:
                 time.sleep(self.delay_s)
         return response.status, answer
+
+
+class ReplicaEngineProxy(EngineProxy):
+    """While the replica lacks earlier blocks, holds each new block until one of its peers can serve it.
+
+    A block is gossiped before any execution client has it. If a syncing op-geth requests the body that early, it marks
+    the peer as lacking the block and does not ask again. With only three peers, its sync can then stop for good.
+    """
+
+    def respond(self, headers, body):
+        if b'"engine_newPayloadV' in body:
+            payload = json.loads(body)["params"][0]
+            if int(payload["blockNumber"], 16) > head(REPLICA) + 1:
+                until(lambda: any(ask("el", n, "eth_getBlockByHash", payload["blockHash"], False, timeout=0.2)
+                                  for n in SEQUENCERS), HOLD_MAX_S, 0.05)
+        return super().respond(headers, body)

@@ -11,9 +11,9 @@ import keys
 import traffic
 from beacon import Beacon, in_background
 from commands import Commands, member
-from engine_proxy import EngineProxy
+from engine_proxy import EngineProxy, ReplicaEngineProxy
 from flashblocks import Flashblocks
-from network import NO_ANSWER, SEQUENCERS, ask, block, call, hash_at, head, need, sync_status, until
+from network import NO_ANSWER, REPLICA, SEQUENCERS, ask, block, call, hash_at, head, need, sync_status, until
 from processes import Processes
 from signer import Signer
 from watch import Watch
@@ -86,6 +86,8 @@ class Stack:
             self.signers = {n: Signer(n) for n in SEQUENCERS}
         if self.settings.engine_proxy:
             self.engine_proxies = {n: EngineProxy(n, "boost" if self.settings.boost else "engine") for n in SEQUENCERS}
+        if self.settings.replica:
+            self.engine_proxies[REPLICA] = ReplicaEngineProxy(REPLICA, "engine")
         self.start_clients(self.nodes)
         need("L1 to reach the present", self.beacon.is_at_present, 600)
         genesis.write_rollup(self.dir, self.settings)
