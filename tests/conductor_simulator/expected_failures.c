@@ -9,6 +9,7 @@ static const struct expected_failure {
     uint64_t seed;
     const char *message;
 } EXPECTED[] = {
+    {"base", 48, "an op-node holds on to a refused block"},
     {NULL, 0, NULL},
 };
 

@@ -18,6 +18,7 @@
 #define SEED_LIMIT_S 600 /* for one that loops */
 #define GROUPS_MAX 256
 #define LISTED_MAX 12
+#define UNEXPECTED_PASS "unexpected pass: remove the seed from expected_failures.c"
 
 struct totals {
     uint64_t seeds, simulated_ms, acked, starts, leaders, rewinds, adoptions, forced_heads, moves;
@@ -94,7 +95,7 @@ static void run_seed(const struct run_options *options, uint64_t seed, struct to
     w->l1.is_stable = options->stable_l1;
     scenarios_run(w, options->scenario != NULL ? scenarios_find(options->scenario) : NULL);
     if (find_expected(options, seed) != NULL)
-        seed_failed("unexpected pass: remove the seed from expected_failures.c");
+        seed_failed(UNEXPECTED_PASS);
     struct totals t = {.seeds = 1,
                        .simulated_ms = w->now_ms - begin_ms,
                        .acked = w->acked_count,
@@ -189,7 +190,8 @@ static uint64_t run_jobs(const struct run_options *options, struct board *board)
             snprintf(job->message, sizeof job->message, "the process ends: %s",
                      WIFSIGNALED(status) ? strsignal(WTERMSIG(status)) : "see what it has printed");
         const char *expected = find_expected(options, job->seed);
-        bool is_expected = expected != NULL && strstr(job->message, expected) != NULL;
+        bool is_expected =
+            expected != NULL && strstr(job->message, expected) != NULL && strcmp(job->message, UNEXPECTED_PASS) != 0;
         if (is_expected)
             printf("expected failure: seed %" PRIu64 ": %s\n", job->seed, job->message);
         else
