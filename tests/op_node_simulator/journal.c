@@ -1,14 +1,14 @@
 /* Writes the journal. */
 #include "tests/op_node_simulator/journal.h"
 
-#include "shared/base/clock.h"
-
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/syscall.h>
+#include <time.h>
 #include <unistd.h>
 
 #define LINE_MAX_BYTES 8192
@@ -34,10 +34,18 @@ int journal_open(struct journal *j, const char *path, const char *node)
     return j->fd < 0 ? -errno : drop_half_line(j->fd);
 }
 
+/* The journals of all nodes are merged by time, so this ignores a wrong clock that a test has preloaded. */
+static uint64_t true_wall_ms(void)
+{
+    struct timespec now = {0};
+    (void)syscall(SYS_clock_gettime, CLOCK_REALTIME, &now);
+    return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
+}
+
 void journal_write(struct journal *j, const char *event, const struct block_ref *block, const char *extra)
 {
     char line[LINE_MAX_BYTES];
-    int n = snprintf(line, sizeof line, "{\"t\":%" PRIu64 ",\"node\":\"%s\",\"event\":\"%s\"", clock_wall_ms(), j->node,
+    int n = snprintf(line, sizeof line, "{\"t\":%" PRIu64 ",\"node\":\"%s\",\"event\":\"%s\"", true_wall_ms(), j->node,
                      event);
     if (block != NULL) {
         char hash[HASH_TEXT_BYTES], parent[HASH_TEXT_BYTES];

@@ -173,6 +173,7 @@ def client_back_30_blocks_behind(s):
            lambda: s.c.wait_sequencer(20, not_this=lead), 10)
     s.wait_restarted(first, old)
     s.wait_ready(first)
+    s.wait_caught_up(first, 5)  # a node within the window is ready before the replay
     behind = s.c.head() - s.el_head(first)
     assert behind <= 3, f"its client is still {behind} blocks behind"
     assert s.count(first, "posted") >= 25

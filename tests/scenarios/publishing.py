@@ -11,6 +11,8 @@ from scene import cl, scenario, wall_ms
 NO_ELECTIONS = ["--raft.heartbeat-timeout=1s"]
 # Only a published block makes a real op-node ask its peers for earlier ones.
 OPTIONS = {"block_time_ms": 1000, "flags": NO_ELECTIONS, "sim": ["--sim=no_sync=1"]}
+# A follower that replays every block waits for gossip only once in 30 s.
+REPAIR_NOTICED_S = 40
 
 
 def findings(node):
@@ -50,7 +52,7 @@ def all_signers_fail(s):
         s.quiet("no node can publish", 35, 2500)
         wait_finding(s, "blocks_not_published", "error")
         s.switch_all(gossip_drop_out=0)
-        wait_finding(s, "blocks_not_published", None, 20)
+        wait_finding(s, "blocks_not_published", None, REPAIR_NOTICED_S)
     assert sorted(s.starts(since_ms)) == [n.name for n in s.others(first)]
 
 
@@ -65,7 +67,7 @@ def one_follower_without_gossip(s):
         assert follower.status()["ready_reason"] == "ready"
         assert not {"blocks_not_published", "publishing_suspected"} & findings(lead).keys()
         s.switch(follower, gossip_drop_in=0)
-        wait_finding(s, "gossip_missing", None, 20)
+        wait_finding(s, "gossip_missing", None, REPAIR_NOTICED_S)
 
 
 @scenario(**{**OPTIONS, "flags": [*NO_ELECTIONS, "--healthcheck.unsafe-interval=10"]})
