@@ -28,7 +28,5 @@ uint64_t quorum_clock_find_ms(const struct voter_clock *voters, unsigned count)
 
 bool quorum_clock_is_future(uint64_t quorum_ms, uint64_t timestamp_s)
 {
-    /* 5 s: the longest delay of a report that counts, a block that is sealed early, and a margin. */
-    const uint64_t tolerance_ms = LIMIT_CONTACT_MS + PACE_USUAL_BLOCK_MS + PACE_ANSWER_MS;
-    return quorum_ms != 0 && timestamp_s > (quorum_ms + tolerance_ms) / 1000;
+    return quorum_ms != 0 && timestamp_s > (quorum_ms + LIMIT_FUTURE_MS) / 1000;
 }

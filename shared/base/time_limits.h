@@ -147,6 +147,9 @@ static inline uint64_t limit_statuses_ms(uint64_t status_ms)
 
 /* Gossip has this long to bring a block, and op-node to execute it. Then the conductor brings it. */
 #define LIMIT_GOSSIP_MS UINT64_C(700)
+/* op-node's gossip drops blocks that are over 60 s old, or over 5 s ahead of its clock. */
+#define LIMIT_FRESH_MS UINT64_C(50000)
+#define LIMIT_FUTURE_MS UINT64_C(5000)
 /* An op-node that has not taken a block after this long refuses it. Generous, because consensus may give that block up.
  */
 #define LIMIT_TAKE_MS (2 * LIMIT_CLIENT_MS)
@@ -225,6 +228,8 @@ _Static_assert(PACE_REPORT_MS < RECORD_MAX_AGE_MS && RECORD_MAX_AGE_MS < LIMIT_C
                "a silent member first loses its rank, then raises a warning, and only then loses its say");
 _Static_assert(PACE_REPORT_MS + PACE_REPEAT_MS < LIMIT_PREFERRED_MS, "a report is renewed while it still counts");
 _Static_assert(RECORD_MAX_AGE_MS < LIMIT_CLOCK_MS, "a late report does not make a clock wrong");
+_Static_assert(LIMIT_CONTACT_MS + PACE_USUAL_BLOCK_MS < LIMIT_FUTURE_MS,
+               "a late report and a block that is sealed early do not add up to a fast clock");
 _Static_assert(LIMIT_TRY_MS > LIMIT_NO_BLOCK_MS, "a leader that is ahead stays until consensus can adopt its head");
 _Static_assert(LIMIT_COMPARE_MS < LIMIT_TRY_MS && LIMIT_TRY_MS < LIMIT_NOTICE_MS,
                "others get their try before an op-node that went back gets the blocks again");

@@ -14,7 +14,7 @@ static const struct {
     [CRITERION_ABILITY]    = {1, 0,               LIMIT_NOTICE_MS, NULL},
     [CRITERION_PUBLISHING] = {0, 0,               0,               "no follower receives this node's blocks over P2P"},
     [CRITERION_CHECKS]     = {1, 0,               LIMIT_NOTICE_MS, "this node fails more health checks than another voter"},
-    [CRITERION_HEAD]       = {1, 0,               LIMIT_MEMORY_MS, "this node's unsafe head is stale and is not catching up"},
+    [CRITERION_HEAD]       = {0, 0,               LIMIT_MEMORY_MS, "this node's unsafe head is stale and is not catching up"},
     [CRITERION_L1]         = {1, LIMIT_NOTICE_MS, LIMIT_NOTICE_MS, "this node's L1 head is behind that of another voter"},
     [CRITERION_SAFE]       = {1, LIMIT_NOTICE_MS, LIMIT_NOTICE_MS, "this node's safe head is stale, and another voter's is not"},
     [CRITERION_BUILDER]    = {1, 0,               LIMIT_NOTICE_MS, "the builder of another voter is healthier"},

@@ -24,6 +24,9 @@ void tenure_end(struct tenure *t, uint64_t now_ns)
     const uint64_t max_ms = (failure & COND(REJECTED)) != 0 ? LIMIT_BACKOFF_MAX_MS / 4 : LIMIT_BACKOFF_MAX_MS;
     t->failed_as = t->term.health;
     t->retry_ns = now_ns + limit_backoff_ms(t->failures, LIMIT_BACKOFF_FIRST_MS, max_ms) * MS_NS;
+    /* The doubling deadline already paces further attempts at one block. */
+    if (t->term.inherited_timeouts > 0 && t->term.if_replaced.timeouts > t->term.inherited_timeouts)
+        t->retry_ns = now_ns;
 }
 
 static void restart_deadlines(struct term *t, uint64_t from_ns)
@@ -75,9 +78,10 @@ static void update_term(struct tenure *all, const struct facts *f, const struct 
     t->conditions = a->conditions;
     t->health = a->health.ability;
     t->if_replaced = f->deadline;
+    t->inherited_timeouts = f->deadline.timeouts;
     if (a->activity == ACTIVITY_RECOVERING)
         t->recovering_ns = f->now_ns;
-    else
+    else if (f->progress.failed_ns <= a->from_ns) /* more time does not help a block whose commit fails */
         t->if_replaced.timeouts += (a->conditions & (COND(TIMED_OUT) | COND(REJECTED))) == COND(TIMED_OUT);
     /* While all op-nodes derive lost blocks from L1, no other leader would be faster. */
     if (a->activity == ACTIVITY_AT_SAFE_LAG ||

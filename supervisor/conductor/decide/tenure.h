@@ -14,6 +14,7 @@ struct term {
     uint64_t building_ns;                   /* since when it has worked on the next block without an outage */
     uint64_t conditions;                    /* at the last decision */
     enum ability health;                    /* likewise */
+    uint64_t inherited_timeouts;            /* of earlier leaders, for the current block */
     struct deadline_state if_replaced;      /* the deadline that a successor would inherit */
     unsigned outranked;                     /* the criteria by which another voter is better */
     uint64_t outranked_ns[CRITERION_COUNT]; /* since when */

@@ -30,12 +30,12 @@ static bool hears_all_members(const struct facts *f, uint64_t within_ms)
 /* Whether a member may have built op-node's new blocks. A silent member may still be sequencing, unless servers of this
  * cluster live in another one. But while no other member leads, no member can commit blocks above the consensus head,
  * and op-node does not publish blocks before they are committed. */
-static bool may_be_ours(const struct fence *fence, const struct facts *f)
+static bool may_be_ours(const struct facts *f)
 {
     const struct known_cluster *k = &f->cluster;
     /* While consensus refuses op-node's blocks, only foreign blocks can raise op-node's head. */
-    bool is_refused =
-        fence_doubts_sequencer(f) && fence->refused_ns != 0 && f->now_ns < fence->refused_ns + LIMIT_WATCH_MS * MS_NS;
+    bool is_refused = fence_doubts_sequencer(f) && f->progress.failed_ns != 0 &&
+                      f->now_ns < f->progress.failed_ns + LIMIT_WATCH_MS * MS_NS;
     bool ours = f->node.sequencer > SEQUENCER_IDLE && !is_refused;
     bool is_beyond = facts_is_ahead(f) && !cluster_is_led_elsewhere(k);
     for (const struct page_server *s = NULL; (s = cluster_next_other(k, s)) != NULL;)
@@ -47,17 +47,12 @@ void fence_look_at_node(struct fence *fence, const struct facts *f, bool is_fed)
 {
     const struct page_consensus *view = &f->cluster.view;
     const struct msg_health *h = &f->node.health;
-    if (f->cluster.view_valid) {
-        if (view->commits_failed_total > fence->commits_failed)
-            fence->refused_ns = f->now_ns;
-        fence->commits_failed = view->commits_failed_total;
-    }
     if (view->server_count == 0) /* without members, nobody can tell whose blocks these are */
         fence->foreign = (struct foreign_blocks){0};
     else if (h->node_reachable)
         foreign_blocks_look(&fence->foreign, f->now_ns, h->unsafe_head.number,
                             h->derived_l1 != 0 ? limit_longer(h->safe_head.number, h->local_safe_head.number) : 0,
-                            (is_fed && h->unsafe_head.number < view->head.number) || may_be_ours(fence, f));
+                            (is_fed && h->unsafe_head.number < view->head.number) || may_be_ours(f));
 }
 
 /* When a paused member sequences above the consensus head, an operator does that by hand: a majority was down, or the

@@ -19,8 +19,6 @@ struct fence {
     struct foreign_blocks foreign;
     /* The highest block of a paused member whose operator sequences by hand, and when it last rose; 0: none. */
     uint64_t manual_number, manual_ns;
-    uint64_t commits_failed; /* commits_failed_total of consensus */
-    uint64_t refused_ns;     /* when commits_failed last rose */
 };
 
 /* ---- watch ---- */

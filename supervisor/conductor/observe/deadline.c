@@ -3,9 +3,10 @@
 /* This allows for days, and keeps the shifted deadline within 64 bits. */
 #define TIMEOUTS_MAX 20
 
+/* Two block times, and one and a half times the excess of a slow block. */
 static uint64_t allow_for(const struct deadline_settings *s, uint64_t block_ms)
 {
-    return 2 * block_ms + s->pace.election_ms + 2 * s->disk_ms;
+    return (s->pace.block_ms + 3 * block_ms) / 2 + s->pace.election_ms + 2 * s->disk_ms;
 }
 
 /* The remembered duration decays to the block time with the chain's height, so that a stall does not erase it. */

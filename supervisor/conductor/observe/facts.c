@@ -53,7 +53,9 @@ void facts_read_page(struct facts *f, uint64_t building_ns)
 {
     cluster_read_page(&f->cluster);
     update_timing(f);
-    progress_take_page(&f->progress, &f->cluster.view, facts_late_ns(f), f->now_ns);
+    if (f->cluster.view_valid)
+        progress_take_page(&f->progress, &f->cluster.view, facts_late_ns(f), f->now_ns);
+    progress_take_time(&f->progress, f->timing.pace.block_ms * MS_NS, f->now_ns);
     update_deadline(f, building_ns);
     clock_take_page(&f->clock, &f->cluster, f->wall_ms, f->now_ns);
     facts_update_place(f);

@@ -1,9 +1,12 @@
 #include "supervisor/conductor/observe/gossip.h"
 
-/* The first replay brings one block, and each of the next two brings two. */
-#define MISSES_NEEDED 3
-/* op-node's gossip drops blocks that are older than 60 s, so a chain that is catching up proves nothing. */
-#define FRESH_S 50
+/* The block that a planned transfer waits for is the fifth. */
+#define BLOCKS_NEEDED 4
+
+static bool is_missing(const struct gossip *g)
+{
+    return g->misses >= 2 && g->missed_blocks >= BLOCKS_NEEDED;
+}
 
 void gossip_reset(struct gossip *g, const struct known_cluster *k)
 {
@@ -25,10 +28,13 @@ void gossip_take_replay(struct gossip *g, const struct msg_node_result *result, 
     g->explained = limit_longer(g->explained, target);
     if (result->rc != NODE_OK || result->posted_count == 0 || now_ns < g->probe_ns)
         return;
-    if (age_s > FRESH_S) {
+    g->misses++;
+    g->missed_blocks += result->posted_count;
+    if (age_s > LIMIT_FRESH_MS / 1000) { /* a chain that is catching up proves nothing */
+        g->missed_blocks = 0;
         g->misses = 1;
         g->probe_ns = now_ns + LIMIT_NO_BLOCK_MS * MS_NS;
-    } else if (++g->misses >= MISSES_NEEDED) {
+    } else if (is_missing(g)) {
         /* If replay always came first, a repair of gossip would go unnoticed. */
         g->probe_ns = now_ns + LIMIT_NOTICE_MS * MS_NS;
     }
@@ -36,12 +42,14 @@ void gossip_take_replay(struct gossip *g, const struct msg_node_result *result, 
 
 uint64_t gossip_wait_ns(const struct gossip *g, uint64_t interval_ns, uint64_t now_ns)
 {
-    return now_ns < g->probe_ns ? 0 : LIMIT_GOSSIP_MS * MS_NS + limit_shorter(g->misses, 1) * interval_ns;
+    if (now_ns < g->probe_ns)
+        return 0;
+    return LIMIT_GOSSIP_MS * MS_NS + (g->misses == 1 || is_missing(g) ? interval_ns : 0);
 }
 
 enum gossip_state gossip_of_follower(const struct gossip *g, uint64_t block_ns)
 {
-    if (g->misses >= MISSES_NEEDED)
+    if (is_missing(g))
         return GOSSIP_MISSING;
     return g->received_ns != 0 && block_ns < g->received_ns + LIMIT_NO_BLOCK_MS * MS_NS ? GOSSIP_RECEIVED
                                                                                         : GOSSIP_UNKNOWN;

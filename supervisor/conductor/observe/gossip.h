@@ -1,7 +1,7 @@
 /* Finds out whether the leader's blocks arrive over P2P. Pure.
  *
  * No RPC shows how op-node got a block, and one that is still being executed looks missing. So after a replay, the
- * follower twice waits a whole block interval longer. Gossip is missing only if op-node's head never moved by itself.
+ * follower waits a whole block interval longer. Gossip is missing only if op-node's head never moved by itself.
  */
 #ifndef OC_SUPERVISOR_CONDUCTOR_OBSERVE_GOSSIP_H
 #define OC_SUPERVISOR_CONDUCTOR_OBSERVE_GOSSIP_H
@@ -9,11 +9,12 @@
 #include "supervisor/conductor/observe/cluster.h"
 
 struct gossip {
-    uint64_t term;        /* the evidence is about this term's leader */
-    uint64_t explained;   /* blocks up to this number were replayed or counted, or are from an earlier leader */
-    uint64_t received_ns; /* when op-node last got a block by itself; 0: not in this term */
-    uint64_t probe_ns;    /* until then, blocks are replayed without waiting for gossip */
-    unsigned misses;      /* consecutive replays that op-node needed */
+    uint64_t term;          /* the evidence is about this term's leader */
+    uint64_t explained;     /* blocks up to this number were replayed or counted, or are from an earlier leader */
+    uint64_t received_ns;   /* when op-node last got a block by itself; 0: not in this term */
+    uint64_t probe_ns;      /* until then, blocks are replayed without waiting for gossip */
+    unsigned misses;        /* consecutive replays that op-node needed */
+    uint64_t missed_blocks; /* in those replays */
 };
 
 /* Starts over after a change of leader or a rewind. */

@@ -2,6 +2,9 @@
 
 void progress_take_page(struct progress *p, const struct page_consensus *page, uint64_t late_ns, uint64_t now_ns)
 {
+    if (page->commits_failed_total > p->failed_commits)
+        p->failed_ns = now_ns;
+    p->failed_commits = page->commits_failed_total;
     if (page->future_blocks_total > p->future_blocks)
         p->future_ns = now_ns;
     p->future_blocks = page->future_blocks_total;
@@ -16,6 +19,8 @@ void progress_take_page(struct progress *p, const struct page_consensus *page, u
     if (!is_block || p->moved_ns > p->block_ns + late_ns)
         p->in_a_row = 0;
     if (is_block) {
+        if (p->slow_after_ns != p->block_ns || page->head.number > p->head.number + 1)
+            p->slow_blocks = 0;
         p->interval_ns = limit_shorter(p->moved_ns - p->block_ns, late_ns);
         p->block_ns = p->moved_ns;
         p->in_a_row += p->in_a_row < LIMIT_BLOCKS_IN_A_ROW;
@@ -35,7 +40,21 @@ void progress_take_age(struct progress *p, uint64_t age_s, uint64_t now_ns)
     p->younger_ns = now_ns;
 }
 
+void progress_take_time(struct progress *p, uint64_t block_time_ns, uint64_t now_ns)
+{
+    if (now_ns <= p->block_ns + 2 * block_time_ns)
+        return;
+    p->slow_blocks += p->slow_after_ns != p->block_ns;
+    p->slow_after_ns = p->block_ns;
+}
+
+void progress_forget_leader(struct progress *p)
+{
+    p->age_s = p->slow_blocks = 0;
+}
+
 bool progress_falls_behind(const struct progress *p, uint64_t now_ns)
 {
-    return p->age_s != 0 && now_ns >= p->younger_ns + LIMIT_TRY_MS * MS_NS;
+    /* One heavy block can delay two commits: its own while it is built, and the next one while it is imported. */
+    return p->age_s != 0 && (p->slow_blocks > 2 || now_ns >= p->younger_ns + LIMIT_TRY_MS * MS_NS);
 }

@@ -27,26 +27,26 @@ static void a_slow_block_is_remembered_and_decays(void **state)
 {
     (void)state;
     struct deadline_state d = {.timeouts = 1};
-    assert_int_equal(commit(&d, 1, 3000), 8300);
-    assert_in_range(commit(&d, 301, 1000), 5300, 5310);
+    assert_int_equal(commit(&d, 1, 3000), 6800);
+    assert_in_range(commit(&d, 301, 1000), 4550, 4560);
     assert_int_equal(commit(&d, 602, 1000), 2300);
 }
 
 static void a_successor_that_also_waited_shows_a_shared_slowdown(void **state)
 {
     (void)state;
-    assert_int_equal(commit(&(struct deadline_state){.timeouts = 1}, 1, 700), 3700);
+    assert_int_equal(commit(&(struct deadline_state){.timeouts = 1}, 1, 700), 3350);
     struct deadline_state d = {0};
     for (uint64_t hang = 1; hang < 10; hang++) {
         d.timeouts = 1;
-        assert_int_equal(commit(&d, hang, 150), 2600);
+        assert_int_equal(commit(&d, hang, 150), 2525);
     }
 }
 
 static void time_beyond_the_deadline_is_an_outage(void **state)
 {
     (void)state;
-    assert_int_equal(commit(&(struct deadline_state){0}, 1, 400000), 4900);
+    assert_int_equal(commit(&(struct deadline_state){0}, 1, 400000), 4250);
 }
 
 static void the_flags_bound_the_first_attempt(void **state)
@@ -68,7 +68,7 @@ static void only_timeouts_for_the_same_head_are_shared(void **state)
     deadline_merge(&d, &defaults,
                    &(struct deadline_state){.head.number = 4, .timeouts = 2, .slow_ms = 3000, .slow_number = 5});
     assert_int_equal(d.timeouts, 0);
-    assert_int_equal(deadline_first_ms(&d, &defaults), 6300);
+    assert_int_equal(deadline_first_ms(&d, &defaults), 5300);
     deadline_merge(&d, &defaults, &(struct deadline_state){.head.number = 5, .timeouts = UINT64_MAX});
     assert_int_equal(d.timeouts, 20);
 }

@@ -53,7 +53,7 @@ static void a_successor_has_the_doubled_deadline_and_remembers_its_build(void **
     report_of(1)->failover.deadline = (struct deadline_state){.head = fake_block(13), .timeouts = 1};
     stay(3000, 13, NODE_YES);
     build_blocks(1, 0);
-    stay(8250, 14, NODE_YES);
+    stay(6750, 14, NODE_YES);
     assert_int_equal(f->sent_count, 0);
     stay(250, 14, NODE_YES);
     (void)stop_for_transfer();
@@ -131,6 +131,21 @@ static void a_broken_leader_transfers_to_the_witness_that_hears_a_sequencer(void
     fake_expect_none(f, MSG_TRANSFER);
 }
 
+static void three_slow_blocks_in_a_row_move_a_stale_leader(void **state)
+{
+    (void)state;
+    report_of(1)->failover.deadline = (struct deadline_state){.slow_ms = 4000, .slow_number = 13};
+    f->more.failing = HEALTH_BIT(HEALTH_UNSAFE_LAG);
+    fake_publish(f);
+    for (unsigned i = 0; i < 3; i++) { /* a heavy block is slow to build, and then slow to import */
+        build_blocks(2, 2500);
+        build_blocks(4, 250);
+    }
+    assert_int_equal(f->sent_count, 0);
+    build_blocks(3, 2500);
+    end_block();
+}
+
 static void a_slow_disk_must_last_for_30_s(void **state)
 {
     (void)state;
@@ -162,6 +177,7 @@ int main(void)
         TB(a_leader_is_suspected_only_if_every_follower_misses_its_blocks),
         TB(the_last_suspected_sequencer_stays),
         TB(a_broken_leader_transfers_to_the_witness_that_hears_a_sequencer),
+        TB(three_slow_blocks_in_a_row_move_a_stale_leader),
         TB(a_slow_disk_must_last_for_30_s),
         TB(a_failed_planned_transfer_is_retried_after_a_backoff),
     };

@@ -73,16 +73,13 @@ static void gossip_goes_first_while_it_works(void **state)
     fake_expect_none(f, MSG_EXPORT);
     check_after(0, 7);
     expect_feeding(7, 10, 3);
-    /* Twice, gossip gets one block interval more. */
-    for (uint64_t head = 10; head < 14; head += 2) {
-        assert_int_not_equal(f->record.failover.gossip, GOSSIP_MISSING);
-        acknowledge(head + 1);
-        check_after(800, head);
-        acknowledge(head + 2);
-        fake_expect_none(f, MSG_EXPORT);
-        check_after(800, head);
-        expect_feeding(head, head + 2, 2);
-    }
+    assert_int_not_equal(f->record.failover.gossip, GOSSIP_MISSING);
+    acknowledge(11); /* now gossip gets one block interval more */
+    check_after(800, 10);
+    acknowledge(14);
+    fake_expect_none(f, MSG_EXPORT);
+    check_after(800, 10);
+    expect_feeding(10, 14, 4);
     assert_int_equal(f->record.failover.gossip, GOSSIP_MISSING);
     acknowledge(15);
     expect_feeding(14, 15, 1);
