@@ -15,7 +15,7 @@ static void change_leadership(struct conductor *c, bool is_won)
         deadline_merge(&f->deadline, &f->timing, &c->tenure.term.if_replaced);
         tenure_end(&c->tenure, f->now_ns);
     } else {
-        tenure_begin(&c->tenure, f->progress.head.number, f->now_ns);
+        tenure_begin(&c->tenure, f->now_ns);
         if (f->cluster.last.asked != 0)
             tenure_note(&c->tenure, TENURE_CHOSEN, f->now_ns);
     }

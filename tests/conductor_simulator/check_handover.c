@@ -13,7 +13,6 @@
 #define FLAWS_REMEMBERED (FLAW(WORKER) | FLAW(L1) | FLAW(RESET) | FLAW(ASTRAY))
 /* Nobody can overlook these for long. */
 #define FLAWS_PLAIN (FLAW(FORBIDDEN) | FLAW(GONE) | FLAW(CONSENSUS))
-#define NOT_CATCHING_UP_MS 12000
 /* The conductor only knows the block time that it has measured. */
 #define LATE_SLACK_MS 50
 /* A node that gave way pauses this long, twice as long each further time, and at most so long. */
@@ -57,9 +56,17 @@ static bool falls_behind(const struct host *h)
 {
     const struct world *w = h->world;
     uint64_t timestamp_ms = w->blocks[h->opnode.head].slot_ms / 1000 * 1000;
-    return is_recent(w, h->truth.last_ms[FLAW_SLOW_BLOCKS], STALE_MS) &&
-           !is_recent(w, h->truth.elected_ms, NOT_CATCHING_UP_MS) &&
+    return is_recent(w, truth_last_ms(h, FLAW(SLOW_BLOCKS) | FLAW(SLOW_DISK)), STALE_MS) &&
+           !is_recent(w, h->truth.elected_ms, earlier(12000, 4 * w->block_time_ms)) &&
            timestamp_ms + h->options.unsafe_interval_ms < world_true_ms(w);
+}
+
+/* Two members notice at different times that a third has failed or returned. */
+static bool has_just_changed(const struct host *h)
+{
+    const struct host_truth *t = &h->truth;
+    const bool is_down = (t->flaws & FLAW(CONSENSUS)) != 0;
+    return is_recent(h->world, is_down ? t->since_ms[FLAW_CONSENSUS] : t->last_ms[FLAW_CONSENSUS], STALE_MS);
 }
 
 /* The target reaches a possible sequencer that the leader does not, so it need not be able to sequence itself. */
@@ -67,7 +74,7 @@ static bool is_intermediary(const struct host *from, const struct host *to)
 {
     const struct world *w = from->world;
     for (const struct host *h = w->hosts; h < w->hosts + w->host_count; h++)
-        if (h != to && !h->witness && is_recent(w, from->truth.cut_ms[h->index], STALE_MS) &&
+        if (h != to && !h->witness && (is_recent(w, from->truth.cut_ms[h->index], STALE_MS) || has_just_changed(h)) &&
             (world_is_connected(w, to->index, h->index) || is_recent(w, w->truth.fault_ms, STALE_MS)))
             return true;
     return false;

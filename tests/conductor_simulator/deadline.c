@@ -8,6 +8,8 @@
 #define MAX_DEADLINE_MS 30000
 /* A conductor measures the block time, and learns of a commit a moment after it happened. */
 #define SLACK_MS 50
+/* A successor that needs longer for its first block was slow too. */
+#define PROMPT_MS 100
 
 uint64_t deadline_normal_ms(const struct world *w)
 {
@@ -18,12 +20,14 @@ static uint64_t slowest_recent_ms(const struct world *w)
 {
     const struct true_deadline *d = &w->truth.deadline;
     uint64_t blocks = later(w->blocks[w->chain_head].id.number, d->slow_number) - d->slow_number;
-    return d->slow_ms - d->slow_ms * earlier(blocks * w->block_time_ms, DECAY_MS) / DECAY_MS;
+    uint64_t excess_ms = later(d->slow_ms, w->block_time_ms) - w->block_time_ms;
+    return w->block_time_ms + excess_ms - excess_ms * earlier(blocks * w->block_time_ms, DECAY_MS) / DECAY_MS;
 }
 
 static uint64_t base_ms(const struct world *w)
 {
-    return later(deadline_normal_ms(w), earlier(2 * slowest_recent_ms(w) + NODE_ET_MS, MAX_DEADLINE_MS));
+    return later(deadline_normal_ms(w),
+                 earlier((w->block_time_ms + 3 * slowest_recent_ms(w)) / 2 + NODE_ET_MS, MAX_DEADLINE_MS));
 }
 
 uint64_t deadline_extension_ms(const struct world *w, unsigned timeouts)
@@ -87,11 +91,11 @@ void deadline_note_commit(struct host *h)
     /* A new cluster first watches for other sequencers, which is no part of building a block. */
     if (w->truth.committed_ms == 0 && !w->truth.is_rough)
         took_ms = 0;
-    bool is_shared = d->timeouts > 0 && took_ms > later(NODE_ET_MS, deadline_normal_ms(w) / 4);
+    bool is_shared = d->timeouts > 0 && took_ms > PROMPT_MS + SLACK_MS / 2;
     if (is_shared)
-        took_ms = later(took_ms, base_ms(w) + 2 * truth_write_ms(w) + SLACK_MS);
+        took_ms += slowest_recent_ms(w) * ((UINT64_C(1) << d->timeouts) - 1);
     d->timeouts = 0;
-    if (took_ms <= later(2 * w->block_time_ms, slowest_recent_ms(w)))
+    if (took_ms <= later(is_shared ? 0 : 2 * w->block_time_ms, slowest_recent_ms(w)))
         return;
     d->slow_ms = took_ms;
     d->slow_number = w->blocks[w->chain_head].id.number;

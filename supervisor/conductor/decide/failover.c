@@ -12,7 +12,7 @@ static const struct {
     const char *why;
 } criteria[CRITERION_COUNT] = {
     [CRITERION_ABILITY]    = {1, 0,               LIMIT_NOTICE_MS, NULL},
-    [CRITERION_PUBLISHING] = {0, 0,               0,               "no follower receives this node's blocks over P2P"},
+    [CRITERION_PUBLISHING] = {0, 0,               LIMIT_NOTICE_MS, "no follower receives this node's blocks over P2P"},
     [CRITERION_CHECKS]     = {1, 0,               LIMIT_NOTICE_MS, "this node fails more health checks than another voter"},
     [CRITERION_HEAD]       = {0, 0,               LIMIT_MEMORY_MS, "this node's unsafe head is stale and is not catching up"},
     [CRITERION_L1]         = {1, LIMIT_NOTICE_MS, LIMIT_NOTICE_MS, "this node's L1 head is behind that of another voter"},
@@ -102,7 +102,9 @@ static struct wait find_reprieve(const struct situation *s, const struct assessm
         /* Another leader would build on the old head, beside blocks that a quorum may have. */
         {WAIT_ADOPTION, assessment_may_be_adopted(a) ? a->hard_ns : 0},
     };
-    if (a->health.ability == ABILITY_NONE || assessment_has(a, COND(DRAINED) | COND(REJECTED)))
+    /* An execution client may have finished syncing since the last health check, so a start is worth a try. */
+    if (conditions_evaluate(a->conditions & ~COND(EL_SYNCING), SCOPE_HEALTH, ABILITY_NONE).ability == ABILITY_NONE ||
+        assessment_has(a, COND(DRAINED) | COND(REJECTED)))
         return (struct wait){0};
     /* A paused leader starts nothing, but an operator who chose it may be about to. */
     return wait_find_first(waits, assessment_has(a, COND(MANUAL)) ? 1 : sizeof waits / sizeof waits[0], f->now_ns);

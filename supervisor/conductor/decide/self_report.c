@@ -29,9 +29,10 @@ static void describe(const struct situation *s, const struct assessment *a, stru
     if (!cluster_is_led_here(&f->cluster))
         return;
     r->fitness.is_behind = progress_falls_behind(&f->progress, f->now_ns);
-    /* Without new blocks, rollup-boost only says that the head is old, and it does so at a different time on each node.
+    /* Without fresh blocks, rollup-boost only says that the head is old, and it does so at a different time on each
+     * node.
      */
-    if (s->tenure->term.has_started && !facts_is_building(f))
+    if (s->tenure->term.has_started && (!facts_is_building(f) || op_node_fails(&f->node, HEALTH_UNSAFE_LAG)))
         r->fitness.failing &= ~HEALTH_BITS_BUILDER;
 }
 

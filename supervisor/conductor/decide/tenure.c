@@ -2,9 +2,9 @@
 
 #include <string.h>
 
-void tenure_begin(struct tenure *t, uint64_t head_number, uint64_t now_ns)
+void tenure_begin(struct tenure *t, uint64_t now_ns)
 {
-    t->term = (struct term){.first_number = head_number, .from_ns = now_ns, .building_ns = now_ns};
+    t->term = (struct term){.from_ns = now_ns, .building_ns = now_ns};
 }
 
 void tenure_end(struct tenure *t, uint64_t now_ns)
@@ -24,8 +24,9 @@ void tenure_end(struct tenure *t, uint64_t now_ns)
     const uint64_t max_ms = (failure & COND(REJECTED)) != 0 ? LIMIT_BACKOFF_MAX_MS / 4 : LIMIT_BACKOFF_MAX_MS;
     t->failed_as = t->term.health;
     t->retry_ns = now_ns + limit_backoff_ms(t->failures, LIMIT_BACKOFF_FIRST_MS, max_ms) * MS_NS;
-    /* The doubling deadline already paces further attempts at one block. */
-    if (t->term.inherited_timeouts > 0 && t->term.if_replaced.timeouts > t->term.inherited_timeouts)
+    /* The doubling deadline already paces the attempts at one block, unless each term commits a few. */
+    if (t->term.if_replaced.timeouts > t->term.inherited_timeouts &&
+        (t->term.inherited_timeouts > 0 || t->failures == 1))
         t->retry_ns = now_ns;
 }
 
@@ -52,7 +53,7 @@ void tenure_note(struct tenure *t, enum tenure_event event, uint64_t now_ns)
         restart_deadlines(&t->term, now_ns);
         break;
     case TENURE_CHOSEN:
-        tenure_begin(t, t->term.first_number, now_ns);
+        tenure_begin(t, now_ns);
         t->failures = 0;
         forgive(t);
         break;
@@ -124,7 +125,7 @@ void tenure_update(struct tenure *t, const struct facts *f, const struct assessm
     if (!cluster_is_led_here(&f->cluster))
         return;
     update_term(t, f, a, outranked);
-    if (p->in_a_row == LIMIT_BLOCKS_IN_A_ROW && p->head.number >= t->term.first_number + LIMIT_BLOCKS_IN_A_ROW)
+    if (p->in_a_row == LIMIT_BLOCKS_IN_A_ROW)
         t->step_down_ns = t->failures = 0;
     if (a->gossip == GOSSIP_RECEIVED) {
         t->suspected_term = 0;

@@ -6,7 +6,6 @@
 
 /* The current term, while this node leads. */
 struct term {
-    uint64_t first_number;                  /* the consensus head when it began */
     bool has_started;                       /* the sequencer has run */
     uint64_t from_ns;                       /* see struct assessment */
     uint64_t grace_ns;                      /* a recovery that makes progress may continue until then */
@@ -50,7 +49,7 @@ enum tenure_event {
     TENURE_PROGRESSED, /* a long recovery took a step */
 };
 
-void tenure_begin(struct tenure *t, uint64_t head_number, uint64_t now_ns);
+void tenure_begin(struct tenure *t, uint64_t now_ns);
 void tenure_end(struct tenure *t, uint64_t now_ns);
 void tenure_note(struct tenure *t, enum tenure_event event, uint64_t now_ns);
 /* Call this after each assessment. outranked: see struct failover. */

@@ -50,7 +50,7 @@ void progress_take_time(struct progress *p, uint64_t block_time_ns, uint64_t now
 
 void progress_forget_leader(struct progress *p)
 {
-    p->age_s = p->slow_blocks = 0;
+    p->age_s = p->slow_blocks = p->in_a_row = 0;
 }
 
 bool progress_falls_behind(const struct progress *p, uint64_t now_ns)

@@ -418,7 +418,7 @@ static void test_a_failed_try_is_forgotten_when_the_head_goes_back(void **state)
     (void)state;
     stay(4500, 10, NODE_YES);
     fake_leadership(f, 2, false, "b");
-    assert_int_equal(f->record.fitness.ability, ABILITY_TRIED);
+    assert_int_equal(f->record.fitness.ability, ABILITY_MAYBE);
     rewind_to_7();
     assert_int_equal(f->record.fitness.ability, ABILITY_FULL);
 }

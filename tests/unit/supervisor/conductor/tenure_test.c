@@ -14,7 +14,7 @@
 /* The node leads, and fails over at THEN. */
 static void fail_once(struct tenure *t, uint64_t conditions, enum ability health)
 {
-    tenure_begin(t, 10, THEN - S);
+    tenure_begin(t, THEN - S);
     t->term.conditions = conditions;
     t->term.health = health;
     t->term.leaves_for = CRITERION_BIT(CRITERION_ABILITY);
