@@ -110,8 +110,12 @@ static void check_rate(const struct host *from)
     t->handover_ms = w->now_ms;
     for (uint64_t at_ms = 0, pause_ms = PAUSE_FIRST_MS; (at_ms += pause_ms) <= lasted_ms; tries++)
         pause_ms = earlier(2 * pause_ms, PAUSE_MAX_MS);
+    /* Between two attempts at one block, the doubling deadline takes the place of the pause. */
+    uint64_t doublings = 0;
+    while (deadline_normal_ms(w) * ((UINT64_C(2) << doublings) - 1) <= lasted_ms)
+        doublings++;
     /* Raft may elect one that only passes leadership on. */
-    if (++t->trouble_handovers > tries * world_count_voters(w) + 1)
+    if (++t->trouble_handovers > tries * world_count_voters(w) + doublings + 1)
         world_fail(w, "%" PRIu64 " handovers within %" PRIu64 " ms, and none has helped: %s", t->trouble_handovers,
                    lasted_ms, w->playing);
 }

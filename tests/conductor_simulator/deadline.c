@@ -8,8 +8,6 @@
 #define MAX_DEADLINE_MS 30000
 /* A conductor measures the block time, and learns of a commit a moment after it happened. */
 #define SLACK_MS 50
-/* A successor that needs longer for its first block was slow too. */
-#define PROMPT_MS 100
 
 uint64_t deadline_normal_ms(const struct world *w)
 {
@@ -91,9 +89,9 @@ void deadline_note_commit(struct host *h)
     /* A new cluster first watches for other sequencers, which is no part of building a block. */
     if (w->truth.committed_ms == 0 && !w->truth.is_rough)
         took_ms = 0;
-    bool is_shared = d->timeouts > 0 && took_ms > PROMPT_MS + SLACK_MS / 2;
+    bool is_shared = d->timeouts > 0;
     if (is_shared)
-        took_ms += slowest_recent_ms(w) * ((UINT64_C(1) << d->timeouts) - 1);
+        took_ms += took_ms > NODE_ET_MS ? slowest_recent_ms(w) * ((UINT64_C(1) << d->timeouts) - 1) : w->block_time_ms;
     d->timeouts = 0;
     if (took_ms <= later(is_shared ? 0 : 2 * w->block_time_ms, slowest_recent_ms(w)))
         return;

@@ -46,7 +46,7 @@ static uint64_t duration_after_timeout_ms(const struct deadline_state *d, const 
 {
     if (build_ms > s->start_ms + s->pace.election_ms)
         return build_ms + decayed_ms(d, s, d->head.number) * ((UINT64_C(1) << d->timeouts) - 1);
-    return build_ms > s->start_ms + LIMIT_RETRY_MS ? build_ms + s->pace.block_ms : 0;
+    return build_ms - limit_shorter(build_ms, s->start_ms) + s->pace.block_ms;
 }
 
 void deadline_take_head(struct deadline_state *d, const struct deadline_settings *s, const struct block_id *head,

@@ -25,11 +25,12 @@ void gossip_take_replay(struct gossip *g, const struct msg_node_result *result, 
 {
     const uint64_t head = result->head.number;
     gossip_take_head(g, head - limit_shorter(result->posted_count, head), now_ns);
-    g->explained = limit_longer(g->explained, target);
-    if (result->rc != NODE_OK || result->posted_count == 0 || now_ns < g->probe_ns)
+    const uint64_t missed = limit_longer(g->explained, target) - g->explained;
+    g->explained += missed;
+    if (result->rc != NODE_OK || missed == 0 || now_ns < g->probe_ns)
         return;
     g->misses++;
-    g->missed_blocks += result->posted_count;
+    g->missed_blocks += missed;
     if (age_s > LIMIT_FRESH_MS / 1000) { /* a chain that is catching up proves nothing */
         g->missed_blocks = 0;
         g->misses = 1;

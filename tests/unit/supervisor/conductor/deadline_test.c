@@ -20,7 +20,7 @@ static void jitter_and_hangs_are_not_remembered(void **state)
 {
     (void)state;
     assert_int_equal(commit(&(struct deadline_state){0}, 1, 2000), 2300);
-    assert_int_equal(commit(&(struct deadline_state){.timeouts = 3}, 1, 100), 2300);
+    assert_int_equal(commit(&(struct deadline_state){.timeouts = 3}, 1, 20), 2330);
 }
 
 static void a_slow_block_is_remembered_and_decays(void **state)

@@ -22,6 +22,7 @@ static int setup_follower(void **state)
     (void)setup(state);
     fake_workers_up(f);
     leader = fake_add_server(f, "b", READY_OK);
+    fake_set_head(f, 6);
     fake_leadership(f, 1, false, "b");
     fake_heads(f, 7, 7, NODE_NO);
     acknowledge(10);
