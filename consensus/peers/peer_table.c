@@ -250,6 +250,8 @@ void peers_send_call(struct peers *p, uint64_t id, const struct frame_call *call
 void peers_set_record(struct peers *p, const struct msg_self_record *record)
 {
     bool is_news = !p->record.valid || p->record.record.fitness.ability != record->fitness.ability ||
+                   p->record.record.failover.gossip != record->failover.gossip ||
+                   p->record.record.failover.deadline.timeouts != record->failover.deadline.timeouts ||
                    memcmp(&p->record.record, record, offsetof(struct msg_self_record, wall_ms)) != 0;
     p->record.record.wall_ms = record->wall_ms;
     if (memcmp(&p->record.record, record, sizeof *record) != 0)

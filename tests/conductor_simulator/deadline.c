@@ -48,7 +48,7 @@ unsigned deadline_timeouts_for(const struct world *w, uint64_t delay_ms)
     unsigned count = 0;
     /* Only the first leader also waits for the block's slot. Its successors must be started instead. */
     while (deadline_normal_ms(w) << count <
-           delay_ms + SLACK_MS + (count == 0 ? w->block_time_ms : NODE_ET_MS + progress_statuses_ms(w)))
+           delay_ms + 2 * SLACK_MS + (count == 0 ? w->block_time_ms : NODE_ET_MS + progress_statuses_ms(w)))
         count++;
     return count;
 }

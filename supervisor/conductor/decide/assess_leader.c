@@ -20,6 +20,15 @@ static bool is_any_voter_within_safe_lag(const struct known_cluster *k, const st
     return false;
 }
 
+/* op-node commits a block, and then waits for a hung signer before it imports that block. It still answers requests.
+ * But the followers have imported the same block, so the delay is not the block's fault. */
+static bool is_stuck_on_own_block(const struct facts *f)
+{
+    const struct progress *p = &f->progress;
+    return p->block_ns > f->cluster.since_ns && f->node.health.unsafe_head.number < p->head.number &&
+           f->node.health.status_ns > limit_longer(p->importing_ns, p->block_ns) + PACE_ANSWER_MS * MS_NS;
+}
+
 static enum activity find_activity(const struct situation *s, const struct assessment *a)
 {
     const struct facts *f = s->facts;
@@ -36,7 +45,7 @@ static enum activity find_activity(const struct situation *s, const struct asses
         return ACTIVITY_UNRESPONSIVE;
     if (a->health.ability != ABILITY_FULL || assessment_has(a, COND(MANUAL) | COND(OFF_CHAIN) | COND(AHEAD)))
         return ACTIVITY_RECOVERING;
-    return ACTIVITY_BUILDING;
+    return is_stuck_on_own_block(f) ? ACTIVITY_UNRESPONSIVE : ACTIVITY_BUILDING;
 }
 
 /* op-node builds no block before its timestamp, and a leader with a fast clock may have left the head seconds ahead.

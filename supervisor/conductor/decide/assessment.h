@@ -11,7 +11,7 @@
 /* What a leader spends its time on. This selects its deadlines. */
 enum activity {
     ACTIVITY_BUILDING,     /* nothing is known to be wrong */
-    ACTIVITY_UNRESPONSIVE, /* a client does not answer, which slow blocks do not explain */
+    ACTIVITY_UNRESPONSIVE, /* a client hangs, which slow blocks do not explain */
     ACTIVITY_RECOVERING,   /* op-node must first reset, catch up or be started by an operator */
     ACTIVITY_EXCUSED,      /* any other leader would have to wait as well */
     ACTIVITY_AT_SAFE_LAG,  /* the same, because every voter is at --sequencer.max-safe-lag */

@@ -49,6 +49,16 @@ static void update_deadline(struct facts *f, uint64_t building_ns)
         deadline_merge(&f->deadline, &f->timing, &s->record.failover.deadline);
 }
 
+static void watch_imports(struct facts *f)
+{
+    uint64_t lowest = UINT64_MAX;
+    for (const struct page_server *s = NULL; (s = cluster_next_reporting(&f->cluster, s)) != NULL;)
+        if (s->record.fitness.ability == ABILITY_FULL)
+            lowest = limit_shorter(lowest, s->record.unsafe_head.number);
+    if (lowest != f->progress.head.number)
+        f->progress.importing_ns = f->now_ns;
+}
+
 void facts_read_page(struct facts *f, uint64_t building_ns)
 {
     cluster_read_page(&f->cluster);
@@ -57,6 +67,7 @@ void facts_read_page(struct facts *f, uint64_t building_ns)
         progress_take_page(&f->progress, &f->cluster.view, facts_late_ns(f), f->now_ns);
     progress_take_time(&f->progress, f->timing.pace.block_ms * MS_NS, f->now_ns);
     update_deadline(f, building_ns);
+    watch_imports(f);
     clock_take_page(&f->clock, &f->cluster, f->wall_ms, f->now_ns);
     facts_update_place(f);
 }

@@ -45,7 +45,8 @@ uint64_t gossip_wait_ns(const struct gossip *g, uint64_t interval_ns, uint64_t n
 {
     if (now_ns < g->probe_ns)
         return 0;
-    return LIMIT_GOSSIP_MS * MS_NS + (g->misses == 1 || is_missing(g) ? interval_ns : 0);
+    const uint64_t usual_ns = LIMIT_GOSSIP_MS * MS_NS;
+    return g->misses == 1 || is_missing(g) ? limit_longer(usual_ns, interval_ns + usual_ns / 2) : usual_ns;
 }
 
 enum gossip_state gossip_of_follower(const struct gossip *g, uint64_t block_ns)

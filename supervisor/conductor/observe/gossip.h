@@ -1,7 +1,7 @@
 /* Finds out whether the leader's blocks arrive over P2P. Pure.
  *
  * No RPC shows how op-node got a block, and one that is still being executed looks missing. So after a replay, the
- * follower waits a whole block interval longer. Gossip is missing only if op-node's head never moved by itself.
+ * follower waits for longer than a block interval. Gossip is missing only if op-node's head never moved by itself.
  */
 #ifndef OC_SUPERVISOR_CONDUCTOR_OBSERVE_GOSSIP_H
 #define OC_SUPERVISOR_CONDUCTOR_OBSERVE_GOSSIP_H

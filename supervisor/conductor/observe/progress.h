@@ -10,6 +10,7 @@ struct progress {
     uint64_t moved_ns;                  /* when it last changed in any way; 0: there has been none */
     uint64_t block_ns;                  /* when it last rose */
     uint64_t interval_ns;               /* between the last two blocks, at most the progress deadline */
+    uint64_t importing_ns;              /* since then, there are eligible followers, and all have the head */
     unsigned in_a_row;                  /* so often it has risen without being late, up to LIMIT_BLOCKS_IN_A_ROW */
     uint64_t steady_ns;                 /* when it last rose at the end of a full row */
     uint64_t failed_commits, failed_ns; /* commits that failed here, and when the last one did */
