@@ -23,12 +23,19 @@ static struct block_id find_replay_target(const struct facts *f, const struct as
     return op_node_has(&f->node, HABIT_TAKES_ANY) ? f->cluster.view.head : leader->record.acknowledged;
 }
 
+/* A block that will not be published only lengthens the stall outside, unless users have seen its flashblocks. */
+static bool is_block_worth_finishing(const struct options *o, const struct assessment *a)
+{
+    return a->gossip != GOSSIP_MISSING || o->boost_enabled || o->boost_next_enabled || o->relay_source[0] != '\0';
+}
+
 struct plan plan_make(const struct situation *s, const struct assessment *a)
 {
     const struct facts *f = s->facts;
     const struct msg_health *h = &f->node.health;
     struct plan plan = {.course = a->course};
-    if (a->activity < ACTIVITY_EXCUSED && facts_head(f) != NULL && !a->rank.is_urgent)
+    if (a->activity < ACTIVITY_EXCUSED && facts_head(f) != NULL && !a->rank.is_urgent &&
+        is_block_worth_finishing(f->opts, a))
         plan.block_due_ns = a->block_due_ns;
     if (s->doing.step != WAIT_NONE || !f->healthd_up || assessment_has(a, CONDS_NO_COMMANDS))
         return plan;

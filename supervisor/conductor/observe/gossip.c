@@ -1,6 +1,6 @@
 #include "supervisor/conductor/observe/gossip.h"
 
-/* The block that a planned transfer waits for is the fifth. */
+/* The leader may commit a fifth before the reports reach it. */
 #define BLOCKS_NEEDED 4
 
 static bool is_missing(const struct gossip *g)

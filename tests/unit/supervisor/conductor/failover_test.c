@@ -31,7 +31,7 @@ static void report_gossip(unsigned position, enum gossip_state gossip)
 static unsigned blocks_until_transfer(void)
 {
     unsigned blocks = 0;
-    for (; blocks < 100 && f->page.wait_reason != WAIT_BLOCK_END; blocks++)
+    for (; blocks < 100 && f->page.wait_reason != WAIT_BLOCK_END && f->page.wait_reason != WAIT_HANDOVER; blocks++)
         build_blocks(1, 1000);
     return blocks;
 }
@@ -112,6 +112,16 @@ static void a_leader_is_suspected_only_if_every_follower_misses_its_blocks(void 
     report_gossip(2, GOSSIP_RECEIVED);
     assert_int_equal(blocks_until_transfer(), 100);
     report_gossip(2, GOSSIP_MISSING);
+    fake_publish(f);
+    fake_run_ms(f, 500);
+    (void)stop_for_transfer();
+}
+
+static void a_suspected_leader_finishes_a_block_that_has_flashblocks(void **state)
+{
+    (void)state;
+    f->opts.boost_enabled = true;
+    report_gossip(1, GOSSIP_MISSING);
     assert_in_range(blocks_until_transfer(), 1, 2);
 }
 
@@ -190,6 +200,7 @@ int main(void)
         TB(a_block_from_the_future_fails_over_at_once),
         TB(no_block_is_due_before_the_timestamp_of_the_head),
         TB(a_leader_is_suspected_only_if_every_follower_misses_its_blocks),
+        TB(a_suspected_leader_finishes_a_block_that_has_flashblocks),
         TB(the_last_suspected_sequencer_stays),
         TB(a_broken_leader_transfers_to_the_witness_that_hears_a_sequencer),
         TB(three_slow_blocks_in_a_row_move_a_stale_leader),
