@@ -110,8 +110,8 @@ static void advise_in_stall(const struct recovery_case *c, struct stall_watch *w
     if (is_behind && hash_is_known(a->head.hash)) {
         propose(c, w, w->is_l1_exhausted ? RECOVERY_STUCK : RECOVERY_CATCHING_UP, a->head, a);
         estimate(c, w, a);
-        a->is_advised = c->knows_marks && a->cost.from_l1 == NODE_NO && a->cost.from_member == NODE_NO &&
-                        a->cost.from_retention == NODE_NO;
+        a->is_advised = c->knows_marks && is_up_to_date(c) && a->cost.from_l1 == NODE_NO &&
+                        a->cost.from_member == NODE_NO && a->cost.from_retention == NODE_NO;
     }
     if (a->is_advised) {
         a->state = RECOVERY_LOST;

@@ -106,8 +106,8 @@ static void on_leadership(struct conductor *c, const struct msg_leadership *m)
 static void on_head_event(struct conductor *c, const struct msg_head_event *m)
 {
     events_note_head(c, m);
-    if (m->kind == HEAD_REWOUND) {
-        tenure_note(&c->tenure, TENURE_REWOUND, c->facts.now_ns);
+    if (m->kind >= HEAD_ADOPTED) {
+        tenure_note(&c->tenure, TENURE_HEAD_REPLACED, c->facts.now_ns);
         c->remedy_tried.trouble = TROUBLE_NONE; /* the block at which op-node sticks may be gone */
     }
     sequencer_on_head_event(&c->sequencer, m);

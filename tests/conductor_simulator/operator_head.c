@@ -156,6 +156,23 @@ static bool has_majority_on(const struct world *w, uint32_t block)
     return count > world_count_voters(w) / 2;
 }
 
+/* A quorum stands on an orphaned head without knowing it, because their op-nodes reject every start and so never look
+ * at L1. No rewind may be advised against a quorum. The operator sees the rejected starts, and repairs those op-nodes.
+ */
+static void repair_rejected_starts(struct world *w)
+{
+    if (w->now_ms < w->last_acked_ms + 2 * (uint64_t)STRANDED_MS || block_is_good(w, w->chain_head) ||
+        operator_is_needless(w) || !has_majority_on(w, w->chain_head))
+        return;
+    for (struct host *h = w->hosts; h < w->hosts + w->host_count; h++)
+        if (h->opnode.up && h->opnode.refuse_until_ms == NEVER) {
+            world_log(w, h, "operator repairs op-node");
+            h->opnode.refuse_until_ms = 0;
+            opnode_kill(&h->opnode, 500, 0);
+            w->operator.chose_ms = w->now_ms;
+        }
+}
+
 /* L1 has returned to blocks that were given up, or has derived further ones, and no other op-node can go on. The
  * conductors take them if a majority stands on the same one. While they take that for late, they need a minute, and no
  * op-node on the chain. */
@@ -232,6 +249,7 @@ void operator_choose_head(struct world *w)
     if (leader == NULL || !leader->rpc.up || w->operator.move != MOVE_NONE) /* one thing at a time */
         return;
     finish_choice(w);
+    repair_rejected_starts(w);
     if (is_stranded(w, leader)) {
         world_log(w, leader, "operator restarts op-node");
         opnode_kill(&leader->opnode, 500, 0);

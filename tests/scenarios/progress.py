@@ -23,7 +23,7 @@ def all_commits_are_refused(s):
     stuck = s.c.wait_sequencer()
     heir = s.failover("all commits are refused", lambda n: s.switch(n, commit_old_block=1, hang_stop=1))
     assert s.count(stuck, "commit_failed") > 1
-    s.wait_reason(stuck, "held_down", 2)
+    assert next(m for m in heir.status()["servers"] if m["id"] == stuck.name)["record"]["fitness"]["failures"] == 1
     s.wait_ready(stuck)
 
     def give_back():

@@ -57,9 +57,10 @@ void tenure_note(struct tenure *t, enum tenure_event event, uint64_t now_ns)
         t->failures = 0;
         forgive(t);
         break;
-    case TENURE_REWOUND: /* op-node pauses after a rejected commit */
+    case TENURE_HEAD_REPLACED: /* op-node pauses after a rejected commit */
         restart_deadlines(&t->term, now_ns + PACE_ANSWER_MS * MS_NS);
         t->failed_as = ABILITY_UNTOLD;
+        t->failures = 0;
         break;
     case TENURE_REPAIRED:
         forgive(t);

@@ -41,12 +41,12 @@ struct tenure {
 
 /* Events that extend a leader's deadlines, or end a penalty. */
 enum tenure_event {
-    TENURE_STARTED,    /* the sequencer runs for the first time in this term */
-    TENURE_SUSPENDED,  /* this process did not run, so it cannot know what happened */
-    TENURE_CHOSEN,     /* an operator resumed this node, or transferred leadership to it */
-    TENURE_REWOUND,    /* consensus discarded blocks */
-    TENURE_REPAIRED,   /* op-node restarted or recovered */
-    TENURE_PROGRESSED, /* a long recovery took a step */
+    TENURE_STARTED,       /* the sequencer runs for the first time in this term */
+    TENURE_SUSPENDED,     /* this process did not run, so it cannot know what happened */
+    TENURE_CHOSEN,        /* an operator resumed this node, or transferred leadership to it */
+    TENURE_HEAD_REPLACED, /* consensus discarded blocks, or adopted a head */
+    TENURE_REPAIRED,      /* op-node restarted or recovered */
+    TENURE_PROGRESSED,    /* a long recovery took a step */
 };
 
 void tenure_begin(struct tenure *t, uint64_t now_ns);

@@ -47,7 +47,7 @@ static void each_failure_doubles_the_backoff_up_to_a_cap(void **state)
 static void the_penalty_ends_with_its_cause(void **state)
 {
     (void)state;
-    static const enum tenure_event events[] = {TENURE_CHOSEN, TENURE_REWOUND, TENURE_REPAIRED};
+    static const enum tenure_event events[] = {TENURE_CHOSEN, TENURE_HEAD_REPLACED, TENURE_REPAIRED};
     struct tenure t = {0};
     for (size_t i = 0; i < sizeof events / sizeof events[0]; i++) {
         fail_once(&t, COND(TIMED_OUT), ABILITY_MAYBE);
@@ -85,7 +85,7 @@ static void a_deadline_never_moves_back(void **state)
 {
     (void)state;
     struct tenure t = {0};
-    tenure_note(&t, TENURE_REWOUND, THEN);
+    tenure_note(&t, TENURE_HEAD_REPLACED, THEN);
     tenure_note(&t, TENURE_SUSPENDED, THEN);
     assert_int_equal(t.term.from_ns, THEN + S);
 }
