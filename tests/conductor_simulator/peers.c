@@ -63,13 +63,14 @@ void peers_set_record(struct peers *p, const struct msg_self_record *record)
     p->told[self].raft_id = p->host->raft_id;
     for (unsigned i = 0; i < w->host_count; i++) {
         struct peers *to = &w->hosts[i].peers;
-        if (i == self || w->network.cut[self][i] || to->coming[self].valid || !w->hosts[i].cons.up ||
-            !peers_may_talk(p->host, to->host))
+        if (i == self || w->network.cut[self][i] || !w->hosts[i].cons.up || !peers_may_talk(p->host, to->host))
             continue;
+        /* A connection loses no report, so a newer one arrives together with one that is in transit. */
+        if (!to->coming[self].valid)
+            to->coming[self].at_ms = w->now_ms + 1 + dice_below(&w->dice, 4);
         to->coming[self].valid = true;
         to->coming[self].record = *record;
         to->coming[self].raft_id = p->host->raft_id;
-        to->coming[self].at_ms = w->now_ms + 1 + dice_below(&w->dice, 4);
         to->coming_ms = earlier(to->coming_ms, to->coming[self].at_ms);
         to->host->due_ms = earlier(to->host->due_ms, to->coming_ms);
     }

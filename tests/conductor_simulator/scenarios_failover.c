@@ -190,10 +190,12 @@ void scenario_clock_jump(struct world *w)
         if (w->blocks[w->chain_head].slot_ms > world_true_ms(w) + AHEAD_MAX_MS)
             world_fail(w, "a block from the future is committed: %s", w->playing);
     /* A node with such a clock also drops all gossip. If it is the only follower, the leader is suspected. */
-    if (count_sequencers(w) > 2)
+    if (count_sequencers(w) > 2) {
         expect_transfers(w, leaders, h == leader);
-    else
+    } else {
         expect_transfers(w, leaders, 2U + (h == leader));
+        stall_ms += w->block_time_ms; /* that transfer can abandon a block */
+    }
     expect_stall(w, stall_ms + (h->jump.by_ms > 0 ? AHEAD_MAX_MS : 0));
     faults_end(w, false);
 }

@@ -64,6 +64,9 @@ static void a_stall_is_no_proof_of_loss(void **state)
     assert_int_equal(after(86400000), RECOVERY_CATCHING_UP); /* their L1 endpoint may be stuck */
     assert_int_equal(exhaust_l1(), RECOVERY_LOST);
     assert_block(advice.head, make_block(105, 1));
+    members.of[1].applied_index = 1; /* this member's log is outdated */
+    assert_int_equal(after(1), RECOVERY_STUCK);
+    members.of[1].applied_index = 0;
     put_all(106, 112);
     assert_int_equal(after(60000), RECOVERY_CATCHING_UP);
 }
