@@ -73,6 +73,7 @@ static void resume_conductor(struct conductor *c)
         LOG_INFO("OpConductor has been resumed", LOG_S("server", f->opts->server_id));
         tenure_note(&c->tenure, TENURE_CHOSEN, f->now_ns);
     }
+    tenure_note(&c->tenure, TENURE_REPAIRED, f->now_ns); /* an operator may have fixed what no health check shows */
     f->orders.pause = PAUSE_NONE;
     f->orders.resumed_ns = f->now_ns;
     if (f->cluster.last.fresh_bootstrap)
@@ -173,7 +174,9 @@ static int transfer(struct conductor *c, const struct msg_admin *a, uint64_t req
     }
     if (!cluster_is_led_here(&f->cluster))
         return to_server ? OC_ENOTLEADER : 0;
-    if (is_handing_over(c))
+    /* An automatic transfer may wait for a slow block for minutes. The operator's request replaces it. */
+    const bool replaces = c->sequencer.step == WORK_LAST_BLOCK && !sequencer_is_asked(&c->sequencer);
+    if (is_handing_over(c) && !replaces)
         return OC_ETRANSFER;
     const struct page_server *member = cluster_find_member(&f->cluster, a->id);
     if (f->cluster.view_valid && to_server && (member == NULL || member->suffrage != SUFFRAGE_VOTER)) {
@@ -196,6 +199,8 @@ static int transfer(struct conductor *c, const struct msg_admin *a, uint64_t req
         /* If this finds no voter, consensus picks the most up-to-date one, like the Go op-conductor. */
         h.target = carry_out_target(failover_find_any_target(&s, &c->assessment));
     }
+    if (replaces)
+        sequencer_set_target(&c->sequencer, &h.target);
     sequencer_hand_over(&c->sequencer, &h);
     return ANSWER_LATER;
 }

@@ -283,8 +283,8 @@ static int check_health(const struct check *c)
         return FAIL_CONFIG(c, "invalid health check config: only one of RollupBoostPartialHealthinessToleranceLimit or "
                               "RollupBoostPartialHealthinessToleranceIntervalSeconds found to be defined. Either "
                               "define both of them or none.");
-    if (o->max_deadline_ms > LIMIT_MEMORY_MS)
-        return FAIL_CONFIG(c, "--failover.max-deadline must be at most 10m");
+    if (o->max_deadline_ms == 0 || o->max_deadline_ms > LIMIT_MEMORY_MS)
+        return FAIL_CONFIG(c, "--failover.max-deadline must be above zero and at most 10m");
     if (o->min_deadline_ms > o->max_deadline_ms)
         return FAIL_CONFIG(c, "--failover.min-deadline must not exceed --failover.max-deadline");
     return 0;

@@ -91,7 +91,7 @@ void deadline_note_commit(struct host *h)
         took_ms = 0;
     bool is_shared = d->timeouts > 0;
     if (is_shared)
-        took_ms += took_ms > NODE_ET_MS ? slowest_recent_ms(w) * ((UINT64_C(1) << d->timeouts) - 1) : w->block_time_ms;
+        took_ms += took_ms > NODE_ET_MS ? slowest_recent_ms(w) : w->block_time_ms;
     d->timeouts = 0;
     if (took_ms <= later(is_shared ? 0 : 2 * w->block_time_ms, slowest_recent_ms(w)))
         return;

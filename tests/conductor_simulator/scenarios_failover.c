@@ -91,8 +91,11 @@ void scenario_shared_slowdown(struct world *w)
     uint64_t leaders = begin_measuring(w), acked = w->acked_count;
     w->playing = period == 1 ? "all blocks are heavy" : "every tenth block is heavy";
     run_ms(w, for_ms);
-    /* If the head keeps falling behind, each sequencer may try once whether another one is faster. */
-    expect_transfers(w, leaders, delay_ms / period + OPNODE_SEALING_MS > w->block_time_ms ? count_sequencers(w) : 0);
+    /* If the head keeps falling behind, each sequencer may try once whether another one is faster, and
+     * the next attempts are two minutes apart. */
+    expect_transfers(w, leaders,
+                     delay_ms / period + OPNODE_SEALING_MS > w->block_time_ms ? count_sequencers(w) + for_ms / 120000
+                                                                              : 0);
     expect_stall(w, delay_ms + 2 * w->block_time_ms);
     /* A heavy block may be under way at the end. Sealing and committing come on top of the delay. */
     uint64_t possible =

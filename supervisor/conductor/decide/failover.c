@@ -8,13 +8,13 @@
 static const struct {
     unsigned checks;    /* the difference must last so many health checks, in case the fault reaches all nodes, */
     uint64_t delay_ms;  /* and this long, */
-    uint64_t repeat_ms; /* and this long, doubling, if this node's last transfer did not cure it */
+    uint64_t repeat_ms; /* and this long, doubling, if it has returned and the target was already tried */
     const char *why;
 } criteria[CRITERION_COUNT] = {
     [CRITERION_ABILITY]    = {1, 0,               LIMIT_NOTICE_MS, NULL},
     [CRITERION_PUBLISHING] = {0, 0,               LIMIT_NOTICE_MS, "no follower receives this node's blocks over P2P"},
     [CRITERION_CHECKS]     = {1, 0,               LIMIT_NOTICE_MS, "this node fails more health checks than another voter"},
-    [CRITERION_HEAD]       = {0, 0,               LIMIT_MEMORY_MS, "this node's unsafe head is stale and is not catching up"},
+    [CRITERION_HEAD]       = {0, 0,           4 * LIMIT_NOTICE_MS, "this node's unsafe head is stale and is not catching up"},
     [CRITERION_L1]         = {1, LIMIT_NOTICE_MS, LIMIT_NOTICE_MS, "this node's L1 head is behind that of another voter"},
     [CRITERION_SAFE]       = {1, LIMIT_NOTICE_MS, LIMIT_NOTICE_MS, "this node's safe head is stale, and another voter's is not"},
     [CRITERION_BUILDER]    = {1, 0,               LIMIT_NOTICE_MS, "the builder of another voter is healthier"},
@@ -111,16 +111,16 @@ static struct wait find_reprieve(const struct situation *s, const struct assessm
 }
 
 /* When the first of the criteria has applied for long enough. */
-static uint64_t find_delay_end_ns(const struct situation *s, unsigned outranked)
+static uint64_t find_delay_end_ns(const struct situation *s, const struct failover *out)
 {
     const struct tenure *t = s->tenure;
     uint64_t end_ns = UINT64_MAX;
-    for (; outranked != 0; outranked &= outranked - 1) {
+    for (unsigned outranked = out->outranked; outranked != 0; outranked &= outranked - 1) {
         const int c = __builtin_ctz(outranked);
         const uint64_t since_ns =
             (t->term.outranked & CRITERION_BIT(c)) != 0 ? t->term.outranked_ns[c] : s->facts->now_ns;
         uint64_t ms = limit_longer(criteria[c].checks * limit_settle_ms(&s->facts->timing.pace), criteria[c].delay_ms);
-        if (t->criteria[c].transfers > 0)
+        if (t->criteria[c].transfers > 0 && out->target->record.fitness.failures > 0)
             ms = limit_longer(ms, limit_backoff_ms(t->criteria[c].transfers, criteria[c].repeat_ms, LIMIT_MEMORY_MS));
         end_ns = limit_shorter(end_ns, since_ns + ms * MS_NS);
     }
@@ -140,8 +140,7 @@ static struct wait find_wait(const struct situation *s, const struct assessment 
     const struct wait waits[] = {
         find_reprieve(s, a),
         {WAIT_RETRY, t->failed_transfers > 0 ? t->failed_transfer_ns + pause_ms * MS_NS : 0},
-        {WAIT_LASTING_FAULT,
-         is_planned && !is_free && a->rank.ability > ABILITY_MAYBE ? find_delay_end_ns(s, out->outranked) : 0},
+        {WAIT_LASTING_FAULT, is_planned && !is_free && a->rank.ability > ABILITY_MAYBE ? find_delay_end_ns(s, out) : 0},
     };
     return wait_find_first(waits, sizeof waits / sizeof waits[0], s->facts->now_ns);
 }

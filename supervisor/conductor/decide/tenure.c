@@ -129,7 +129,7 @@ void tenure_update(struct tenure *t, const struct facts *f, const struct assessm
     if (p->in_a_row == LIMIT_BLOCKS_IN_A_ROW)
         t->step_down_ns = t->failures = 0;
     if (a->gossip == GOSSIP_RECEIVED) {
-        t->suspected_term = 0;
+        t->suspected_term = t->criteria[CRITERION_PUBLISHING].transfers = 0;
     } else if (a->gossip == GOSSIP_MISSING && t->suspected_term == 0) {
         t->suspected_term = f->cluster.last.term;
         t->criteria[CRITERION_PUBLISHING].faulty_ns = f->now_ns;

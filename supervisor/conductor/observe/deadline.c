@@ -39,13 +39,18 @@ void deadline_merge(struct deadline_state *d, const struct deadline_settings *s,
 }
 
 /* All nodes import a heavy block for 3 s. The leader times out after 2.3 s, and its successor needs only the remaining
- * 0.7 s. So a successor's time is added to what its predecessors had, or every such block would cost a transfer. After
+ * 0.7 s. So a successor's time is added to the remembered duration, or every such block would cost a transfer. After
  * a real hang it commits almost at once, and a series of hangs must not add up to a slow block. */
 static uint64_t duration_after_timeout_ms(const struct deadline_state *d, const struct deadline_settings *s,
                                           uint64_t build_ms)
 {
+    const uint64_t first_ms = deadline_first_ms(d, s);
+    /* The last leader would have finished a build this short, so an outage has ended. It counts only a little, in case
+     * it keeps recurring. */
+    if (build_ms < first_ms << (d->timeouts - 1))
+        build_ms = limit_shorter(build_ms, first_ms);
     if (build_ms > s->start_ms + s->pace.election_ms)
-        return build_ms + decayed_ms(d, s, d->head.number) * ((UINT64_C(1) << d->timeouts) - 1);
+        return build_ms + decayed_ms(d, s, d->head.number);
     return build_ms - limit_shorter(build_ms, s->start_ms) + s->pace.block_ms;
 }
 

@@ -47,6 +47,7 @@ static void time_beyond_the_deadline_is_an_outage(void **state)
 {
     (void)state;
     assert_int_equal(commit(&(struct deadline_state){0}, 1, 400000), 4250);
+    assert_int_equal(commit(&(struct deadline_state){.timeouts = 4}, 1, 18000), 5750);
 }
 
 static void the_flags_bound_the_first_attempt(void **state)

@@ -170,6 +170,18 @@ static void three_slow_blocks_in_a_row_move_a_stale_leader(void **state)
     end_block();
 }
 
+static void an_operator_replaces_a_transfer_that_waits_for_a_block(void **state)
+{
+    (void)state;
+    add_voter(READY_OK, ABILITY_FULL);
+    f->opts.min_deadline_ms = 30000;
+    f->more.failing = HEALTH_BIT(HEALTH_PEERS);
+    stay(15000, 13, NODE_YES);
+    assert_int_equal(f->page.wait_reason, WAIT_BLOCK_END);
+    fake_admin(f, 7, ADMIN_TRANSFER_TO, "c");
+    assert_string_equal(stop_for_transfer().body.transfer.target_id, "c");
+}
+
 static void a_slow_disk_must_last_for_30_s(void **state)
 {
     (void)state;
@@ -204,6 +216,7 @@ int main(void)
         TB(the_last_suspected_sequencer_stays),
         TB(a_broken_leader_transfers_to_the_witness_that_hears_a_sequencer),
         TB(three_slow_blocks_in_a_row_move_a_stale_leader),
+        TB(an_operator_replaces_a_transfer_that_waits_for_a_block),
         TB(a_slow_disk_must_last_for_30_s),
         TB(a_failed_planned_transfer_is_retried_after_a_backoff),
     };
