@@ -73,7 +73,7 @@ static void resume_conductor(struct conductor *c)
         LOG_INFO("OpConductor has been resumed", LOG_S("server", f->opts->server_id));
         tenure_note(&c->tenure, TENURE_CHOSEN, f->now_ns);
     }
-    tenure_note(&c->tenure, TENURE_REPAIRED, f->now_ns); /* an operator may have fixed what no health check shows */
+    tenure_note(&c->tenure, TENURE_RETRY, f->now_ns);
     f->orders.pause = PAUSE_NONE;
     f->orders.resumed_ns = f->now_ns;
     if (f->cluster.last.fresh_bootstrap)

@@ -10,7 +10,7 @@ static void change_leadership(struct conductor *c, bool is_won)
     struct facts *f = &c->facts;
     LOG_INFO("Leadership status changed", LOG_S("server", f->opts->server_id), LOG_B("leader", is_won),
              LOG_U("term", f->cluster.last.term));
-    progress_forget_leader(&f->progress);
+    progress_forget_leader(&f->progress, f->now_ns);
     if (!is_won) {
         deadline_merge(&f->deadline, &f->timing, &c->tenure.term.if_replaced);
         tenure_end(&c->tenure, f->now_ns);

@@ -46,8 +46,10 @@ unsigned deadline_count_timeouts(const struct world *w, uint64_t until_ms)
 unsigned deadline_timeouts_for(const struct world *w, uint64_t delay_ms)
 {
     unsigned count = 0;
+    /* Timestamps have whole seconds, so a young chain's shorter block time may be underestimated by a sixth. */
+    const uint64_t shortest_ms = deadline_normal_ms(w) - (w->block_time_ms < 1000 ? w->block_time_ms * 2 / 5 : 0);
     /* Only the first leader also waits for the block's slot. Its successors must be started instead. */
-    while (deadline_normal_ms(w) << count <
+    while (shortest_ms << count <
            delay_ms + 2 * SLACK_MS + (count == 0 ? w->block_time_ms : NODE_ET_MS + progress_statuses_ms(w)))
         count++;
     return count;

@@ -256,12 +256,10 @@ void operator_choose_head(struct world *w)
         return;
     }
     const struct recovery_advice *advice = &leader->cons_page.body.recovery;
-    const struct block_id unproven =
-        advice->state == RECOVERY_UNPROVEN ? find_unproven(w, advice->head) : (struct block_id){0};
-    if (hash_is_known(unproven.hash))
-        operator_adopt_head(leader, &unproven, true);
-    else if (advice->state == RECOVERY_STUCK && is_unproven(w, &advice->head))
-        operator_adopt_head(leader, &advice->head, true);
+    const struct block_id checked = find_unproven(w, advice->head);
+    if ((advice->state == RECOVERY_UNPROVEN && hash_is_known(checked.hash)) ||
+        (advice->state == RECOVERY_STUCK && is_unproven(w, &checked)))
+        operator_adopt_head(leader, &checked, true);
     else if (has_returned(w, leader) || is_beyond_choice(w, leader) || has_kept_refused(w, leader) ||
              (!w->has_chain && leader->opnode.up && is_standby_ahead(w)))
         operator_adopt_head(leader, &w->blocks[leader->opnode.head].id, true);

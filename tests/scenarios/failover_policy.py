@@ -112,7 +112,8 @@ def builders_fail_only_while_leading(s):
     since_ms = wall_ms()
     s.switch_all(leader_boost_status=503)
     s.quiet("every leader's builder fails", 60, 3000)
-    assert 1 <= len(s.starts(since_ms)) - len(s.starts(since_ms + 60_000)) <= 4, f"these were started: {s.starts(since_ms)}"
+    starts = len(s.starts(since_ms)) - len(s.starts(since_ms + 60_000))
+    assert 1 <= starts <= 4, f"these were started: {s.starts(since_ms)}"
 
 
 @scenario(flags=NO_ELECTIONS)

@@ -122,7 +122,8 @@ static uint64_t find_delay_end_ns(const struct situation *s, const struct failov
         uint64_t ms = limit_longer(criteria[c].checks * limit_settle_ms(&s->facts->timing.pace), criteria[c].delay_ms);
         if (t->criteria[c].transfers > 0 && out->target->record.fitness.failures > 0)
             ms = limit_longer(ms, limit_backoff_ms(t->criteria[c].transfers, criteria[c].repeat_ms, LIMIT_MEMORY_MS));
-        end_ns = limit_shorter(end_ns, since_ns + ms * MS_NS);
+        const uint64_t shared_ns = c == CRITERION_HEAD ? s->facts->progress.shared_until_ns : 0;
+        end_ns = limit_shorter(end_ns, limit_longer(since_ns + ms * MS_NS, shared_ns));
     }
     return end_ns;
 }

@@ -65,6 +65,9 @@ void tenure_note(struct tenure *t, enum tenure_event event, uint64_t now_ns)
     case TENURE_REPAIRED:
         forgive(t);
         break;
+    case TENURE_RETRY:
+        t->failed_as = ABILITY_UNTOLD;
+        break;
     case TENURE_PROGRESSED:
         t->term.grace_ns = now_ns + LIMIT_TRY_MS * MS_NS;
         break;

@@ -46,6 +46,7 @@ enum tenure_event {
     TENURE_CHOSEN,        /* an operator resumed this node, or transferred leadership to it */
     TENURE_HEAD_REPLACED, /* consensus discarded blocks, or adopted a head */
     TENURE_REPAIRED,      /* op-node restarted or recovered */
+    TENURE_RETRY,         /* an operator may have fixed a fault that no health check shows */
     TENURE_PROGRESSED,    /* a long recovery took a step */
 };
 

@@ -33,6 +33,8 @@ void progress_take_page(struct progress *p, const struct page_consensus *page, u
 
 void progress_take_age(struct progress *p, uint64_t age_s, uint64_t now_ns)
 {
+    if (age_s == 0 && p->slow_blocks == 0 && p->in_a_row > 1) /* this leader has caught up */
+        p->shared_until_ns = 0;
     /* A pause or a rewind makes the head older at once. The way back is measured from there. */
     if (p->age_s != 0 && age_s >= p->age_s && p->in_a_row > 1)
         return;
@@ -48,8 +50,12 @@ void progress_take_time(struct progress *p, uint64_t block_time_ns, uint64_t now
     p->slow_after_ns = p->block_ns;
 }
 
-void progress_forget_leader(struct progress *p)
+void progress_forget_leader(struct progress *p, uint64_t now_ns)
 {
+    /* L1 is slow for all nodes. The leader is replaced, and its successor is just as slow. Trying the others as well
+     * would cost a block or two each, so the next trial waits. */
+    if (p->slow_blocks > 0)
+        p->shared_until_ns = now_ns + LIMIT_MEMORY_MS / 2 * MS_NS;
     p->age_s = p->slow_blocks = p->in_a_row = 0;
 }
 

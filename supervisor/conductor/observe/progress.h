@@ -16,10 +16,11 @@ struct progress {
     uint64_t failed_commits, failed_ns; /* commits that failed here, and when the last one did */
     uint64_t future_blocks, future_ns;  /* commits rejected for their timestamp, and when the last one was */
     /* An old head should get younger. */
-    uint64_t age_s;         /* the lowest so far; 0: it is not old */
-    unsigned slow_blocks;   /* consecutive blocks that took over two block times, including the current one */
-    uint64_t slow_after_ns; /* block_ns when the last of them was counted */
-    uint64_t younger_ns;    /* when it reached that */
+    uint64_t age_s;           /* the lowest so far; 0: it is not old */
+    unsigned slow_blocks;     /* consecutive blocks that took over two block times, including the current one */
+    uint64_t slow_after_ns;   /* block_ns when the last of them was counted */
+    uint64_t shared_until_ns; /* until then, slow blocks are not held against this leader */
+    uint64_t younger_ns;      /* when it reached that */
 };
 
 /* late_ns: a longer pause ends a row of blocks. */
@@ -29,7 +30,7 @@ void progress_take_age(struct progress *p, uint64_t age_s, uint64_t now_ns);
 /* Counts slow blocks. Call it after progress_take_page(). */
 void progress_take_time(struct progress *p, uint64_t block_time_ns, uint64_t now_ns);
 /* Leadership has changed, and a leader is judged only by its own blocks. */
-void progress_forget_leader(struct progress *p);
+void progress_forget_leader(struct progress *p, uint64_t now_ns);
 /* Whether this node's blocks are too old, and it does not catch up. */
 bool progress_falls_behind(const struct progress *p, uint64_t now_ns);
 

@@ -182,6 +182,19 @@ static void an_operator_replaces_a_transfer_that_waits_for_a_block(void **state)
     assert_string_equal(stop_for_transfer().body.transfer.target_id, "c");
 }
 
+static void a_successor_that_is_slow_too_stays_for_five_minutes(void **state)
+{
+    (void)state;
+    f->opts.min_deadline_ms = 10000;
+    f->more.failing = HEALTH_BIT(HEALTH_UNSAFE_LAG);
+    build_blocks(1, 2500);
+    fake_leadership(f, 3, true, "a");
+    build_blocks(118, 2500);
+    fake_expect_none(f, MSG_LAST_BLOCK);
+    build_blocks(3, 2500);
+    end_block();
+}
+
 static void a_slow_disk_must_last_for_30_s(void **state)
 {
     (void)state;
@@ -217,6 +230,7 @@ int main(void)
         TB(a_broken_leader_transfers_to_the_witness_that_hears_a_sequencer),
         TB(three_slow_blocks_in_a_row_move_a_stale_leader),
         TB(an_operator_replaces_a_transfer_that_waits_for_a_block),
+        TB(a_successor_that_is_slow_too_stays_for_five_minutes),
         TB(a_slow_disk_must_last_for_30_s),
         TB(a_failed_planned_transfer_is_retried_after_a_backoff),
     };
