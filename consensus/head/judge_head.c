@@ -37,8 +37,9 @@ static struct block_id recorded(const struct chain_record *r, uint64_t number)
 
 /* An op-node that has not noticed a reorg yet still reports blocks that were given up. If they stay, although no
  * op-node can go on without them, then L1 has returned to its old branch, or an operator has chosen a head that nobody
- * has. */
-static bool is_old_news(const struct head_case *c, const struct block_id *block)
+ * has. That choice is undone at once only if no block is lost by it: the one node that built on it may just be
+ * restarting, while the others still call a discarded block safe. */
+static bool is_old_news(const struct head_case *c, const struct block_id *block, bool discards)
 {
     enum rewind_reason gone = chain_record_gave_up(c->record, block);
     if (gone == REWIND_NONE)
@@ -46,7 +47,7 @@ static bool is_old_news(const struct head_case *c, const struct block_id *block)
     for (const struct member_head *a = c->members->of; a < c->members->of + c->members->count; a++)
         if (gone != REWIND_NONE && a->counts && a->answers && chain_record_has(c->record, &a->head))
             return true;
-    return gone != REWIND_NONE && gone != REWIND_OPERATOR && !c->has_stood_still;
+    return gone != REWIND_NONE && (discards || gone != REWIND_OPERATOR) && !c->has_stood_still;
 }
 
 static void rule_derived(const struct head_case *c, const struct member_head *a, struct head_verdict *v)
@@ -54,7 +55,8 @@ static void rule_derived(const struct head_case *c, const struct member_head *a,
     const struct block_id *head = chain_record_head(c->record), *safe = &a->derived;
     const struct block_id *theirs = safe->number <= head->number ? safe : &a->facts.ancestor;
     const struct block_id ours = recorded(c->record, safe->number <= head->number ? safe->number : head->number);
-    if (ours.number == 0 || theirs->number != ours.number || block_id_equal(theirs, &ours) || is_old_news(c, safe))
+    if (ours.number == 0 || theirs->number != ours.number || block_id_equal(theirs, &ours) ||
+        is_old_news(c, safe, true))
         return;
     *v = (struct head_verdict){.evidence = {.kind = EVIDENCE_DERIVED, .lost = ours, .found = *safe},
                                .reason = REWIND_MAJORITY,
@@ -94,7 +96,7 @@ static void find_descendant(const struct head_case *c, const struct block_id *bl
                             struct head_verdict *v)
 {
     const struct block_id *head = chain_record_head(c->record);
-    if (block->number > head->number && !is_old_news(c, block))
+    if (block->number > head->number && !is_old_news(c, block, false))
         *v = (struct head_verdict){.evidence = {.kind = EVIDENCE_DESCENDS, .found = *block},
                                    .reason = REWIND_MAJORITY,
                                    .head = *block,

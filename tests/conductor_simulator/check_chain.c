@@ -91,6 +91,8 @@ void check_head_moved(struct host *h, uint64_t index, struct entry *e)
     if (w->has_chain && head == before)
         return;
     bool is_commit = p.kind == PROPOSAL_EXTEND || p.kind == PROPOSAL_REPLACE;
+    if (p.kind == PROPOSAL_REPLACE)
+        world_log(w, h, "entry %" PRIu64 " replaces block (%u) with (%u)", index, before, head);
     if (!is_commit) {
         w->adoptions++;
         world_log(w, h, "the head moves from %" PRIu64 " to %" PRIu64 " (%u), reason %u, evidence %u",

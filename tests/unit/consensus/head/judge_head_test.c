@@ -192,6 +192,8 @@ static void nor_does_one_that_the_record_never_had(void **state)
     members.of[0].head = make_block(HEAD_BLOCK, 2);
     members.of[1].safe_head = members.of[2].safe_head = make_block(FIRST_BLOCK - 2, 1);
     assert_int_equal(judge().evidence.kind, EVIDENCE_NONE);
+    members.of[0].answers = false; /* the only op-node on the new blocks restarts */
+    assert_int_equal(judge().evidence.kind, EVIDENCE_NONE);
     members.of[1].safe_head = members.of[2].safe_head = make_block(FIRST_BLOCK + 1, 3); /* this one is news */
     assert_int_equal(judge().evidence.kind, EVIDENCE_DERIVED);
 }
