@@ -21,11 +21,14 @@ static bool is_any_voter_within_safe_lag(const struct known_cluster *k, const st
 }
 
 /* op-node commits a block, and then waits for a hung signer before it imports that block. It still answers requests.
- * But the followers have imported the same block, so the delay is not the block's fault. */
+ * But the followers have imported the same block, so the delay is not the block's fault. This holds only if the chain
+ * was on time: with a slow L1, every op-node is blocked now and then. */
 static bool is_stuck_on_own_block(const struct facts *f)
 {
     const struct progress *p = &f->progress;
-    return p->block_ns > f->cluster.since_ns && f->node.health.unsafe_head.number < p->head.number &&
+    const uint64_t committed_ms = facts_cluster_wall_ms(f) - (f->now_ns - p->block_ns) / MS_NS;
+    return committed_ms < f->node.health.unsafe_timestamp * 1000 + deadline_base_ms(&f->timing) + 1000 &&
+           p->block_ns > f->cluster.since_ns && f->node.health.unsafe_head.number < p->head.number &&
            f->node.health.status_ns > limit_longer(p->importing_ns, p->block_ns) + PACE_ANSWER_MS * MS_NS;
 }
 

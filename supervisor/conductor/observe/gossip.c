@@ -23,15 +23,22 @@ void gossip_take_head(struct gossip *g, uint64_t number, uint64_t now_ns)
 void gossip_take_replay(struct gossip *g, const struct msg_node_result *result, uint64_t target, uint64_t age_s,
                         uint64_t now_ns)
 {
+    const bool is_fresh = age_s <= LIMIT_FRESH_MS / 1000;
     const uint64_t head = result->head.number;
     gossip_take_head(g, head - limit_shorter(result->posted_count, head), now_ns);
     const uint64_t missed = limit_longer(g->explained, target) - g->explained;
     g->explained += missed;
-    if (result->rc != NODE_OK || missed == 0 || now_ns < g->probe_ns)
+    /* An op-node that is too busy for a replay is also too busy for gossip. */
+    if (result->rc != NODE_OK) {
+        g->missed_blocks = 0;
+        g->misses = (unsigned)limit_shorter(g->misses, 1);
+        return;
+    }
+    if (missed == 0 || (now_ns < g->probe_ns && is_fresh))
         return;
     g->misses++;
     g->missed_blocks += missed;
-    if (age_s > LIMIT_FRESH_MS / 1000) { /* a chain that is catching up proves nothing */
+    if (!is_fresh) { /* a chain that is catching up proves nothing */
         g->missed_blocks = 0;
         g->misses = 1;
         g->probe_ns = now_ns + LIMIT_NO_BLOCK_MS * MS_NS;

@@ -82,7 +82,7 @@ static void note_gossip(struct sequencer *q, const struct msg_node_result *res)
     const uint64_t now_s = facts_cluster_wall_ms(f) / 1000, probe_ns = q->gossip.probe_ns;
     gossip_take_replay(&q->gossip, res, q->replay.target, now_s - limit_shorter(f->node.health.unsafe_timestamp, now_s),
                        f->now_ns);
-    if (q->gossip.probe_ns > probe_ns)
+    if (probe_ns <= f->now_ns && q->gossip.probe_ns > f->now_ns)
         LOG_WARN("op-node is not receiving blocks over P2P in time; replaying them from consensus. If this repeats, "
                  "check its peers and the leader's signer",
                  LOG_U("number", res->head.number));

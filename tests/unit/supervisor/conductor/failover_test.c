@@ -85,6 +85,17 @@ static void nor_a_leader_that_alone_lacks_its_last_block(void **state)
     (void)stop_for_transfer();
 }
 
+static void unless_the_chain_was_already_behind(void **state)
+{
+    (void)state;
+    report_of(1)->failover.deadline = (struct deadline_state){.slow_ms = 9000, .slow_number = 13};
+    stay(8000, 13, NODE_YES);
+    report_of(1)->unsafe_head = fake_block(14);
+    fake_set_head(f, 14);
+    stay(8000, 13, NODE_YES);
+    assert_int_equal(f->sent_count, 0);
+}
+
 static void a_block_from_the_future_fails_over_at_once(void **state)
 {
     (void)state;
@@ -222,6 +233,7 @@ int main(void)
         TB(a_successor_has_the_doubled_deadline_and_remembers_its_build),
         TB(slow_blocks_do_not_excuse_an_unresponsive_client),
         TB(nor_a_leader_that_alone_lacks_its_last_block),
+        TB(unless_the_chain_was_already_behind),
         TB(a_block_from_the_future_fails_over_at_once),
         TB(no_block_is_due_before_the_timestamp_of_the_head),
         TB(a_leader_is_suspected_only_if_every_follower_misses_its_blocks),
