@@ -4,6 +4,9 @@
 
 #define BUILDER_DOWN (HEALTH_BIT(HEALTH_BOOST_UNREACHABLE) | HEALTH_BIT(HEALTH_BOOST_UNHEALTHY))
 
+/* Healthy op-nodes read L1 within so many blocks of each other. */
+#define DERIVATION_SPREAD 8
+
 /* An earlier release only says why it is not ready. */
 static struct fitness guess_fitness(const struct msg_self_record *r)
 {
@@ -48,6 +51,7 @@ struct rank_scale rank_scale_of(const struct page_consensus *page, bool leads, c
     for (const struct page_server *s = page->servers; s < end_of_servers(page); s++)
         if (rank_is_candidate(s) && s->record.fitness.ability > ABILITY_NONE) {
             scale.sequencers++;
+            scale.current_l1 = limit_longer(scale.current_l1, s->record.derivation.current_l1);
             scale.l1_timestamp = limit_longer(scale.l1_timestamp, s->record.fitness.l1_timestamp);
             scale.safe_number = limit_longer(scale.safe_number, s->record.safe_head.number);
             if ((s->record.fitness.failing & HEALTH_BIT(HEALTH_SAFE_LAG)) == 0)
@@ -68,6 +72,8 @@ struct rank rank_of(const struct msg_self_record *record, const struct rank_scal
     bool is_told = record->fitness.ability != ABILITY_UNTOLD && record->fitness.ability < ABILITY_COUNT;
     const struct fitness f = is_told ? record->fitness : guess_fitness(record);
     struct rank r = {.ability = (enum ability)f.ability,
+                     .is_deriving = record->safe_head.number < scale->safe_number &&
+                                    record->derivation.current_l1 + DERIVATION_SPREAD < scale->current_l1,
                      .failures = f.failures,
                      .priority = record->priority,
                      .distance = head_distance(scale->page, record->unsafe_head.number)};
@@ -140,6 +146,7 @@ static bool goes_first(const struct page_consensus *page, const struct candidate
         /* When nobody is known to be able, they take turns. */
         x->ability > ABILITY_MAYBE ? 0 : compare(x->failures, y->failures),
         compare_flaws(x, y),
+        compare(x->is_deriving, y->is_deriving),
         compare(x->failures, y->failures),
         compare(y->priority, x->priority),
         compare(x->distance, y->distance),

@@ -33,6 +33,7 @@ struct rank {
     uint64_t flaws[CRITERION_COUNT]; /* lower is better */
     enum divergence divergence;
     /* These choose among equals, but are no reason to hand over: */
+    bool is_deriving; /* after a restart, op-node follows the head but builds nothing until it has reread L1 */
     unsigned failures;
     uint64_t priority;
     uint64_t distance; /* of its head from that of consensus */
@@ -44,6 +45,7 @@ struct rank_scale {
     uint64_t ahead_of;          /* the head, or UINT64_MAX on a follower, where gossip may be faster than consensus */
     unsigned sequencers;        /* the number of candidates that may be able to build */
     uint64_t l1_timestamp;      /* the newest of any voter */
+    uint64_t current_l1;        /* likewise */
     uint64_t safe_number;       /* likewise */
     uint64_t fresh_safe_number; /* of any voter that does not find it old */
     uint64_t disk_max_ms;

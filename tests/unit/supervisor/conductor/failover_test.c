@@ -206,6 +206,18 @@ static void a_successor_that_is_slow_too_stays_for_five_minutes(void **state)
     end_block();
 }
 
+static void a_voter_that_is_still_deriving_comes_last(void **state)
+{
+    (void)state;
+    add_voter(READY_OK, ABILITY_FULL);
+    report_of(2)->fitness.failures = 1;
+    report_of(2)->safe_head = fake_block(9);
+    report_of(2)->derivation.current_l1 = 90;
+    report_of(1)->derivation.current_l1 = 10;
+    stay(2500, 13, NODE_YES);
+    assert_string_equal(stop_for_transfer().body.transfer.target_id, "c");
+}
+
 static void a_slow_disk_must_last_for_30_s(void **state)
 {
     (void)state;
@@ -243,6 +255,7 @@ int main(void)
         TB(three_slow_blocks_in_a_row_move_a_stale_leader),
         TB(an_operator_replaces_a_transfer_that_waits_for_a_block),
         TB(a_successor_that_is_slow_too_stays_for_five_minutes),
+        TB(a_voter_that_is_still_deriving_comes_last),
         TB(a_slow_disk_must_last_for_30_s),
         TB(a_failed_planned_transfer_is_retried_after_a_backoff),
     };
