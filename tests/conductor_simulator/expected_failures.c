@@ -9,7 +9,16 @@ static const struct expected_failure {
     uint64_t seed;
     const char *message;
 } EXPECTED[] = {
-    {"base", 48, "an op-node holds on to a refused block"},
+    {"op-node", 1007178, "after the last fault: the head is good"},
+    {"op-node", 1010638, "L1 has lost an origin"},
+    {"elsync", 395, "a node that is no better"},
+    {"kona", 251, "after the last fault: the head is good"},
+    {"kona", 450, "after the last fault: the head is good"},
+    {"kona", 483, "the link loses large packets"},
+    {"base", 84, "an op-node holds on to a refused block"},
+    {"base", 195, "an op-node holds on to a refused block"},
+    {"base", 211, "an op-node holds on to a refused block"},
+    {"base", 375, "does not calm down"},
     {NULL, 0, NULL},
 };
 

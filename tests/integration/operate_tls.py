@@ -151,7 +151,7 @@ def check_unfinished_handshakes(c, node, tls):
 def case_clients(bin_dir):
     with issued(bin_dir) as tls, support.running_cluster(bin_dir, nodes=2, block_time_ms=200, tokens=True,
                                                          flags=flags(tls)) as c:
-        node = c.nodes[0]
+        node = c.wait_sequencer()
         rpcd = node.child_pid("rpcd")
         check_clients_here(node, tls)
         if has_namespace:

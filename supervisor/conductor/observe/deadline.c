@@ -12,7 +12,7 @@ static uint64_t allow_for(const struct deadline_settings *s, uint64_t block_ms)
 /* The remembered duration decays to the block time with the chain's height, so that a stall does not erase it. */
 static uint64_t decayed_ms(const struct deadline_state *d, const struct deadline_settings *s, uint64_t height)
 {
-    const uint64_t lifetime = LIMIT_MEMORY_MS / s->pace.block_ms + 1;
+    const uint64_t lifetime = limit_longer(LIMIT_MEMORY_MS / s->pace.block_ms, 1);
     const uint64_t age = limit_longer(height, d->slow_number) - limit_shorter(height, d->slow_number);
     const uint64_t excess_ms = limit_longer(limit_shorter(d->slow_ms, s->max_ms), s->pace.block_ms) - s->pace.block_ms;
     return s->pace.block_ms + excess_ms * (lifetime - limit_shorter(age, lifetime)) / lifetime;
