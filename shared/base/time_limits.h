@@ -80,6 +80,8 @@ static inline uint64_t limit_verdict_ms(const struct pace *p)
 
 /* Slow blocks and failures as leader are remembered for this long. */
 #define LIMIT_MEMORY_MS UINT64_C(600000)
+/* A leader that is as slow as its predecessor stays for this long. */
+#define LIMIT_SHARED_SLOWDOWN_MS UINT64_C(300000)
 /* A leader has this long to recover. By then op-node has polled L1 again, and L1 has a new block. */
 #define LIMIT_TRY_MS UINT64_C(12000)
 /* A leader whose op-node went back waits at most this long for evidence. Then another node may go on from the old head.

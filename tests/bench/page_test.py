@@ -13,6 +13,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 PAGES = ("README.md", "docs/performance.md")
 MACHINE = {"cpu": "Abacus", "cores": 2, "memory_gib": 4, "kernel": "6.1", "load_before": 0, "commit": "abc1234"}
 KILL = "node kill to sequencer started p95"
+COMMIT = "ours: commit json 100 KB p50"
 
 
 def prose(text):
@@ -27,10 +28,11 @@ class PageTest(unittest.TestCase):
             shutil.copy(ROOT / name, self.dir / name)
 
     def write(self, *runs):
-        """Each run has the rounds of one figure, so all others are missing. Returns the pages."""
+        """Each run has the rounds of two figures, so all others are missing. Returns the pages."""
         files = [self.dir / f"{i}.json" for i in range(len(runs))]
         for file, rounds in zip(files, runs):
-            file.write_text(json.dumps({"machine": MACHINE, "figures": {KILL: {"unit": "ms", "rounds": rounds}}}))
+            figures = dict.fromkeys((KILL, COMMIT), {"unit": "ms", "rounds": rounds})
+            file.write_text(json.dumps({"machine": MACHINE, "figures": figures}))
         done = subprocess.run([sys.executable, ROOT / "tests/bench/page", "--root", self.dir, *files],
                               capture_output=True, text=True, timeout=60, check=False)
         self.assertEqual((done.returncode, done.stderr), (1, ""))
@@ -39,7 +41,7 @@ class PageTest(unittest.TestCase):
 
     def test_both_pages_get_the_median(self):
         readme, page = self.write([41, 47.4, 99])
-        self.assertIn("| 47 ms |", readme)
+        self.assertIn("| 47 ms; Go:", readme)
         self.assertIn("| 47 ms | 150 ms |", page)
         self.assertIn("abc1234 on Abacus", page)
         self.assertIn("| rpcd | not measured |", page)

@@ -45,6 +45,7 @@ def lost_majority(bin_dir):
         lead.call("conductor_pause")
         stuck = c.head()
         lead.node_call("admin_overrideLeader")
+        cl.wait_for(lambda: lead.status()["waits_for"] != "stop", 10, "a stop from before the pause to end")
         if not lead.sequencing():
             lead.node_call("admin_startSequencer", op_node_head(lead)["hash"])
         cl.wait_for(lambda: op_node_head(lead)["number"] >= stuck + 3, 20, "blocks under the override")

@@ -55,7 +55,7 @@ void progress_forget_leader(struct progress *p, uint64_t now_ns)
     /* L1 is slow for all nodes. The leader is replaced, and its successor is just as slow. Trying the others as well
      * would cost a block or two each, so the next trial waits. */
     if (p->slow_blocks > 0)
-        p->shared_until_ns = now_ns + LIMIT_MEMORY_MS / 2 * MS_NS;
+        p->shared_until_ns = now_ns + LIMIT_SHARED_SLOWDOWN_MS * MS_NS;
     p->age_s = p->slow_blocks = p->in_a_row = 0;
 }
 
