@@ -33,7 +33,8 @@ def followers_without_gossip(s):
     cl.wait_for(lambda: s.count(fed, "posted", before), 10, "the first posted block")
     for _ in range(6):
         s.wait_moving(1)
-        assert s.el_head(lead) - s.el_head(fed) <= 3, f"{fed.name} lags"
+        # Until gossip counts as missing, a replay waits for it: up to 0.7 s, a health check and two reports.
+        assert s.el_head(lead) - s.el_head(fed) <= 5, f"{fed.name} lags"
     assert s.count(paused, "posted", before) == 0, "a paused conductor posted blocks"
     paused.call("conductor_resume")
     s.wait_caught_up(paused, 5)
