@@ -35,19 +35,30 @@ static struct block_id recorded(const struct chain_record *r, uint64_t number)
 
 /* ---- blocks go ---- */
 
-/* An op-node that has not noticed a reorg yet still reports blocks that were given up. If they stay, although no
- * op-node can go on without them, then L1 has returned to its old branch, or an operator has chosen a head that nobody
- * has. That choice is undone at once only if no block is lost by it: the one node that built on it may just be
- * restarting, while the others still call a discarded block safe. */
-static bool is_old_news(const struct head_case *c, const struct block_id *block, bool discards)
+static enum rewind_reason find_why_discarded(const struct chain_record *r, const struct block_id *block)
 {
-    enum rewind_reason gone = chain_record_gave_up(c->record, block);
-    if (gone == REWIND_NONE)
-        gone = chain_record_gave_up_unseen(c->record, block);
+    const enum rewind_reason gone = chain_record_gave_up(r, block);
+    return gone != REWIND_NONE ? gone : chain_record_gave_up_unseen(r, block);
+}
+
+/* The cluster returns to discarded blocks only if no op-node can continue without them. */
+static bool is_any_on_chain(const struct head_case *c)
+{
     for (const struct member_head *a = c->members->of; a < c->members->of + c->members->count; a++)
-        if (gone != REWIND_NONE && a->counts && a->answers && chain_record_has(c->record, &a->head))
+        if (a->counts && a->answers && chain_record_has(c->record, &a->head))
             return true;
-    return gone != REWIND_NONE && (discards || gone != REWIND_OPERATOR) && !c->has_stood_still;
+    return false;
+}
+
+/* L1 reorgs, the cluster rewinds, and one node builds new blocks and restarts. The others have not noticed the reorg,
+ * and still call a discarded block safe. That counts only from an op-node that has derived an L1 block which appeared
+ * during the stall, because derivation would have found the reorg there. Then L1 has returned to its old fork. */
+static member_set find_up_to_date(const struct head_case *c)
+{
+    member_set set = 0;
+    for (unsigned i = 0; i < c->members->count; i++)
+        set |= (member_set)member_head_has_read_past(c->members, &c->members->of[i], c->stall_l1) << i;
+    return set;
 }
 
 static void rule_derived(const struct head_case *c, const struct member_head *a, struct head_verdict *v)
@@ -55,8 +66,7 @@ static void rule_derived(const struct head_case *c, const struct member_head *a,
     const struct block_id *head = chain_record_head(c->record), *safe = &a->derived;
     const struct block_id *theirs = safe->number <= head->number ? safe : &a->facts.ancestor;
     const struct block_id ours = recorded(c->record, safe->number <= head->number ? safe->number : head->number);
-    if (ours.number == 0 || theirs->number != ours.number || block_id_equal(theirs, &ours) ||
-        is_old_news(c, safe, true))
+    if (ours.number == 0 || theirs->number != ours.number || block_id_equal(theirs, &ours))
         return;
     *v = (struct head_verdict){.evidence = {.kind = EVIDENCE_DERIVED, .lost = ours, .found = *safe},
                                .reason = REWIND_MAJORITY,
@@ -64,6 +74,8 @@ static void rule_derived(const struct head_case *c, const struct member_head *a,
                                .witnesses = SAME(c->members, derived, safe)};
     if (theirs != safe)
         v->witnesses &= SAME(c->members, facts.ancestor, theirs);
+    if (find_why_discarded(c->record, safe) != REWIND_NONE)
+        v->witnesses &= is_any_on_chain(c) ? 0 : find_up_to_date(c);
 }
 
 static void rule_bad_hash(const struct head_case *c, const struct member_head *a, struct head_verdict *v)
@@ -92,11 +104,19 @@ static void rule_refused(const struct head_case *c, const struct member_head *a,
 
 /* ---- the chain went on without consensus ---- */
 
+/* Taking discarded blocks back on top of the head loses nothing, but op-nodes get time to leave them first. An
+ * operator's choice of a head that nobody has is undone at once. */
+static bool may_take_back(const struct head_case *c, const struct block_id *block)
+{
+    const enum rewind_reason gone = find_why_discarded(c->record, block);
+    return gone == REWIND_NONE || (!is_any_on_chain(c) && (gone == REWIND_OPERATOR || c->has_stood_still));
+}
+
 static void find_descendant(const struct head_case *c, const struct block_id *block, member_set have,
                             struct head_verdict *v)
 {
     const struct block_id *head = chain_record_head(c->record);
-    if (block->number > head->number && !is_old_news(c, block, false))
+    if (block->number > head->number && may_take_back(c, block))
         *v = (struct head_verdict){.evidence = {.kind = EVIDENCE_DESCENDS, .found = *block},
                                    .reason = REWIND_MAJORITY,
                                    .head = *block,

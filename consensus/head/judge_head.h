@@ -22,6 +22,7 @@ struct head_case {
     /* The head has not changed for longer than op-node needs to notice a reorg. This is no evidence. It only says that
      * an op-node on blocks that were given up is not merely late. */
     bool has_stood_still;
+    uint64_t stall_l1;              /* the highest L1 head of any op-node when the chain had stalled; 0: it has not */
     const struct block_id *ordered; /* the head that an operator asks for; NULL: nobody asks */
     bool is_forced;                 /* the operator knows that blocks may go */
 };

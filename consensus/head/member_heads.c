@@ -78,6 +78,11 @@ bool member_head_is_live(const struct member_head *m)
     return m->is_heard && m->answers && !m->is_foreign && hash_is_known(m->head.hash);
 }
 
+bool member_head_has_read_past(const struct member_heads *all, const struct member_head *m, uint64_t l1_number)
+{
+    return l1_number != 0 && m->derivation.current_l1 > l1_number && m->facts.node_l1.head.number >= all->l1_number;
+}
+
 bool member_head_is_discarded(const struct member_head *m, const struct chain_record *record)
 {
     return !chain_history_has(record, &m->head) && (chain_record_gave_up(record, &m->head) != REWIND_NONE ||

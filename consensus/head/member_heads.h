@@ -52,6 +52,8 @@ const struct l1_view *member_heads_endpoint(const struct member_heads *m, const 
 
 /* Whether its op-node has just reported a head, and follows this cluster's chain. */
 bool member_head_is_live(const struct member_head *member);
+/* Whether its op-node has the highest known L1 head, and has derived a later L1 block than that one (0: none). */
+bool member_head_has_read_past(const struct member_heads *all, const struct member_head *member, uint64_t l1_number);
 /* Whether its op-node stands on blocks that the cluster has discarded. */
 bool member_head_is_discarded(const struct member_head *member, const struct chain_record *record);
 /* Whether it is live, and nothing shows that it is on another branch. */

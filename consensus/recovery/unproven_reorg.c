@@ -60,7 +60,7 @@ static bool may_have_returned(const struct head_case *c, const struct support *s
 {
     const bool is_derived =
         has_derived_another(c, m) || chain_record_gave_up(c->record, &m->derived) == REWIND_L1_REORG;
-    const bool is_current = m->facts.node_l1.head.number >= c->members->l1_number && has_read_l1(s, m);
+    const bool is_current = member_head_has_read_past(c->members, m, s->stall_l1);
     const bool is_new_branch_void =
         s->is_origin_lost || block_id_equal(&m->facts.ancestor, chain_record_head(c->record));
     return c->has_stood_still &&

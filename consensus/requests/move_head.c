@@ -97,6 +97,8 @@ void move_head_judge(struct node *n, const struct leader_view *v, uint64_t now_m
                           .members = &v->members,
                           .has_stood_still = now_ms >= n->head_changed_ms + LIMIT_RETURN_MS};
     const struct member_head *self = member_heads_self(&v->members);
+    if (now_ms >= n->head_changed_ms + LIMIT_EVIDENCE_MS) /* otherwise the watch may be that of an earlier stall */
+        c.stall_l1 = n->recovery.watch.stall_l1;
     if (w->went_back_ns != 0 && w->rebuilt_ns >= w->went_back_ns)
         c.rebuilt = w->rebuilt;
     judge_head(&c, &w->verdict);

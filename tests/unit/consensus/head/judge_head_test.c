@@ -9,7 +9,7 @@ static struct head_verdict judge(void)
 
 static struct head_verdict judge_after_a_standstill(void)
 {
-    return members_judge((struct head_case){.has_stood_still = true});
+    return members_judge((struct head_case){.has_stood_still = true, .stall_l1 = L1_HEAD - 1});
 }
 
 /* Its op-node is on that block, and has the block `ancestor` of that fork below it. ancestor 0: not known. */
@@ -236,8 +236,18 @@ static void a_safe_head_that_l1_has_again_replaces_the_new_blocks(void **state)
     history_move(record, make_block(111, 1), REWIND_L1_REORG);
     history_extend(record, 112, 116, 2);
     members.of[1].safe_head = members.of[2].safe_head = make_block(115, 1);
+    /* No stall is long enough while one witness may not have noticed the reorg. */
+    for (unsigned i = 1; i < 3; i++) {
+        members.of[i].facts.node_l1 = make_blind_view(L1_HEAD, 1);
+        members.of[i].derivation.current_l1 = L1_HEAD - 1;
+        assert_int_equal(judge_after_a_standstill().evidence.kind, EVIDENCE_NONE);
+        members.of[i].derivation.current_l1++;
+    }
+    members.of[0].facts.node_l1 = make_blind_view(L1_HEAD + 1, 2); /* their endpoints are stuck on the old fork */
+    assert_int_equal(judge_after_a_standstill().evidence.kind, EVIDENCE_NONE);
+    members.of[0].facts.node_l1 = make_blind_view(L1_HEAD, 1);
+    assert_int_equal(members_judge((struct head_case){.stall_l1 = L1_HEAD - 1}).evidence.kind, EVIDENCE_DERIVED);
     assert_int_equal(judge().evidence.kind, EVIDENCE_NONE);
-    assert_int_equal(judge_after_a_standstill().evidence.kind, EVIDENCE_DERIVED);
     assert_block(judge_after_a_standstill().head, make_block(115, 1));
     members.of[0].head = make_block(116, 2);
     assert_int_equal(judge_after_a_standstill().evidence.kind, EVIDENCE_NONE);
