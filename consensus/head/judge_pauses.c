@@ -5,7 +5,13 @@
 
 static struct seen_sequencer see_sequencer(const struct pause_case *c, const struct pause_memory *memory)
 {
-    return c->sequences ? (struct seen_sequencer){.id = c->leader_id, .term = c->term} : memory->sequencer;
+    struct seen_sequencer seen = memory->sequencer;
+    if (c->sequences)
+        return (struct seen_sequencer){.id = c->leader_id, .term = c->term};
+    /* A paused leader starts no sequencer, so leadership may pass through several of them before the halt is logged. */
+    if (c->is_paused && seen.term + 1 == c->term)
+        seen.term = c->term;
+    return seen;
 }
 
 /* In a term between the one that was seen and this one, any member may have led. */

@@ -39,7 +39,8 @@ struct pause_case {
 };
 
 struct seen_sequencer {
-    uint64_t id, term; /* id 0: none */
+    uint64_t id;   /* 0: none */
+    uint64_t term; /* no other member has sequenced up to this term */
 };
 
 struct pause_memory {

@@ -114,6 +114,18 @@ static void test_a_new_leader_knows_who_sequenced_last(void **state)
     }
 }
 
+static void test_leadership_passes_through_a_paused_member(void **state)
+{
+    struct pause_case first = describe("ppa", true), second = describe("ppa", false), third = describe("ppA", false);
+    struct pause_memory memory = {0};
+    (void)state;
+    second.leader_id = second.term = 2;
+    third.term = 3;
+    assert_int_equal(judge_pauses(&first, &(struct halt){0}, &memory).verb, VERB_OPEN);
+    follow_pauses(&second, &memory);
+    assert_int_equal(judge_pauses(&third, &(struct halt){0}, &memory).verb, VERB_PREPARE);
+}
+
 static enum order_verb judge_at(const char *members, enum halt_kind kind, uint64_t head_number,
                                 struct pause_memory *memory)
 {
@@ -174,6 +186,7 @@ static void test_silence_after_the_pauses_prepares_no_halt(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_the_table),
+                                       cmocka_unit_test(test_leadership_passes_through_a_paused_member),
                                        cmocka_unit_test(test_an_unpaused_voter_cancels_only_a_prepared_halt),
                                        cmocka_unit_test(test_a_rewind_does_not_delay_the_cancellation),
                                        cmocka_unit_test(test_silence_after_the_pauses_prepares_no_halt),
