@@ -186,6 +186,12 @@ static bool early_may_act(const struct driver *d)
 
 static void step_early(struct driver *d)
 {
+    /* Only this voter saw the leader's connection close. The others reject its pre-votes until their own timeout, so
+     * it keeps asking at their pace. */
+    if (d->early.tries >= EARLY_TRIES_MAX && !d->early.is_silence && d->early.leader_id != d->options.self_id) {
+        d->early.is_silence = true;
+        d->early.tries = 0;
+    }
     if (!early_may_act(d) || d->early.tries >= EARLY_TRIES_MAX) {
         d->early.leader_id = 0;
         return;

@@ -290,6 +290,20 @@ static void a_gone_leader_is_replaced_early(void **state)
     end(w);
 }
 
+static void it_keeps_asking_until_the_others_time_out(void **state)
+{
+    (void)state;
+    struct world *w = start(3, 0);
+    assert_int_equal(receive(w, 2, append(2, 1, 1, NULL)), 0);
+    driver_peer_gone(w->driver, w->now, 2);
+    for (unsigned i = 0; i < 7; i++) {
+        const unsigned before = count_sent(w, WIRE_REQUEST_VOTE, 3);
+        advance(w, ET / 3);
+        assert_true(count_sent(w, WIRE_REQUEST_VOTE, 3) > before);
+    }
+    end(w);
+}
+
 static void a_silent_leader_is_replaced_at_a_fixed_time(void **state)
 {
     (void)state;
@@ -558,6 +572,7 @@ int main(void)
         cmocka_unit_test(a_lost_answer_is_repeated_with_the_next_heartbeat),
         cmocka_unit_test(an_append_of_an_old_term_gets_a_whole_answer),
         cmocka_unit_test(a_gone_leader_is_replaced_early),
+        cmocka_unit_test(it_keeps_asking_until_the_others_time_out),
         cmocka_unit_test(a_silent_leader_is_replaced_at_a_fixed_time),
         cmocka_unit_test(a_higher_term_is_told_to_who_asks_before_the_vote),
         cmocka_unit_test(a_guest_votes_once),
