@@ -30,7 +30,7 @@ void gossip_take_replay(struct gossip *g, const struct msg_node_result *result, 
     g->explained += missed;
     /* An op-node that is too busy for a replay is also too busy for gossip. */
     if (result->rc != NODE_OK) {
-        g->missed_blocks = 0;
+        g->missed_blocks = g->probe_ns = 0;
         g->misses = (unsigned)limit_shorter(g->misses, 1);
         return;
     }
@@ -53,7 +53,7 @@ uint64_t gossip_wait_ns(const struct gossip *g, uint64_t interval_ns, uint64_t n
     if (now_ns < g->probe_ns)
         return 0;
     const uint64_t usual_ns = LIMIT_GOSSIP_MS * MS_NS;
-    return g->misses == 1 || is_missing(g) ? limit_longer(usual_ns, interval_ns + usual_ns / 2) : usual_ns;
+    return g->misses > 0 ? limit_longer(usual_ns, interval_ns + usual_ns / 2) : usual_ns;
 }
 
 enum gossip_state gossip_of_follower(const struct gossip *g, uint64_t block_ns)

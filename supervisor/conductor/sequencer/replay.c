@@ -35,8 +35,10 @@ void replay_on_time(struct sequencer *q)
         replay->awaited = *newest;
         replay->awaited_ns = f->now_ns;
     }
-    if (f->cluster.view.head.number < newest->number) /* this node has not applied it yet */
-        newest = &replay->awaited;
+    /* The leader's report can overtake the commit index. With a slow disk, it always does. */
+    if (f->cluster.view.head.number >= newest->number)
+        replay->applied = *newest;
+    newest = replay->applied.number > replay->awaited.number ? &replay->applied : &replay->awaited;
     if (newest->number == 0 || f->cluster.view.head.number < newest->number || f->now_ns < replay->not_before_ns ||
         !(bring_is_needed(q) || is_overdue(q)))
         return;

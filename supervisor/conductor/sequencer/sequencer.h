@@ -69,6 +69,7 @@ struct retry {
 struct replay {
     struct block_id awaited; /* an acknowledged block that op-node must reach next … */
     uint64_t awaited_ns;     /* … and since when */
+    struct block_id applied; /* the newest acknowledged block that this node is known to have applied */
     uint64_t target;         /* the last block of the newest command */
     uint64_t request_id;     /* of the newest export, and of the command that follows it */
     uint64_t not_before_ns;

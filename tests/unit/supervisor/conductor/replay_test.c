@@ -92,6 +92,31 @@ static void gossip_goes_first_while_it_works(void **state)
     assert_int_equal(f->record.failover.gossip, GOSSIP_RECEIVED);
 }
 
+static void every_miss_waits_for_a_slow_import(void **state)
+{
+    (void)state;
+    f->more.unsafe_timestamp = FAKE_WALL_MS / 1000;
+    check_after(1000, 9);
+    expect_feeding(9, 10, 1);
+    acknowledge(11);
+    check_after(1600, 10);
+    expect_feeding(10, 11, 1);
+    acknowledge(12);
+    check_after(1600, 11);
+    fake_expect_none(f, MSG_EXPORT);
+    check_after(0, 12);
+    assert_int_equal(f->record.failover.gossip, GOSSIP_RECEIVED);
+}
+
+static void the_report_overtakes_the_commit_index(void **state)
+{
+    (void)state;
+    acknowledge(14);
+    leader->record.acknowledged = fake_block(16);
+    check_after(1000, 7);
+    expect_feeding(7, 14, 7);
+}
+
 static void old_blocks_are_no_evidence_against_gossip(void **state)
 {
     (void)state;
@@ -255,6 +280,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TF(gossip_goes_first_while_it_works),
         TF(old_blocks_are_no_evidence_against_gossip),
+        TF(every_miss_waits_for_a_slow_import),
+        TF(the_report_overtakes_the_commit_index),
         TF(from_the_genesis_block_on),
         TF(not_after_a_pause),
         TF(not_while_the_leader_waits_for_evidence),
