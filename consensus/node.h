@@ -66,6 +66,7 @@ struct node {
     uint64_t refusal_logged_ms;        /* when a refused entry or snapshot was last logged; 0: never */
     uint64_t bootstrap_again_ms;       /* after giving up its cluster: when to form one again; 0: never */
     uint64_t spare_ms;                 /* when to get the memory for the next large entry; 0: no need */
+    uint64_t burst_began_ms;           /* see page_consensus.burst_ms */
     uint64_t head_changed_ms;          /* when the state machine last changed, or the start */
     struct block_id self_head;         /* of this node's op-node */
     uint64_t self_high, self_moved_ms; /* the highest block that it had, and when it got that; 0: from L1 */

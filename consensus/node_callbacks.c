@@ -104,7 +104,10 @@ static enum proposal_result apply_proposal(struct node *n, uint64_t index, struc
         order_report(n, halt);
     if (result != PROPOSAL_ACCEPTED || block_id_equal(&before, state_head(n->state)))
         return result;
-    n->head_changed_ms = clock_mono_ms();
+    const uint64_t now_ms = clock_mono_ms();
+    if (now_ms > n->head_changed_ms + 2 * PACE_REPORT_MS)
+        n->burst_began_ms = now_ms;
+    n->head_changed_ms = now_ms;
     n->recovery.has_seen_commit |= is_news(n, index) && n->self_head.number + 1 >= before.number;
     if (is_rewind && is_news(n, index)) {
         leader_view_take(n, &view);

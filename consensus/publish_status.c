@@ -82,6 +82,7 @@ void publish_page(struct node *n)
     page.relay_opens_ms = limit_longer(last_block_relay_opens_ms(&n->last_block, view.term),
                                        last_block_relay_opens_ms(&n->members.last_block, view.term));
     page.head_changed_ms = n->head_changed_ms;
+    page.burst_ms = n->head_changed_ms - n->burst_began_ms;
     page.commit_index = view.commit_index;
     page.applied_index = view.applied_index;
     page.last_index = view.last_index;

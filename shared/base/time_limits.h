@@ -53,6 +53,12 @@ static inline uint64_t limit_shorter(uint64_t a, uint64_t b)
     return a < b ? a : b;
 }
 
+/* a - b, but at least 0. */
+static inline uint64_t limit_minus(uint64_t a, uint64_t b)
+{
+    return a - limit_shorter(a, b);
+}
+
 /* The pause after so many failures in a row. It doubles with each. */
 static inline uint64_t limit_backoff_ms(unsigned failures, uint64_t first_ms, uint64_t max_ms)
 {

@@ -60,6 +60,8 @@ struct page_consensus {
     uint64_t window_count;
     uint64_t window_bytes;
     uint64_t head_changed_ms; /* CLOCK_MONOTONIC */
+    /* A sequencer catches up after a slow block faster than this page is read. That block came so much earlier. */
+    uint64_t burst_ms;
     uint64_t commits_total;
     uint64_t commits_failed_total;
     uint64_t future_blocks_total; /* commits that were rejected for a timestamp ahead of the quorum's clocks */

@@ -41,8 +41,8 @@ uint64_t facts_take_time(struct facts *f, uint64_t now_ns, uint64_t wall_ms)
 static void update_deadline(struct facts *f, uint64_t building_ns)
 {
     const struct progress *p = &f->progress;
-    const uint64_t build_ns =
-        cluster_is_led_here(&f->cluster) ? p->block_ns - limit_shorter(building_ns, p->block_ns) : 0;
+    const uint64_t built_ns = limit_minus(p->block_ns, f->cluster.view.burst_ms * MS_NS);
+    const uint64_t build_ns = cluster_is_led_here(&f->cluster) ? limit_minus(built_ns, building_ns) : 0;
     if (!block_id_equal(&f->deadline.head, &p->head))
         deadline_take_head(&f->deadline, &f->timing, &p->head, build_ns / MS_NS);
     for (const struct page_server *s = NULL; (s = cluster_next_reporting(&f->cluster, s)) != NULL;)
