@@ -11,6 +11,7 @@
 #define SETTLE_MS 40000
 /* How many more L1 blocks may pass until the conductors notice that the chain does not follow L1. */
 #define NOTICE_L1_BLOCKS 6
+#define REREAD_L1_BLOCKS 100
 #define LATE_MS 60000
 #define WELL_MS 4000
 #define LOOK_MS 20
@@ -115,6 +116,17 @@ void expect_good_chain(struct world *w)
     }
 }
 
+/* An op-node that was away for an hour needs minutes to read L1 again, whatever the conductors do. */
+static bool is_rereading_l1(const struct world *w)
+{
+    for (const struct host *h = w->hosts; h < w->hosts + w->host_count; h++)
+        if (h->opnode.up && !h->opnode.follows_source && h->opnode.derive_ms != NEVER &&
+            h->opnode.derive_ms >= w->now_ms &&
+            w->l1.blocks[h->opnode.l1_current].number + REREAD_L1_BLOCKS < w->l1.blocks[w->l1.head].number)
+            return true;
+    return false;
+}
+
 void expect_settled(struct world *w)
 {
     uint64_t begin = w->now_ms, wrong_ms = begin;
@@ -122,6 +134,8 @@ void expect_settled(struct world *w)
         const char *wrong = check_settled(w);
         if (wrong != NULL)
             wrong_ms = w->now_ms;
+        if (is_rereading_l1(w))
+            begin = w->now_ms;
         if (w->now_ms <= find_end_of_faults(w, begin) + SETTLE_MS)
             continue;
         describe(w);

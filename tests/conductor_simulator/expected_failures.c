@@ -9,10 +9,6 @@ static const struct expected_failure {
     uint64_t seed;
     const char *message;
 } EXPECTED[] = {
-    {"op-node", 1007178, "after the last fault: the head is good"},
-    {"op-node", 1010638, "L1 has lost an origin"},
-    {"op-node", 2003609, "after the last fault: the head is good"},
-    {"op-node", 2005209, "a safe head stands still"},
     {"elsync", 395, "a node that is no better"},
     {"kona", 251, "after the last fault: the head is good"},
     {"kona", 450, "after the last fault: the head is good"},

@@ -325,7 +325,7 @@ static void recover(struct host *h)
         h->sup.up_at_ms = now + dice_below(&h->world->dice, 1000);
     if (!o->up && !h->managed && !h->witness && o->up_at_ms > now + 1000)
         o->up_at_ms = now + dice_below(&h->world->dice, 1000);
-    h->must_resume = !h->sup.up;
+    h->must_resume = !h->sup.up || h->sup_page.stopped; /* a stopped conductor rejects it until its restart */
     supervisor_admin(h, ADMIN_RESUME, "");
 }
 

@@ -156,13 +156,18 @@ static bool has_majority_on(const struct world *w, uint32_t block)
     return count > world_count_voters(w) / 2;
 }
 
-/* A quorum stands on an orphaned head without knowing it, because their op-nodes reject every start and so never look
- * at L1. No rewind may be advised against a quorum. The operator sees the rejected starts, and repairs those op-nodes.
- */
+/* Op-nodes stand on an orphaned head without knowing it, because they reject every start and so never look at L1. No
+ * rewind may be advised against a quorum, or on the word of an op-node that never left the blocks of an earlier rewind.
+ * The operator sees the rejected starts, and repairs those op-nodes. */
 static void repair_rejected_starts(struct world *w)
 {
+    bool can_notice = false;
     if (w->now_ms < w->last_acked_ms + 2 * (uint64_t)STRANDED_MS || block_is_good(w, w->chain_head) ||
-        operator_is_needless(w) || !has_majority_on(w, w->chain_head))
+        operator_is_needless(w))
+        return;
+    for (const struct host *h = w->hosts; h < w->hosts + w->host_count; h++)
+        can_notice |= can_sequence(h) && !has_stayed_behind(w, h->opnode.head);
+    if (!has_majority_on(w, w->chain_head) && (can_notice || w->now_ms < w->last_acked_ms + RETURNED_MS))
         return;
     for (struct host *h = w->hosts; h < w->hosts + w->host_count; h++)
         if (h->opnode.up && h->opnode.refuse_until_ms == NEVER) {

@@ -72,6 +72,7 @@ static void play_first_heavy_block(struct world *w, uint64_t period, uint64_t de
         faults_slow_down(h, slowdown, NEVER);
     for (world_wake(w); w->blocks[w->last_acked].id.number <= slowdown.first; world_step(w))
         expect_stall(w, planned_stall_ms(w) + progress_slow_block_ms(w, delay_ms));
+    run_ms(w, w->block_time_ms / 2); /* the block may have been committed while a transfer was stopping op-node */
     expect_transfers(w, leaders, deadline_timeouts_for(w, delay_ms));
 }
 
