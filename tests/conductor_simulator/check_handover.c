@@ -35,6 +35,16 @@ static bool is_shared(const struct host *from, const struct host *to, enum flaw 
            theirs->last_ms[flaw] + moment_ms >= ours->last_ms[flaw];
 }
 
+/* The target has only just lost the flaw, but another voter shows that it is not shared. */
+static bool has_recovered_from(const struct host *from, const struct host *to, enum flaw flaw, uint64_t moment_ms)
+{
+    const struct world *w = from->world;
+    for (const struct host *h = w->hosts; h < w->hosts + w->host_count; h++)
+        if (h != from && h->truth.chance_ms != 0 && !is_shared(from, h, flaw, moment_ms))
+            return (to->truth.flaws & 1U << flaw) == 0;
+    return false;
+}
+
 /* The leader has had a flaw lately that the target lacked. While blocks come, a moment's difference is not enough. */
 static bool is_worse(const struct host *from, const struct host *to, bool commits)
 {
@@ -45,7 +55,8 @@ static bool is_worse(const struct host *from, const struct host *to, bool commit
         if (flaw == FLAW_HELD || !is_recent(w, from->truth.last_ms[flaw], life_ms))
             continue;
         uint64_t moment_ms = commits ? from->options.health_interval_ms : 0;
-        if (!is_health || (to != NULL && !is_shared(from, to, (enum flaw)flaw, moment_ms)))
+        if (!is_health || (to != NULL && (!is_shared(from, to, (enum flaw)flaw, moment_ms) ||
+                                          has_recovered_from(from, to, (enum flaw)flaw, moment_ms))))
             return true;
     }
     return false;

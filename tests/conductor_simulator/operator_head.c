@@ -156,18 +156,13 @@ static bool has_majority_on(const struct world *w, uint32_t block)
     return count > world_count_voters(w) / 2;
 }
 
-/* Op-nodes stand on an orphaned head without knowing it, because they reject every start and so never look at L1. No
- * rewind may be advised against a quorum, or on the word of an op-node that never left the blocks of an earlier rewind.
- * The operator sees the rejected starts, and repairs those op-nodes. */
+/* A quorum stands on an orphaned head without knowing it, because their op-nodes reject every start and so never look
+ * at L1. No rewind may be advised against a quorum. The operator sees the rejected starts, and repairs those op-nodes.
+ */
 static void repair_rejected_starts(struct world *w)
 {
-    bool can_notice = false;
     if (w->now_ms < w->last_acked_ms + 2 * (uint64_t)STRANDED_MS || block_is_good(w, w->chain_head) ||
-        operator_is_needless(w))
-        return;
-    for (const struct host *h = w->hosts; h < w->hosts + w->host_count; h++)
-        can_notice |= can_sequence(h) && !has_stayed_behind(w, h->opnode.head);
-    if (!has_majority_on(w, w->chain_head) && (can_notice || w->now_ms < w->last_acked_ms + RETURNED_MS))
+        operator_is_needless(w) || !has_majority_on(w, w->chain_head))
         return;
     for (struct host *h = w->hosts; h < w->hosts + w->host_count; h++)
         if (h->opnode.up && h->opnode.refuse_until_ms == NEVER) {
@@ -197,6 +192,17 @@ static bool has_returned(const struct world *w, const struct host *leader)
            block_is_ancestor(w, w->chain_head, head) &&
            w->now_ms > w->last_acked_ms + (is_late ? RETURNED_MS : STRANDED_MS) &&
            (is_contradicted || !has_majority_on(w, head));
+}
+
+/* The same after replacement blocks were built. No member can see that those are orphaned, so doctor names no block, and
+ * docs/reliability.md tells the operator to look for an op-node on the canonical fork. */
+static bool has_returned_unnoticed(const struct world *w, const struct host *leader)
+{
+    for (const struct host *h = w->hosts; h < w->hosts + w->host_count; h++)
+        if (can_sequence(h) && !has_stayed_behind(w, h->opnode.head))
+            return false;
+    return w->now_ms > w->last_acked_ms + RETURNED_MS && leader->opnode.up && !block_is_good(w, w->chain_head) &&
+           is_unproven(w, &w->blocks[leader->opnode.head].id);
 }
 
 /* The op-nodes that can sequence are only above or below the operator's choice. The leader asks for adopt-head. */
@@ -265,7 +271,7 @@ void operator_choose_head(struct world *w)
     if ((advice->state == RECOVERY_UNPROVEN && hash_is_known(checked.hash)) ||
         (advice->state == RECOVERY_STUCK && is_unproven(w, &checked)))
         operator_adopt_head(leader, &checked, true);
-    else if (has_returned(w, leader) || is_beyond_choice(w, leader) || has_kept_refused(w, leader) ||
+    else if (has_returned(w, leader) || has_returned_unnoticed(w, leader) || is_beyond_choice(w, leader) || has_kept_refused(w, leader) ||
              (!w->has_chain && leader->opnode.up && is_standby_ahead(w)))
         operator_adopt_head(leader, &w->blocks[leader->opnode.head].id, true);
 }
