@@ -201,6 +201,8 @@ def large_block(stack, outcome):
         raise ValueError("the large transactions never shared a block")
     number = int(large["number"], 16)
     need("its commit", lambda: any((stack.committed(n) or {}).get("number", 0) >= number for n in followers), 20, 0.05)
+    if hash_at("el", leader, number) != large["hash"]:  # kona-node imports a block before it commits it
+        raise ValueError("the large block's commit timed out, and another block took its place")
     stack.power_off([leader])
     # Its gossip waits in their sockets, and goes with them.
     stack.power_off(others, ["node"])
