@@ -59,7 +59,7 @@ static void fail_over(struct conductor *c, const struct failover *failover)
 /* Returns false if it could not be done now. */
 static bool act(struct conductor *c, const struct decide_input *in, const struct decide_output *out)
 {
-    events_note_decision(c, in, out, out->action == DECIDE_TRANSFER ? in->failover.target : NULL);
+    events_note_decision(c, in, out);
     LOG_DEBUG("decided", LOG_U("action", out->action), LOG_S("why", out->why),
               LOG_U("term", c->facts.cluster.last.term));
     switch (out->action) {
@@ -87,16 +87,17 @@ static bool act(struct conductor *c, const struct decide_input *in, const struct
  * transfer. */
 static bool review_transfer(struct conductor *c, const struct situation *s, const struct failover *failover)
 {
-    const bool is_asked = sequencer_is_asked(&c->sequencer);
-    const struct page_server *voter = is_asked ? failover_find_any_target(s, &c->assessment) : failover->target;
-    const struct msg_transfer target = carry_out_target(voter);
-    if (!is_asked && failover->outranked == 0) {
+    const struct page_server *voter = failover->target;
+    if (sequencer_is_asked(&c->sequencer)) {
+        voter = failover_find_any_target(s, &c->assessment);
+    } else if (failover->outranked == 0) {
         LOG_INFO("Leadership transfer cancelled: no other voter ranks higher any more",
                  LOG_S("server", c->facts.opts->server_id));
         c->tenure.term.leaves_for = 0;
         sequencer_on_event(&c->sequencer, EVENT_NOT_NEEDED);
         return false;
     }
+    const struct msg_transfer target = carry_out_target(voter);
     if (voter != NULL)
         sequencer_set_target(&c->sequencer, &target);
     return true;

@@ -195,6 +195,13 @@ static void on_healthd_worker(struct conductor *c, bool up)
         (void)conductor_send(c, ROLE_HEALTHD, MSG_HEALTH_QUESTION, 0, &c->question, -1);
 }
 
+static void on_rpcd_worker(struct conductor *c, bool up)
+{
+    rpcd_health_note(&c->facts.rpcd, up, c->facts.now_ns);
+    if (!up) /* the next one counts its requests anew */
+        c->endings.count = 0;
+}
+
 void conductor_on_worker(struct conductor *c, uint64_t now_ns, enum proc_role role, bool up)
 {
     take_time(c, now_ns);
@@ -204,9 +211,7 @@ void conductor_on_worker(struct conductor *c, uint64_t now_ns, enum proc_role ro
     else if (role == ROLE_HEALTHD && up != c->facts.healthd_up)
         on_healthd_worker(c, up);
     else if (role == ROLE_RPCD)
-        rpcd_health_note(&c->facts.rpcd, up, now_ns);
-    if (role == ROLE_RPCD && !up) /* the next one counts its requests anew */
-        c->endings.count = 0;
+        on_rpcd_worker(c, up);
     c->report.record_due_ns = now_ns;
     run(c);
 }

@@ -16,7 +16,7 @@ void end_node_on_time(struct conductor *c)
 {
     const struct remedy remedy = remedy_for_trouble(&c->facts, &c->remedy_tried);
     const struct client_report *client = &c->facts.node.health.client;
-    if (c->remedy_tried.trouble == TROUBLE_NO_HEAD && c->facts.node.is_checked && c->facts.node.health.healthy != 0 &&
+    if (c->remedy_tried.trouble == TROUBLE_NO_HEAD && op_node_is_healthy(&c->facts.node) &&
         !op_node_needs_blocks(&c->facts.node)) /* it has helped */
         c->remedy_tried.trouble = TROUBLE_NONE;
     if (remedy.why == NULL)
@@ -34,8 +34,12 @@ void end_node_on_refusal(struct conductor *c, uint64_t request_id)
 {
     static const struct remedy remedy = {.why = "a commit failed, and op-node would gossip the uncommitted block"};
     struct endings *e = &c->endings;
-    if (!e->has_process || !remedy_ends_refused(&c->facts) || e->count == ENDINGS_MAX) {
-        reply(c, request_id, e->count == ENDINGS_MAX ? OC_EFULL : 0);
+    if (e->count == ENDINGS_MAX) {
+        reply(c, request_id, OC_EFULL);
+        return;
+    }
+    if (!e->has_process || !remedy_ends_refused(&c->facts)) {
+        reply(c, request_id, 0);
         return;
     }
     e->ids[e->count++] = request_id;

@@ -4,6 +4,7 @@
 #include "shared/proto/health_text.h"
 
 #include <stdio.h>
+#include <string.h>
 
 /* A halt can begin before the last committed blocks have reached every op-node. */
 #define HALT_LAG_MAX_BLOCKS 2
@@ -12,7 +13,7 @@ static enum halt_effect track_halt(struct health_log *state, const struct facts 
 {
     const uint64_t now_s = f->wall_ms / 1000, age_s = now_s - limit_shorter(now_s, f->node.health.unsafe_timestamp);
     const bool is_halted = facts_is_halted(f);
-    if (!is_halted && (f->node.is_healthy || f->now_ns >= state->catch_up_until_ns)) {
+    if (!is_halted && (op_node_is_healthy(&f->node) || f->now_ns >= state->catch_up_until_ns)) {
         state->catch_up_until_ns = 0;
         return HALT_EFFECT_NONE;
     }
@@ -24,8 +25,9 @@ static enum halt_effect track_halt(struct health_log *state, const struct facts 
 }
 
 /* The checks whose failure the halt explains. */
-static uint32_t find_expected(const struct health_log *state, const struct op_node *n, enum halt_effect effect)
+static uint32_t find_expected(const struct health_log *state, const struct facts *f, enum halt_effect effect)
 {
+    const struct op_node *n = &f->node;
     /* rollup-boost derives its health from the age of the head. */
     uint32_t expected = HEALTH_BIT(HEALTH_BOOST_PARTIAL) | HEALTH_BIT(HEALTH_BOOST_UNHEALTHY);
     if (effect == HALT_EFFECT_NONE)
@@ -35,7 +37,7 @@ static uint32_t find_expected(const struct health_log *state, const struct op_no
         const uint32_t safe = HEALTH_BIT(HEALTH_SAFE_LAG) & ~state->faults;
         return expected | HEALTH_BIT(HEALTH_UNSAFE_LAG) | safe;
     }
-    if (n->lag_blocks <= HALT_LAG_MAX_BLOCKS)
+    if (f->lag_blocks <= HALT_LAG_MAX_BLOCKS)
         expected |= HEALTH_BIT(HEALTH_UNSAFE_LAG);
     if (n->health.safe_head.number >= n->health.unsafe_head.number) /* else the batcher or derivation is behind */
         expected |= HEALTH_BIT(HEALTH_SAFE_LAG);
@@ -71,25 +73,26 @@ static void describe_later_check(enum health_reason reason, char *ret, size_t si
 static void log_faults(const struct facts *f, uint32_t faults)
 {
     const struct msg_health *h = &f->node.health;
-    const bool is_first_a_fault = (faults & HEALTH_BIT(h->reason)) != 0;
-    char later[TEXT_SIZE] = "";
-    if (is_first_a_fault)
-        log_check((enum health_reason)h->reason, h->text);
-    for (enum health_reason reason = HEALTH_UNKNOWN; !is_first_a_fault && reason < HEALTH_REASON_COUNT; reason++) {
+    char text[TEXT_SIZE];
+    memcpy(text, h->text, sizeof text);
+    if ((faults & HEALTH_BIT(h->reason)) != 0) {
+        log_check((enum health_reason)h->reason, text);
+        faults = 0;
+    }
+    for (enum health_reason reason = HEALTH_UNKNOWN; reason < HEALTH_REASON_COUNT; reason++) {
         if ((faults & HEALTH_BIT(reason)) == 0)
             continue;
-        describe_later_check(reason, later, sizeof later);
-        log_check(reason, later);
+        describe_later_check(reason, text, sizeof text);
+        log_check(reason, text);
     }
-    LOG_ERROR("Sequencer is unhealthy", LOG_S("server", f->opts->server_id),
-              LOG_S("err", is_first_a_fault ? h->text : later));
+    LOG_ERROR("Sequencer is unhealthy", LOG_S("server", f->opts->server_id), LOG_S("err", text));
 }
 
 void health_log_verdict(struct health_log *state, const struct facts *f)
 {
     const enum halt_effect effect = track_halt(state, f);
-    const uint32_t faults = f->node.failing & ~find_expected(state, &f->node, effect);
-    const bool is_expected = !f->node.is_healthy && faults == 0;
+    const uint32_t faults = f->node.failing & ~find_expected(state, f, effect);
+    const bool is_expected = !op_node_is_healthy(&f->node) && faults == 0;
     state->faults = faults;
     if (faults != 0) /* at every check, as in the Go op-conductor, because alerts count these lines */
         log_faults(f, faults);

@@ -162,6 +162,21 @@ static bool is_handing_over(const struct conductor *c)
     return c->sequencer.step >= WORK_LAST_BLOCK;
 }
 
+/* Without the membership, consensus decides. */
+static int check_target(const struct known_cluster *k, const char *id, char *ret_text)
+{
+    const struct page_server *member = cluster_member_or_blank(k, id);
+    if (k->view_valid && member->suffrage != SUFFRAGE_VOTER) {
+        snprintf(ret_text, TEXT_SIZE, "cannot find replication state for %.200s", id);
+        return OC_EUNKNOWN;
+    }
+    if (member->is_drained) {
+        snprintf(ret_text, TEXT_SIZE, "%.128s is drained: undrain it first", id);
+        return OC_ECONFLICT;
+    }
+    return 0;
+}
+
 static int transfer(struct conductor *c, const struct msg_admin *a, uint64_t request_id, char *ret_text)
 {
     const struct facts *f = &c->facts;
@@ -178,23 +193,16 @@ static int transfer(struct conductor *c, const struct msg_admin *a, uint64_t req
     const bool replaces = c->sequencer.step == WORK_LAST_BLOCK && !sequencer_is_asked(&c->sequencer);
     if (is_handing_over(c) && !replaces)
         return OC_ETRANSFER;
-    const struct page_server *member = cluster_find_member(&f->cluster, a->id);
-    if (f->cluster.view_valid && to_server && (member == NULL || member->suffrage != SUFFRAGE_VOTER)) {
-        snprintf(ret_text, TEXT_SIZE, "cannot find replication state for %.200s", a->id);
-        return OC_EUNKNOWN;
-    }
-    if (to_server && member != NULL && member->is_drained) {
-        snprintf(ret_text, TEXT_SIZE, "%.128s is drained: undrain it first", a->id);
-        return OC_ECONFLICT;
-    }
-    if (f->cluster.view_valid && f->cluster.view.server_count < 2) {
-        snprintf(ret_text, TEXT_SIZE, "cannot find peer");
-        return OC_EUNKNOWN;
-    }
     if (to_server) {
+        const int rc = check_target(&f->cluster, a->id, ret_text);
+        if (rc != 0)
+            return rc;
         snprintf(h.target.target_id, sizeof h.target.target_id, "%s", a->id);
         snprintf(h.target.target_addr, sizeof h.target.target_addr, "%s", a->addr);
         h.target.asked = 1;
+    } else if (f->cluster.view_valid && f->cluster.view.server_count < 2) {
+        snprintf(ret_text, TEXT_SIZE, "cannot find peer");
+        return OC_EUNKNOWN;
     } else {
         /* If this finds no voter, consensus picks the most up-to-date one, like the Go op-conductor. */
         h.target = carry_out_target(failover_find_any_target(&s, &c->assessment));
@@ -215,6 +223,16 @@ static int hand_over_first(struct conductor *c, uint32_t verb, uint64_t request_
     else
         carry_out_leaving(c, verb, request_id);
     return ANSWER_LATER;
+}
+
+static int control_node(struct conductor *c, uint32_t verb, uint64_t request_id, char *ret_text)
+{
+    if (!c->facts.node.is_managed) {
+        snprintf(ret_text, TEXT_SIZE,
+                 "op-node is not managed by this op-conductor: run it with `op-conductor … -- op-node …`");
+        return -ENOTSUP;
+    }
+    return verb == ADMIN_NODE_START ? c->io.node_start(c->io.ctx) : hand_over_first(c, verb, request_id);
 }
 
 static int restart_worker(struct conductor *c, const char *name, uint64_t request_id, char *ret_text)
@@ -241,15 +259,9 @@ static int restart_worker(struct conductor *c, const char *name, uint64_t reques
 static int handle_request(struct conductor *c, const struct msg_admin *a, uint64_t request_id, char *ret_text)
 {
     struct facts *f = &c->facts;
-    bool is_for_node = a->verb == ADMIN_NODE_START || a->verb == ADMIN_NODE_STOP || a->verb == ADMIN_NODE_RESTART;
     if (f->orders.is_shutting_down) {
         snprintf(ret_text, TEXT_SIZE, "op-conductor is shutting down");
         return OC_ESHUTDOWN;
-    }
-    if (is_for_node && !f->node.is_managed) {
-        snprintf(ret_text, TEXT_SIZE,
-                 "op-node is not managed by this op-conductor: run it with `op-conductor … -- op-node …`");
-        return -ENOTSUP;
     }
     switch (a->verb) {
     case ADMIN_PAUSE:
@@ -274,10 +286,9 @@ static int handle_request(struct conductor *c, const struct msg_admin *a, uint64
     case ADMIN_TRANSFER_TO:
         return transfer(c, a, request_id, ret_text);
     case ADMIN_NODE_START:
-        return c->io.node_start(c->io.ctx);
     case ADMIN_NODE_STOP:
     case ADMIN_NODE_RESTART:
-        return hand_over_first(c, a->verb, request_id);
+        return control_node(c, a->verb, request_id, ret_text);
     case ADMIN_RESTART_WORKER:
         return restart_worker(c, a->id, request_id, ret_text);
     default:

@@ -42,8 +42,8 @@ void report_page(struct conductor *c)
     s->ends_refused = remedy_ends_refused(f);
     s->leader = cluster_is_led_here(&f->cluster);
     /* Like in the Go op-conductor, op-node counts as healthy before its first check, but not after it has exited. */
-    s->healthy =
-        f->node.is_checked ? f->node.is_healthy : f->node.incarnation == 0 || f->node.sequencer != SEQUENCER_DOWN;
+    s->healthy = f->node.is_checked ? op_node_is_healthy(&f->node)
+                                    : f->node.incarnation == 0 || f->node.sequencer != SEQUENCER_DOWN;
     s->active = sequencer_as_told(f->node.sequencer);
     s->ready_reason = c->assessment.readiness;
     s->progress_deadline_ms = facts_late_ns(f) / MS_NS << f->deadline.timeouts;

@@ -49,12 +49,15 @@ static void record_health(struct conductor *c)
 {
     const struct facts *f = &c->facts;
     const struct msg_health *h = &f->node.health;
-    bool is_healthy = f->node.is_healthy;
-    uint64_t state = !f->node.is_checked ? 0 : is_healthy ? 1 : 2 + h->reason;
-    if (!has_changed(c, RECORDED_HEALTH, state) || state == 0)
+    const bool is_healthy = op_node_is_healthy(&f->node);
+    if (!f->node.is_checked) {
+        c->events.told[RECORDED_HEALTH] = 0;
         return;
-    struct event_record r =
-        event_record_make(RECORDED_HEALTH, is_healthy ? "healthy" : "unhealthy", is_healthy ? "" : h->text);
+    }
+    if (!has_changed(c, RECORDED_HEALTH, is_healthy ? 1 : 2 + h->reason))
+        return;
+    struct event_record r = is_healthy ? event_record_make(RECORDED_HEALTH, "healthy", "")
+                                       : event_record_make(RECORDED_HEALTH, "unhealthy", h->text);
     r.code = (int32_t)h->reason;
     r.head = h->unsafe_head;
     snprintf(r.detail, sizeof r.detail, "safe=%" PRIu64 " el=%" PRIu64 " peers=%" PRIu64, h->safe_head.number,
@@ -211,8 +214,7 @@ static void describe_inputs(const struct conductor *c, const struct decide_input
              in->may_command ? "" : " healthd=down");
 }
 
-void events_note_decision(struct conductor *c, const struct decide_input *in, const struct decide_output *out,
-                          const struct page_server *heir)
+void events_note_decision(struct conductor *c, const struct decide_input *in, const struct decide_output *out)
 {
     static const char *const names[DECIDE_ACTION_COUNT] = {
         [DECIDE_NOTHING] = "none",
@@ -226,9 +228,10 @@ void events_note_decision(struct conductor *c, const struct decide_input *in, co
     struct event_record r = event_record_make(RECORDED_DECISION, names[out->action], out->why);
 
     describe_inputs(c, in, r.detail, sizeof r.detail);
-    if (heir != NULL) {
+    if (out->action == DECIDE_TRANSFER) {
         size_t len = strlen(r.subject);
-        snprintf(r.subject + len, sizeof r.subject - len, " to %.*s", (int)(sizeof r.subject - 16), heir->id);
+        snprintf(r.subject + len, sizeof r.subject - len, " to %.*s", (int)(sizeof r.subject - 16),
+                 in->failover.target->id);
     }
     r.head = c->facts.cluster.last.head;
     events_put(c, &r);

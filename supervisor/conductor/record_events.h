@@ -20,9 +20,8 @@ struct event_history {
 
 /* Records what changed since the last call. */
 void events_record_changes(struct conductor *c);
-/* Records a decision and its inputs. heir: NULL unless it is a handover. */
-void events_note_decision(struct conductor *c, const struct decide_input *in, const struct decide_output *out,
-                          const struct page_server *heir);
+/* Records a decision and its inputs. */
+void events_note_decision(struct conductor *c, const struct decide_input *in, const struct decide_output *out);
 /* A start, an adoption or a stop ended. */
 void events_note_sequencer(struct conductor *c, enum event_kind kind, const struct outcome *o);
 void events_note_transfer(struct conductor *c, const struct outcome *o);

@@ -11,29 +11,29 @@ static void change_leadership(struct conductor *c, bool is_won)
     LOG_INFO("Leadership status changed", LOG_S("server", f->opts->server_id), LOG_B("leader", is_won),
              LOG_U("term", f->cluster.last.term));
     progress_forget_leader(&f->progress, f->now_ns);
-    if (!is_won) {
-        deadline_merge(&f->deadline, &f->timing, &c->tenure.term.if_replaced);
-        tenure_end(&c->tenure, f->now_ns);
-    } else {
-        tenure_begin(&c->tenure, f->now_ns);
-        if (f->cluster.last.asked != 0)
-            tenure_note(&c->tenure, TENURE_CHOSEN, f->now_ns);
-    }
     sequencer_on_leadership(&c->sequencer, is_won);
 }
 
 void news_take_leadership(struct conductor *c, struct leadership_news news)
 {
-    if (news.is_lost)
+    struct facts *f = &c->facts;
+    if (news.is_lost) {
+        deadline_merge(&f->deadline, &f->timing, &c->tenure.term.if_replaced);
+        tenure_end(&c->tenure, f->now_ns);
         change_leadership(c, false);
-    if (news.is_won)
+    }
+    if (news.is_won) {
+        tenure_begin(&c->tenure, f->now_ns);
+        if (f->cluster.last.asked != 0)
+            tenure_note(&c->tenure, TENURE_CHOSEN, f->now_ns);
         change_leadership(c, true);
+    }
 }
 
 void news_learn(struct conductor *c, enum sequencer_news news)
 {
     op_node_learn(&c->facts.node, news);
-    sequencer_on_node(&c->sequencer, NULL);
+    sequencer_on_node(&c->sequencer, &(struct op_node_news){0});
 }
 
 void news_take_health(struct conductor *c, const struct msg_health *h)
@@ -60,12 +60,19 @@ void news_take_health(struct conductor *c, const struct msg_health *h)
 void news_take_node_result(struct conductor *c, const struct chan_msg *msg)
 {
     struct msg_node_result result = *(const struct msg_node_result *)msg->body;
-    enum sequencer_news news;
+    const enum sequencer_news news = sequencer_read(result.sequencer_active);
+    const bool is_awaited = sequencer_awaits(&c->sequencer, msg->request_id);
     result.text[TEXT_SIZE - 1] = '\0';
-    if (sequencer_read_result(&c->sequencer, msg->request_id, &result, &news)) {
+    switch (result.verb) {
+    case NODE_CMD_CHECK:
+    case NODE_CMD_RESET:
+    case NODE_CMD_FOLLOW: /* health checks show what these have done, but a start cannot wait for that */
+        if (is_awaited)
+            op_node_take_result(&c->facts.node, &result);
+        break;
+    default: /* a command without a clear answer may still have taken effect */
         op_node_take_result(&c->facts.node, &result);
-        if (news != NEWS_COUNT)
-            news_learn(c, news);
+        news_learn(c, news == NEWS_SILENCE && is_awaited ? NEWS_UNCLEAR : news);
     }
     sequencer_on_node_result(&c->sequencer, msg->request_id, &result);
 }

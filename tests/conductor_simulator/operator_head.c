@@ -194,8 +194,8 @@ static bool has_returned(const struct world *w, const struct host *leader)
            (is_contradicted || !has_majority_on(w, head));
 }
 
-/* The same after replacement blocks were built. No member can see that those are orphaned, so doctor names no block, and
- * docs/reliability.md tells the operator to look for an op-node on the canonical fork. */
+/* The same after replacement blocks were built. No member can see that those are orphaned, so doctor names no block,
+ * and docs/reliability.md tells the operator to look for an op-node on the canonical fork. */
 static bool has_returned_unnoticed(const struct world *w, const struct host *leader)
 {
     for (const struct host *h = w->hosts; h < w->hosts + w->host_count; h++)
@@ -271,7 +271,7 @@ void operator_choose_head(struct world *w)
     if ((advice->state == RECOVERY_UNPROVEN && hash_is_known(checked.hash)) ||
         (advice->state == RECOVERY_STUCK && is_unproven(w, &checked)))
         operator_adopt_head(leader, &checked, true);
-    else if (has_returned(w, leader) || has_returned_unnoticed(w, leader) || is_beyond_choice(w, leader) || has_kept_refused(w, leader) ||
-             (!w->has_chain && leader->opnode.up && is_standby_ahead(w)))
+    else if (has_returned(w, leader) || has_returned_unnoticed(w, leader) || is_beyond_choice(w, leader) ||
+             has_kept_refused(w, leader) || (!w->has_chain && leader->opnode.up && is_standby_ahead(w)))
         operator_adopt_head(leader, &w->blocks[leader->opnode.head].id, true);
 }

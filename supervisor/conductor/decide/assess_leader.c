@@ -98,13 +98,12 @@ static void set_deadlines(const struct situation *s, struct assessment *a)
     a->hard_ns = limit_longer(a->hard_ns, limit_shorter(recovered_ns, grace_ns));
 }
 
-static bool is_rejected(const struct situation *s)
+static bool is_rejected(const struct situation *s, const struct assessment *a)
 {
     const struct facts *f = s->facts;
     const uint64_t future_ns = f->progress.future_ns;
     /* op-node also rejects starts while it resets. */
-    const bool is_resetting = facts_head(f) != NULL && !hash_is_known(f->node.health.unsafe_head.hash);
-    return (s->doing.start_refusals >= LIMIT_REFUSALS_IN_A_ROW && !is_resetting) ||
+    return (s->doing.start_refusals >= LIMIT_REFUSALS_IN_A_ROW && !assessment_has(a, COND(RESETTING))) ||
            (future_ns > f->cluster.since_ns && f->now_ns < future_ns + deadline_base_ms(&f->timing) * MS_NS);
 }
 
@@ -116,7 +115,7 @@ void assess_leader(const struct situation *s, struct assessment *a)
     a->activity = find_activity(s, a);
     a->from_ns = find_from_ns(s, a);
     set_deadlines(s, a);
-    if (has_started && f->node.sequencer >= SEQUENCER_MAY_RUN && !f->node.health.node_gone)
+    if (has_started && op_node_may_build(&f->node))
         a->block_due_ns = a->soft_ns;
     /* Being elected earns a new attempt, but until it has begun, a voter that has not failed goes first. */
     a->conditions &= ~(COND(BACKOFF) | COND_IF(HELD_DOWN, has_started));
@@ -126,5 +125,5 @@ void assess_leader(const struct situation *s, struct assessment *a)
     else if (assessment_has(a, COND(MANUAL)))
         a->conditions |= f->now_ns < a->hard_ns ? COND(WITHDRAWING) : COND(WITHDRAWN);
     else
-        a->conditions |= COND_IF(REJECTED, is_rejected(s));
+        a->conditions |= COND_IF(REJECTED, is_rejected(s, a));
 }

@@ -3,6 +3,11 @@
 #include "supervisor/conductor/decide/tenure.h"
 #include "supervisor/conductor/observe/gossip.h"
 
+/* With any of these, a block that op-node does not import need not be invalid. */
+#define CONDS_PREVENT_IMPORT                                                                                           \
+    (COND(UNCHECKED) | COND(NODE_UNRESPONSIVE) | COND(CHECK_FAILS) | COND(EL_SYNCING) | COND(EL_AWAITS_REPLAY) |       \
+     COND(REWOUND) | COND(DIVERGED))
+
 /* An old head is not this node's fault while it catches up, or while the whole chain is stalled. A follower may lack
  * the last block if the leader failed before it could gossip it. */
 static bool is_as_old_as_the_chain(const struct facts *f)
@@ -31,15 +36,14 @@ static uint64_t check_clients(const struct facts *f)
     return found;
 }
 
-static uint64_t check_head(const struct situation *s, const struct course *course)
+static uint64_t check_head(const struct facts *f, const struct course *course)
 {
-    const struct facts *f = s->facts;
     const struct op_node *n = &f->node;
     uint64_t found = COND_IF(REWOUND, course->reason == READY_COMPARING);
     found |= COND_IF(DIVERGED, course->reason == READY_OTHER_BRANCH);
-    found |= COND_IF(REJECTS_BLOCK, s->doing.is_refused && course->reason == READY_OK);
-    found |= COND_IF(NO_HEAD,
-                     facts_head(f) != NULL && (!hash_is_known(n->health.unsafe_head.hash) || op_node_needs_blocks(n)));
+    if (facts_head(f) != NULL)
+        found |=
+            COND_IF(RESETTING, !hash_is_known(n->health.unsafe_head.hash)) | COND_IF(NO_HEAD, op_node_needs_blocks(n));
     found |= COND_IF(AHEAD, facts_is_ahead(f)) | COND_IF(OFF_CHAIN, f->place.placement != PLACED_ON_CHAIN);
     if (f->place.placement == PLACED_LEFT) /* the blocks that it lacks are orphaned */
         return found;
@@ -53,12 +57,13 @@ static uint64_t check_health(const struct situation *s, const struct course *cou
     uint64_t found =
         COND_IF(WITNESS, f->opts->raft_witness) | COND_IF(NODE_EXITED, f->node.sequencer == SEQUENCER_DOWN);
     if (!rpcd_health_serves(&f->rpcd, f->now_ns))
-        found |= f->rpcd.down_ns != 0 ? COND(RPCD_DOWN) : COND(RPCD_UNSTABLE);
+        found |= f->rpcd.is_up ? COND(RPCD_UNSTABLE) : COND(RPCD_DOWN);
     /* A leader's sequencer leaves orphaned blocks by itself, and its disk shows in its commits. */
     if (!cluster_is_led_here(&f->cluster))
         found |= COND_IF(ORPHANED, f->place.placement == PLACED_DOOMED) |
                  COND_IF(DISK_HANGS, f->cluster.view.disk_ms > LIMIT_TRANSFER_MS);
-    return found | check_head(s, course) | (f->now_ns < facts_verdict_ends_ns(f) ? check_clients(f) : COND(UNCHECKED));
+    found |= check_head(f, course) | (f->now_ns < facts_verdict_ends_ns(f) ? check_clients(f) : COND(UNCHECKED));
+    return found | COND_IF(REJECTS_BLOCK, s->doing.is_refused && (found & CONDS_PREVENT_IMPORT) == 0);
 }
 
 static uint64_t check_orders(const struct situation *s)
@@ -79,8 +84,7 @@ static uint64_t check_cluster(const struct situation *s)
     const struct known_cluster *k = &f->cluster;
     uint64_t found = COND_IF(REMOVED, k->view.outside[0] != '\0') | COND_IF(NO_CONSENSUS, !k->is_up);
     found |= COND_IF(NOT_MEMBER, k->view_valid && cluster_find_member(k, k->self_id) == NULL);
-    found |= COND_IF(NO_LEADER, k->leaderless_ns != 0 &&
-                                    f->now_ns - k->leaderless_ns > limit_no_leader_ms(&f->timing.pace) * MS_NS);
+    found |= COND_IF(NO_LEADER, limit_minus(f->now_ns, k->leaderless_ns) > limit_no_leader_ms(&f->timing.pace) * MS_NS);
     /* After an operator's request, op-node may be about to stop. */
     if (s->doing.step == WAIT_HANDOVER)
         found |= s->tenure->term.leaves_for != 0 ? COND(FAILING_OVER) : COND(LEAVING);

@@ -32,7 +32,8 @@ enum condition {
     COND_EL_SYNCING,
     COND_EL_AWAITS_REPLAY,
     COND_LAGGING,
-    COND_NO_HEAD, /* op-node is resetting, or has a head that its execution client lacks */
+    COND_RESETTING,
+    COND_NO_HEAD, /* op-node needs blocks to find a head that its execution client has */
     COND_ORPHANED,
     COND_DISK_HANGS,
     COND_AHEAD,     /* op-node is above the consensus head */

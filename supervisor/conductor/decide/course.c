@@ -89,7 +89,7 @@ struct course course_of(const struct facts *f)
         .leads = cluster_is_led_here(&f->cluster),
         .sequences = f->node.sequencer == SEQUENCER_RUNS,
         .has_gone_back = hash_is_known(h->unsafe_head.hash) && block_id_equal(&h->unsafe_head, &f->place.went_back) &&
-                         facts_head(f) != NULL && h->unsafe_head.number < facts_head(f)->number,
+                         h->unsafe_head.number < f->cluster.last.head.number,
         .is_outdated = place_is_outdated(&f->place, h),
         .has_new_l1_head = !block_id_equal(&f->place.began_on, &h->facts.node_l1.head),
         .is_alone_ahead = is_alone_ahead(f),

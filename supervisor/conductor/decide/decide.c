@@ -51,20 +51,26 @@ static struct decide_output join(const struct decide_input *in, enum decide_acti
 
 static struct decide_output decide_staying(const struct decide_input *in)
 {
-    /* If op-node does not say whether it sequences, a permit means that it does. */
-    bool sequences = in->sequencer == SEQUENCER_RUNS || (in->sequencer > SEQUENCER_IDLE && in->permit == PERMIT_GIVEN);
+    const bool runs = in->sequencer == SEQUENCER_RUNS;
     if (in->step != WAIT_NONE)
         return wait_for(in->step, DECIDE_NEVER);
     if (in->must_stop && in->sequencer >= SEQUENCER_MAY_RUN && in->may_command && in->order != ORDER_PAUSE)
         return act_after(in, &in->stop, DECIDE_STOP, "op-node is building on blocks that consensus rejects");
     /* A sequencer that an operator started gets its permit, too. */
-    if (in->sequencer == SEQUENCER_RUNS && in->permit == PERMIT_EARNED)
+    if (runs && in->permit == PERMIT_EARNED)
         return act(DECIDE_PERMIT, "the sequencer runs on the consensus head");
-    if (sequences && in->permit == PERMIT_GIVEN)
+    /* If op-node does not say whether it sequences, a permit means that it does. */
+    if (in->sequencer > SEQUENCER_IDLE && in->permit == PERMIT_GIVEN)
         return wait_for(in->block.reason, DECIDE_NEVER);
-    if (in->order == ORDER_PAUSE || (in->order == ORDER_DRAIN && !sequences))
+    if (in->order == ORDER_PAUSE || (in->order == ORDER_DRAIN && !runs))
         return wait_for(WAIT_OPERATOR, DECIDE_NEVER);
-    return sequences ? join(in, DECIDE_ADOPT, "the sequencer is already running") : join(in, DECIDE_START, "leading");
+    return runs ? join(in, DECIDE_ADOPT, "the sequencer is already running") : join(in, DECIDE_START, "leading");
+}
+
+static void wake_for(struct wait *wait, const struct wait *other, uint64_t now_ns)
+{
+    if (other->until_ns > now_ns)
+        wait->until_ns = limit_shorter(wait->until_ns, other->until_ns);
 }
 
 static struct decide_output decide_leader(const struct decide_input *in)
@@ -73,14 +79,10 @@ static struct decide_output decide_leader(const struct decide_input *in)
         return act(DECIDE_TRANSFER, in->failover.why);
     struct decide_output out =
         in->order == ORDER_HALT ? keep_stopped(in, WAIT_HALT, "an operator has halted the chain") : decide_staying(in);
-    if (out.action != DECIDE_NOTHING)
-        return out;
     if (out.wait.reason == WAIT_NONE)
         out.wait.reason = in->failover.wait.reason;
-    if (in->failover.wait.until_ns > in->now_ns)
-        out.wait.until_ns = limit_shorter(out.wait.until_ns, in->failover.wait.until_ns);
-    if (in->block.until_ns > in->now_ns)
-        out.wait.until_ns = limit_shorter(out.wait.until_ns, in->block.until_ns);
+    wake_for(&out.wait, &in->failover.wait, in->now_ns);
+    wake_for(&out.wait, &in->block, in->now_ns);
     return out;
 }
 

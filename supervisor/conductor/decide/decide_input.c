@@ -8,10 +8,9 @@
  * purpose. */
 static bool is_superseded(const struct facts *f)
 {
-    const struct page_server *leader = cluster_find_member(&f->cluster, f->cluster.last.leader_id);
-    return f->cluster.standing == STANDING_FOLLOWER && leader != NULL && leader->record.sequencing &&
-           !leader->record.paused && !f->orders.overridden &&
-           f->node.health.unsafe_head.number <= f->cluster.last.head.number;
+    const struct page_server *leader = cluster_member_or_blank(&f->cluster, f->cluster.last.leader_id);
+    return f->cluster.standing == STANDING_FOLLOWER && leader->record.sequencing && !leader->record.paused &&
+           !f->orders.overridden && f->node.health.unsafe_head.number <= f->cluster.last.head.number;
 }
 
 static enum decide_order find_order(const struct facts *f, const struct assessment *a)
@@ -56,19 +55,13 @@ static bool must_stop(const struct situation *s, const struct assessment *a)
            n->health.unsafe_head.number > s->facts->cluster.last.head.number + 2;
 }
 
-/* Until when no permit is given, because the execution client has lost its head. */
-static uint64_t client_head_ns(const struct facts *f)
-{
-    return f->node.client_lost_ns != 0 ? f->node.client_lost_ns + LIMIT_NO_BLOCK_MS * MS_NS : 0;
-}
-
 static enum decide_permit find_permit(const struct situation *s, const struct assessment *a)
 {
     const struct facts *f = s->facts;
     const struct msg_health *h = &f->node.health;
     if (s->doing.has_permit)
         return PERMIT_GIVEN;
-    if (fence_doubts_sequencer(f) || s->doing.gives_back || f->now_ns < client_head_ns(f) ||
+    if (fence_doubts_sequencer(f) || s->doing.gives_back || f->now_ns < f->node.client_doubted_ns ||
         h->sequencer_active != NODE_YES || h->checked_mono_ns < f->cluster.since_ns ||
         assessment_has(a, COND(UNCHECKED) | COND(OTHER_CHAIN)) ||
         (a->conditions & (COND(CONDUCTOR_DISABLED) | COND(MANUAL))) == COND(CONDUCTOR_DISABLED))
@@ -85,7 +78,7 @@ static struct wait find_start_wait(const struct situation *s, const struct asses
         {WAIT_OP_NODE, assessment_has(a, COND(NODE_EXITED) | COND(CONDUCTOR_DISABLED)) ? DECIDE_NEVER : 0},
         {WAIT_HEALTH_CHECK, facts_first_check_ns(f)},
         a->fence,
-        {WAIT_CLIENT_HEAD, lacks_head ? client_head_ns(f) : 0},
+        {WAIT_CLIENT_HEAD, lacks_head ? f->node.client_doubted_ns : 0},
         {assessment_may_be_adopted(a) ? WAIT_ADOPTION : WAIT_RETRY, s->doing.start_retry_ns},
     };
     return wait_find_first(waits, sizeof waits / sizeof waits[0], f->now_ns);

@@ -131,18 +131,14 @@ static uint64_t find_delay_end_ns(const struct situation *s, const struct failov
 static struct wait find_wait(const struct situation *s, const struct assessment *a, const struct failover *out)
 {
     const struct term *t = &s->tenure->term;
-    const bool is_planned = out->kind == TRANSFER_PLANNED;
-    /* A transfer is free before the sequencer has started. */
-    const bool is_free = !t->has_started && a->activity < ACTIVITY_EXCUSED && (out->outranked & ~CRITERIA_NOISY) != 0;
-    /* Each failed transfer interrupts the sequencer, so a leader that still builds tries less often. */
-    const uint64_t pause_ms = is_planned
-                                  ? limit_backoff_ms(t->failed_transfers, LIMIT_BACKOFF_FIRST_MS, LIMIT_MEMORY_MS)
-                                  : limit_backoff_ms(t->failed_transfers, LIMIT_RETRY_MS, LIMIT_TRANSFER_MS);
-    const struct wait waits[] = {
-        find_reprieve(s, a),
-        {WAIT_RETRY, t->failed_transfers > 0 ? t->failed_transfer_ns + pause_ms * MS_NS : 0},
-        {WAIT_LASTING_FAULT, is_planned && !is_free && a->rank.ability > ABILITY_MAYBE ? find_delay_end_ns(s, out) : 0},
-    };
+    struct wait waits[] = {find_reprieve(s, a), {WAIT_RETRY, t->urgent_retry_ns}, {WAIT_LASTING_FAULT, 0}};
+    if (out->kind == TRANSFER_PLANNED) {
+        /* A transfer is free before the sequencer has started. */
+        const bool is_free =
+            !t->has_started && a->activity < ACTIVITY_EXCUSED && (out->outranked & ~CRITERIA_NOISY) != 0;
+        waits[1].until_ns = t->planned_retry_ns;
+        waits[2].until_ns = !is_free && a->rank.ability > ABILITY_MAYBE ? find_delay_end_ns(s, out) : 0;
+    }
     return wait_find_first(waits, sizeof waits / sizeof waits[0], s->facts->now_ns);
 }
 
@@ -155,11 +151,13 @@ static struct failover decide_indirect(const struct situation *s, const struct a
         limit_longer(s->tenure->step_down_ns, f->cluster.since_ns + f->timing.pace.election_ms * MS_NS);
     if (target == NULL || a->rank.ability > ABILITY_TRIED || assessment_has(a, COND(HALTED)) || f->now_ns < earliest_ns)
         return (struct failover){0};
-    return (struct failover){
-        .outranked = CRITERION_BIT(CRITERION_ABILITY),
-        .target = target,
-        .kind = TRANSFER_INDIRECT,
-        .why = "this node cannot sequence, and only another voter reaches a node that may be able to"};
+    struct failover out = {.outranked = CRITERION_BIT(CRITERION_ABILITY),
+                           .target = target,
+                           .kind = TRANSFER_INDIRECT,
+                           .why =
+                               "this node cannot sequence, and only another voter reaches a node that may be able to"};
+    out.wait = find_wait(s, a, &out);
+    return out;
 }
 
 struct failover failover_decide(const struct situation *s, const struct assessment *a)
@@ -171,14 +169,11 @@ struct failover failover_decide(const struct situation *s, const struct assessme
     if (is_kept_by_operator(f, a))
         return (struct failover){0};
     out.outranked = rank_outranks(&best, &own);
-    if (out.outranked == 0) {
-        out = decide_indirect(s, a);
-    } else {
-        out.why = explain(a, out.outranked);
-        if (a->rank.is_urgent || (own.ability <= ABILITY_MAYBE && f->now_ns >= a->block_due_ns))
-            out.kind = f->now_ns < s->tenure->step_down_ns ? TRANSFER_URGENT : TRANSFER_OR_STEP_DOWN;
-    }
-    if (out.outranked != 0)
-        out.wait = find_wait(s, a, &out);
+    if (out.outranked == 0)
+        return decide_indirect(s, a);
+    out.why = explain(a, out.outranked);
+    if (a->rank.is_urgent || (own.ability <= ABILITY_MAYBE && f->now_ns >= a->block_due_ns))
+        out.kind = f->now_ns < s->tenure->step_down_ns ? TRANSFER_URGENT : TRANSFER_OR_STEP_DOWN;
+    out.wait = find_wait(s, a, &out);
     return out;
 }

@@ -8,7 +8,7 @@
  * may still be replaced, and op-node would not leave it again. */
 static struct block_id find_replay_target(const struct facts *f, const struct assessment *a)
 {
-    const struct page_server *leader = cluster_find_member(&f->cluster, f->cluster.last.leader_id);
+    const struct page_server *leader = cluster_member_or_blank(&f->cluster, f->cluster.last.leader_id);
     const bool is_resetting =
         block_id_equal(&f->node.health.unsafe_head, &(struct block_id){0}) && !op_node_needs_blocks(&f->node);
     if (assessment_has(a, COND(PAUSED) | COND(EL_SYNCING)) || f->node.sequencer != SEQUENCER_IDLE || is_resetting ||
@@ -16,7 +16,7 @@ static struct block_id find_replay_target(const struct facts *f, const struct as
         return (struct block_id){0};
     if (cluster_is_led_here(&f->cluster) && a->course.may_go_back) /* its client cannot leave orphaned blocks itself */
         return f->cluster.view.last_good;
-    if (f->cluster.standing != STANDING_FOLLOWER || leader == NULL || leader->record_age_ms > RECORD_MAX_AGE_MS ||
+    if (f->cluster.standing != STANDING_FOLLOWER || leader->record_age_ms > RECORD_MAX_AGE_MS ||
         !course_gives_blocks(a->course.way) || leader->record.reason == READY_COMPARING)
         return (struct block_id){0};
     /* The leader's report lags. A client that takes any block would rewind to it, and miss the next one again. */

@@ -8,7 +8,7 @@
 /* A follower that depends on replay lags on purpose while it tests gossip (observe/gossip.h). */
 static bool is_current(const struct facts *f)
 {
-    return f->node.lag_blocks <= LAG_MAX_BLOCKS;
+    return f->lag_blocks <= LAG_MAX_BLOCKS;
 }
 
 static void describe(const struct situation *s, const struct assessment *a, struct msg_self_record *r)

@@ -144,7 +144,10 @@ void tenure_note_failed_transfer(struct tenure *t, unsigned position, uint64_t n
     const uint32_t bit = UINT32_C(1) << position;
     t->term.leaves_for = 0;
     t->term.failed_transfers += t->term.failed_transfers < UINT8_MAX;
-    t->term.failed_transfer_ns = now_ns;
+    const unsigned count = t->term.failed_transfers;
+    t->term.urgent_retry_ns = now_ns + limit_backoff_ms(count, LIMIT_RETRY_MS, LIMIT_TRANSFER_MS) * MS_NS;
+    /* Each failed transfer interrupts the sequencer, so a leader that still builds tries less often. */
+    t->term.planned_retry_ns = now_ns + limit_backoff_ms(count, LIMIT_BACKOFF_FIRST_MS, LIMIT_MEMORY_MS) * MS_NS;
     /* A target that fails again was chosen because all had failed, so a new round begins. */
     t->term.failed_targets = (t->term.failed_targets & bit) != 0 ? bit : t->term.failed_targets | bit;
 }

@@ -19,7 +19,7 @@ struct term {
     uint64_t outranked_ns[CRITERION_COUNT]; /* since when */
     unsigned leaves_for;                    /* the criteria behind the automatic transfer in progress */
     unsigned failed_transfers;
-    uint64_t failed_transfer_ns;
+    uint64_t urgent_retry_ns, planned_retry_ns;
     uint32_t failed_targets; /* bits by position in the membership */
 };
 

@@ -64,8 +64,8 @@ void fence_look_at_members(struct fence *fence, const struct facts *f)
     for (const struct page_server *s = NULL; (s = cluster_next_other(&f->cluster, s)) != NULL;) {
         uint64_t number = s->record.unsafe_head.number;
 
-        if (is_heard(s) && s->record.paused && s->record.sequencing && number > highest &&
-            (!view->head_valid || number > view->head.number))
+        if (is_heard(s) && s->record.paused && s->record.sequencing &&
+            number > limit_longer(highest, view->head.number))
             highest = number;
     }
     if (highest > fence->manual_number)
@@ -132,10 +132,10 @@ struct wait fence_hold_start(const struct fence *fence, const struct facts *f, b
         return (struct wait){WAIT_OTHER_SEQUENCER, fence->manual_ns + rival_ns};
     /* In a cluster that has blocks, it is enough that the foreign ones have ended. They came from an operator who
      * sequenced by hand, or from a new cluster that was resumed while this one had no majority. */
-    if (!may_have_rival(f) && facts_is_ahead(f) && !runs && foreign_blocks_show_rival(&fence->foreign, f->now_ns))
-        return (struct wait){WAIT_OTHER_SEQUENCER, fence->foreign.last_ns + rival_ns};
     if (!may_have_rival(f))
-        return (struct wait){0};
+        return facts_is_ahead(f) && !runs && foreign_blocks_show_rival(&fence->foreign, f->now_ns)
+                   ? (struct wait){WAIT_OTHER_SEQUENCER, fence->foreign.last_ns + rival_ns}
+                   : (struct wait){0};
     uint64_t ends_ns = fence_watch_ends_ns(fence, f, f->now_ns);
     if (facts_head(f) == NULL)
         ends_ns = limit_longer(ends_ns, first_watch_ends_ns(fence, f));

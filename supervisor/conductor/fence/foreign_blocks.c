@@ -4,20 +4,21 @@
 
 void foreign_blocks_look(struct foreign_blocks *b, uint64_t now_ns, uint64_t number, uint64_t derived, bool is_ours)
 {
-    bool is_first = b->since_ns == 0, has_risen = number > b->number;
-    if (is_first)
+    if (b->since_ns == 0) {
         b->since_ns = now_ns;
+        b->number = number;
+    }
     if (is_ours)
-        b->ours_ns = now_ns;
+        b->ours_until_ns = now_ns + LIMIT_LAST_GOSSIP_MS * MS_NS;
     if (derived >= b->last_number) /* the safe head follows a derived block a moment later */
         b->first_ns = b->last_ns = 0;
-    if (!has_risen)
+    if (number <= b->number)
         return;
     b->number = number;
-    if (is_first || number <= derived)
+    if (number <= derived)
         return;
     b->moved_ns = now_ns;
-    if (b->ours_ns != 0 && now_ns < b->ours_ns + LIMIT_LAST_GOSSIP_MS * MS_NS)
+    if (now_ns < b->ours_until_ns)
         return;
     if (b->last_ns == 0 || now_ns > b->last_ns + (LIMIT_WATCH_MS + PACE_ANSWER_MS) * MS_NS)
         b->first_ns = now_ns;

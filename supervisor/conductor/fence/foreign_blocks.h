@@ -6,13 +6,13 @@
 #include <stdint.h>
 
 struct foreign_blocks {
-    uint64_t since_ns;    /* when the watch began; 0: not yet */
-    uint64_t number;      /* op-node's highest head */
-    uint64_t moved_ns;    /* when `number` last rose, whoever built the block; 0: never */
-    uint64_t ours_ns;     /* when a member was last known or assumed to sequence */
-    uint64_t first_ns;    /* when foreign blocks began to arrive without a long pause */
-    uint64_t last_ns;     /* when the last foreign block arrived; 0: never */
-    uint64_t last_number; /* of that block */
+    uint64_t since_ns;      /* when the watch began; 0: not yet */
+    uint64_t number;        /* op-node's highest head */
+    uint64_t moved_ns;      /* when `number` last rose, whoever built the block; 0: never */
+    uint64_t ours_until_ns; /* until then, a member's last blocks may still arrive */
+    uint64_t first_ns;      /* when foreign blocks began to arrive without a long pause */
+    uint64_t last_ns;       /* when the last foreign block arrived; 0: never */
+    uint64_t last_number;   /* of that block */
 };
 
 /* Notes op-node's unsafe head, and how far it has derived the chain from L1. Derived blocks have no sequencer: op-node

@@ -31,8 +31,8 @@ static bool may_start_with_cluster(const struct facts *f)
 {
     const struct known_cluster *k = &f->cluster;
     const struct msg_health *h = &f->node.health;
-    bool is_new_chain = k->view.server_count > 0 && f->node.is_checked && h->node_reachable &&
-                        is_all_safe(&h->unsafe_head, &h->safe_head);
+    bool is_new_chain =
+        k->view.server_count > 0 && op_node_is_reached(&f->node) && is_all_safe(&h->unsafe_head, &h->safe_head);
     bool needs_all = f->opts->listed.count > f->opts->listed.initial_count;
     bool is_resumed = k->last.is_unstarted == 0;
     for (const struct page_server *s = NULL; (s = cluster_next_other(k, s)) != NULL;) {

@@ -21,8 +21,7 @@ void cluster_read_page(struct known_cluster *k)
     if (k->has_had_head && !k->view.head_valid && !chain_id_is_known(&k->view.chain))
         k->view.chain = chain;
     /* Shared memory may hold garbage if consensus crashed: cap the count and terminate every string. */
-    if (k->view.server_count > CLUSTER_SERVERS_MAX)
-        k->view.server_count = CLUSTER_SERVERS_MAX;
+    k->view.server_count = (uint32_t)limit_shorter(k->view.server_count, CLUSTER_SERVERS_MAX);
     for (unsigned i = 0; i < k->view.server_count; i++) {
         k->view.servers[i].id[SERVER_ID_SIZE - 1] = '\0';
         k->view.servers[i].addr[SERVER_ADDR_SIZE - 1] = '\0';
@@ -51,11 +50,10 @@ struct leadership_news cluster_take_leadership(struct known_cluster *k, const st
     k->is_told = true;
     k->last = *m;
     k->last.leader_id[SERVER_ID_SIZE - 1] = '\0';
+    k->leaderless_ns = limit_shorter(k->leaderless_ns, now_ns);
     if (*k->last.leader_id != '\0') {
-        k->leaderless_ns = 0;
+        k->leaderless_ns = UINT64_MAX;
         memcpy(k->leader_id, k->last.leader_id, sizeof k->leader_id);
-    } else if (k->leaderless_ns == 0) {
-        k->leaderless_ns = now_ns;
     }
     if (m->leader_ready == 0 || is_new_term)
         news.is_lost = depose(k, now_ns);
@@ -118,4 +116,11 @@ const struct page_server *cluster_find_member(const struct known_cluster *k, con
         if (strcmp(k->view.servers[i].id, id) == 0)
             return &k->view.servers[i];
     return NULL;
+}
+
+const struct page_server *cluster_member_or_blank(const struct known_cluster *k, const char *id)
+{
+    static const struct page_server blank = {.suffrage = SUFFRAGE_NONVOTER, .record_age_ms = UINT64_MAX};
+    const struct page_server *member = cluster_find_member(k, id);
+    return member != NULL ? member : &blank;
 }

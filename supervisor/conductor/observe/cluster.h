@@ -28,7 +28,7 @@ struct known_cluster {
     struct msg_leadership last; /* its newest message, with the head of the page */
     enum standing standing;
     uint64_t since_ns;              /* when this node last won or lost leadership */
-    uint64_t leaderless_ns;         /* since when no leader is known; 0: a leader is known */
+    uint64_t leaderless_ns;         /* since when no leader is known; UINT64_MAX: one is known */
     bool is_told;                   /* consensus has run since this process started */
     bool others_led;                /* another node has led since this process started */
     char leader_id[SERVER_ID_SIZE]; /* the last known leader, which may be this node */
@@ -55,6 +55,8 @@ static inline bool cluster_is_led_here(const struct known_cluster *k)
 bool cluster_is_led_elsewhere(const struct known_cluster *k);
 /* Returns NULL when no such member is known. */
 const struct page_server *cluster_find_member(const struct known_cluster *k, const char *id);
+/* The same, but an unknown member is a non-voter that has never reported. */
+const struct page_server *cluster_member_or_blank(const struct known_cluster *k, const char *id);
 /* Iterates over the other members: pass NULL to get the first. Returns NULL at the end. */
 const struct page_server *cluster_next_other(const struct known_cluster *k, const struct page_server *s);
 /* The same for those with a current status report. */

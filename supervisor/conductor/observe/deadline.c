@@ -14,8 +14,8 @@ static uint64_t decayed_ms(const struct deadline_state *d, const struct deadline
 {
     const uint64_t lifetime = limit_longer(LIMIT_MEMORY_MS / s->pace.block_ms, 1);
     const uint64_t age = limit_longer(height, d->slow_number) - limit_shorter(height, d->slow_number);
-    const uint64_t excess_ms = limit_longer(limit_shorter(d->slow_ms, s->max_ms), s->pace.block_ms) - s->pace.block_ms;
-    return s->pace.block_ms + excess_ms * (lifetime - limit_shorter(age, lifetime)) / lifetime;
+    const uint64_t excess_ms = limit_minus(limit_shorter(d->slow_ms, s->max_ms), s->pace.block_ms);
+    return s->pace.block_ms + excess_ms * limit_minus(lifetime, age) / lifetime;
 }
 
 uint64_t deadline_base_ms(const struct deadline_settings *s)
@@ -51,7 +51,7 @@ static uint64_t duration_after_timeout_ms(const struct deadline_state *d, const 
         build_ms = limit_shorter(build_ms, first_ms);
     if (build_ms > s->start_ms + s->pace.election_ms)
         return build_ms + decayed_ms(d, s, d->head.number);
-    return build_ms - limit_shorter(build_ms, s->start_ms) + s->pace.block_ms;
+    return limit_minus(build_ms, s->start_ms) + s->pace.block_ms;
 }
 
 void deadline_take_head(struct deadline_state *d, const struct deadline_settings *s, const struct block_id *head,

@@ -33,8 +33,7 @@ uint64_t facts_take_time(struct facts *f, uint64_t now_ns, uint64_t wall_ms)
     if (passed_ns <= LIMIT_STANDSTILL_MS * MS_NS)
         return 0;
     f->node.verdict_ns += passed_ns;
-    if (f->rpcd.down_ns != 0)
-        f->rpcd.down_ns += passed_ns;
+    f->rpcd.down_ns += passed_ns;
     return passed_ns;
 }
 
@@ -82,10 +81,11 @@ struct op_node_news facts_take_health(struct facts *f, const struct msg_health *
     const struct op_node_news news =
         op_node_take_health(&f->node, h, facts_head(f), clock_misled_healthd(&f->clock, f->now_ns), f->now_ns);
     uint64_t now_s = f->wall_ms / 1000;
-    bool is_old = op_node_fails(&f->node, HEALTH_UNSAFE_LAG) && facts_is_building(f) && now_s > h->unsafe_timestamp;
+    bool is_old = op_node_fails(&f->node, HEALTH_UNSAFE_LAG) && facts_is_building(f);
     if (news.has_verdict) {
+        f->lag_blocks = limit_minus(f->cluster.last.head.number, h->unsafe_head.number);
         f->verdict_check_ms = f->opts->health_interval_ms;
-        progress_take_age(&f->progress, is_old ? now_s - h->unsafe_timestamp : 0, f->now_ns);
+        progress_take_age(&f->progress, is_old ? limit_minus(now_s, h->unsafe_timestamp) : 0, f->now_ns);
     }
     if (news.is_taken)
         safe_lag_take_health(&f->safe_lag, f->opts->max_safe_lag, h);
@@ -125,9 +125,8 @@ uint64_t facts_late_ns(const struct facts *f)
 
 bool facts_is_building(const struct facts *f)
 {
-    return cluster_is_led_here(&f->cluster) && f->node.sequencer >= SEQUENCER_MAY_RUN &&
-           f->node.health.node_gone == 0 && f->progress.block_ns > f->cluster.since_ns &&
-           f->now_ns < f->progress.block_ns + facts_late_ns(f);
+    return cluster_is_led_here(&f->cluster) && op_node_may_build(&f->node) &&
+           f->progress.block_ns > f->cluster.since_ns && f->now_ns < f->progress.block_ns + facts_late_ns(f);
 }
 
 uint64_t facts_verdict_ends_ns(const struct facts *f)
@@ -155,8 +154,7 @@ bool facts_is_ahead(const struct facts *f)
 
 static uint64_t count_lacking(const struct facts *f)
 {
-    const uint64_t head = f->cluster.last.head.number;
-    return head - limit_shorter(op_node_reach(&f->node), head);
+    return limit_minus(f->cluster.last.head.number, op_node_reach(&f->node));
 }
 
 bool facts_is_near(const struct facts *f)

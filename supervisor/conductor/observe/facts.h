@@ -44,6 +44,7 @@ struct facts {
     struct deadline_state deadline;
     struct deadline_settings timing;
     struct op_node node;
+    uint64_t lag_blocks;       /* of op-node behind the consensus head, at the last health check */
     uint64_t verdict_check_ms; /* --healthcheck.interval at the last health check: a reload may have cut it since */
     struct safe_lag safe_lag;
     struct place place;

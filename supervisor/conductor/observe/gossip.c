@@ -17,7 +17,8 @@ void gossip_reset(struct gossip *g, const struct known_cluster *k)
 void gossip_take_head(struct gossip *g, uint64_t number, uint64_t now_ns)
 {
     if (number > g->explained)
-        *g = (struct gossip){.term = g->term, .explained = number, .received_ns = now_ns};
+        *g =
+            (struct gossip){.term = g->term, .explained = number, .works_until_ns = now_ns + LIMIT_NO_BLOCK_MS * MS_NS};
 }
 
 void gossip_take_replay(struct gossip *g, const struct msg_node_result *result, uint64_t target, uint64_t age_s,
@@ -25,8 +26,8 @@ void gossip_take_replay(struct gossip *g, const struct msg_node_result *result, 
 {
     const bool is_fresh = age_s <= LIMIT_FRESH_MS / 1000;
     const uint64_t head = result->head.number;
-    gossip_take_head(g, head - limit_shorter(result->posted_count, head), now_ns);
-    const uint64_t missed = limit_longer(g->explained, target) - g->explained;
+    gossip_take_head(g, limit_minus(head, result->posted_count), now_ns);
+    const uint64_t missed = limit_minus(target, g->explained);
     g->explained += missed;
     /* An op-node that is too busy for a replay is also too busy for gossip. */
     if (result->rc != NODE_OK) {
@@ -60,8 +61,7 @@ enum gossip_state gossip_of_follower(const struct gossip *g, uint64_t block_ns)
 {
     if (is_missing(g))
         return GOSSIP_MISSING;
-    return g->received_ns != 0 && block_ns < g->received_ns + LIMIT_NO_BLOCK_MS * MS_NS ? GOSSIP_RECEIVED
-                                                                                        : GOSSIP_UNKNOWN;
+    return block_ns < g->works_until_ns ? GOSSIP_RECEIVED : GOSSIP_UNKNOWN;
 }
 
 enum gossip_state gossip_of_leader(const struct known_cluster *k)

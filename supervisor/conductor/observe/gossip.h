@@ -9,12 +9,12 @@
 #include "supervisor/conductor/observe/cluster.h"
 
 struct gossip {
-    uint64_t term;          /* the evidence is about this term's leader */
-    uint64_t explained;     /* blocks up to this number were replayed or counted, or are from an earlier leader */
-    uint64_t received_ns;   /* when op-node last got a block by itself; 0: not in this term */
-    uint64_t probe_ns;      /* until then, blocks are replayed without waiting for gossip */
-    unsigned misses;        /* consecutive replays that op-node needed */
-    uint64_t missed_blocks; /* in those replays */
+    uint64_t term;           /* the evidence is about this term's leader */
+    uint64_t explained;      /* blocks up to this number were replayed or counted, or are from an earlier leader */
+    uint64_t works_until_ns; /* op-node got a block by itself, which counts for commits before then */
+    uint64_t probe_ns;       /* until then, blocks are replayed without waiting for gossip */
+    unsigned misses;         /* consecutive replays that op-node needed */
+    uint64_t missed_blocks;  /* in those replays */
 };
 
 /* Starts over after a change of leader or a rewind. */

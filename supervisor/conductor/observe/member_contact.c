@@ -11,18 +11,20 @@ void contacts_note_standstill(struct contacts *contacts, uint64_t passed_ns)
 static bool check_member(struct member_contact *m, const struct page_server *s, uint64_t now_ns,
                          struct contact_news *ret)
 {
-    uint64_t age_ns = s->contact_age_ms > now_ns / MS_NS ? now_ns : s->contact_age_ms * MS_NS;
+    uint64_t age_ns = limit_shorter(s->contact_age_ms, now_ns / MS_NS) * MS_NS;
     if (strcmp(m->id, s->id) != 0) { /* a new member gets the full time, too */
         *m = (struct member_contact){.heard_ns = now_ns};
         memcpy(m->id, s->id, sizeof m->id);
     }
     *ret = (struct contact_news){s, age_ns > LIMIT_CONTACT_MS * MS_NS, now_ns - m->heard_ns};
-    bool has_changed = m->is_silent != ret->is_silent && (m->is_silent || ret->silence_ns > LIMIT_CONTACT_MS * MS_NS);
-    if (has_changed)
-        m->is_silent = ret->is_silent;
-    if (!ret->is_silent)
+    const bool was_silent = m->is_silent;
+    if (ret->is_silent) {
+        m->is_silent |= ret->silence_ns > LIMIT_CONTACT_MS * MS_NS;
+    } else {
+        m->is_silent = false;
         m->heard_ns = now_ns - age_ns;
-    return has_changed;
+    }
+    return m->is_silent != was_silent;
 }
 
 /* The connection to a member that hangs or is cut off may stay open. So only its silence counts. */

@@ -41,20 +41,18 @@ void op_node_learn(struct op_node *n, enum sequencer_news news)
 
 /* ---- health ---- */
 
-static void take_verdict(struct op_node *n, const struct block_id *head, uint64_t now_ns)
+static void take_verdict(struct op_node *n, uint64_t now_ns)
 {
     const struct msg_health *h = &n->health;
     n->is_checked = true;
-    n->is_healthy = h->healthy != 0;
-    n->failing = n->is_healthy ? 0 : h->failing | HEALTH_BIT(h->reason);
+    n->failing = h->healthy != 0 ? 0 : h->failing | HEALTH_BIT(h->reason);
     n->verdict_ns = now_ns;
-    n->lag_blocks = head != NULL && head->number > h->unsafe_head.number ? head->number - h->unsafe_head.number : 0;
 }
 
 /* Whether a head is lower than before, or another block of the same height. Number 0: the head is not known. */
 static bool went_back(struct block_id *high, const struct block_id *now)
 {
-    bool back = high->number != 0 && now->number <= high->number && !block_id_equal(now, high);
+    bool back = now->number <= high->number && !block_id_equal(now, high);
     if (now->number == 0)
         return false;
     *high = *now;
@@ -74,9 +72,9 @@ static void compare_heads(struct op_node *n, const struct block_id *head, uint64
     news->went_back = node_back;
     news->client_went_back = client_back;
     if (client_back)
-        n->client_lost_ns = now_ns;
+        n->client_doubted_ns = now_ns + LIMIT_NO_BLOCK_MS * MS_NS;
     else if (h->is_full_check && head != NULL && h->el_head.number >= head->number)
-        n->client_lost_ns = 0;
+        n->client_doubted_ns = 0;
 }
 
 /* What --l1.rpc shows does not depend on op-node. */
@@ -117,10 +115,10 @@ struct op_node_news op_node_take_health(struct op_node *n, const struct msg_heal
     n->health.text[TEXT_SIZE - 1] = '\0';
     if (h->reason >= HEALTH_REASON_COUNT)
         n->health.reason = HEALTH_UNKNOWN;
-    news.has_verdict = h->is_full_check && !(doubts_age && h->healthy == 0 && h->reason == HEALTH_UNSAFE_LAG);
+    news.has_verdict = h->is_full_check && !(doubts_age && h->reason == HEALTH_UNSAFE_LAG);
     uint32_t failed = n->failing & ~HEALTH_BITS_OF_PROGRESS;
     if (news.has_verdict)
-        take_verdict(n, head, now_ns);
+        take_verdict(n, now_ns);
     news.has_recovered = (failed & ~n->failing) != 0 || has_l1_again;
     compare_heads(n, head, now_ns, &news);
     return news;
@@ -131,7 +129,7 @@ void op_node_take_process(struct op_node *n, bool is_up, uint32_t incarnation)
     n->incarnation = incarnation;
     n->is_checked = false;
     n->high = n->el_high = (struct block_id){0};
-    n->client_lost_ns = 0;
+    n->client_doubted_ns = 0;
     /* A new op-node does not sequence, but this counts only after op-node has confirmed it. */
     op_node_learn(n, is_up ? NEWS_NODE_UP : NEWS_NODE_DOWN);
 }

@@ -41,16 +41,14 @@ struct op_node {
     bool was_idle; /* the sequencer was idle once: if it runs now, it was started after this conductor */
     struct msg_health health;
     /* The last full check: */
-    bool is_checked; /* there was one of this op-node */
-    bool is_healthy;
+    bool is_checked;  /* there was one of this op-node */
     uint32_t failing; /* see msg_health */
     uint64_t verdict_ns;
-    uint64_t lag_blocks;           /* behind the consensus head */
     struct block_id high, el_high; /* the last heads of op-node and its execution client, to notice when they go back */
     bool was_unreachable;
-    uint64_t client_lost_ns; /* when the client's head went back; 0: it has the consensus head again */
-    uint64_t moved_ns;       /* when op-node's unsafe head last rose; 0: never */
-    uint64_t l1_timestamp;   /* of the newest L1 head that it has reported */
+    uint64_t client_doubted_ns; /* the execution client has lost its head, so no permit is given until then */
+    uint64_t moved_ns;          /* when op-node's unsafe head last rose; 0: never */
+    uint64_t l1_timestamp;      /* of the newest L1 head that it has reported */
     struct block_time block_time;
 };
 
@@ -78,6 +76,22 @@ void op_node_learn(struct op_node *n, enum sequencer_news news);
 static inline bool op_node_answers(const struct op_node *n)
 {
     return !n->is_checked || n->health.node_reachable != 0;
+}
+
+/* Whether it has been checked, and answered. */
+static inline bool op_node_is_reached(const struct op_node *n)
+{
+    return n->is_checked && n->health.node_reachable != 0;
+}
+
+static inline bool op_node_is_healthy(const struct op_node *n)
+{
+    return n->is_checked && n->failing == 0;
+}
+
+static inline bool op_node_may_build(const struct op_node *n)
+{
+    return n->sequencer >= SEQUENCER_MAY_RUN && n->health.node_gone == 0;
 }
 
 static inline bool op_node_has(const struct op_node *n, uint32_t habits)

@@ -59,6 +59,8 @@ void place_report(const struct place *p, const struct msg_health *h, struct msg_
         r->facts.chain = (struct chain_id){0};
     r->went_back = p->went_back;
     r->went_back_from = p->went_back_from;
-    r->went_back_ns = hash_is_known(p->went_back.hash) && h->l1_jumps == p->l1_jumps ? p->went_back_ns : 0;
-    r->went_back_again = r->went_back_ns != 0 && p->is_repeated;
+    if (hash_is_known(p->went_back.hash) && h->l1_jumps == p->l1_jumps) {
+        r->went_back_ns = p->went_back_ns;
+        r->went_back_again = p->is_repeated;
+    }
 }

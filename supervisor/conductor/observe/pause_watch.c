@@ -15,9 +15,8 @@ _Static_assert(CLUSTER_SERVERS_MAX <= 32, "a set of members fits into 32 bits");
 static uint32_t find_voters(const struct known_cluster *k, enum pause_word word)
 {
     uint32_t voters = 0;
-    for (const struct page_server *s = NULL; (s = cluster_next_other(k, s)) != NULL;)
-        if (s->suffrage == SUFFRAGE_VOTER && s->record_age_ms <= RECORD_MAX_AGE_MS &&
-            record_pause_word(&s->record) == word)
+    for (const struct page_server *s = NULL; (s = cluster_next_reporting(k, s)) != NULL;)
+        if (s->suffrage == SUFFRAGE_VOTER && record_pause_word(&s->record) == word)
             voters |= UINT32_C(1) << (s - k->view.servers);
     return voters;
 }

@@ -8,7 +8,7 @@ void progress_take_page(struct progress *p, const struct page_consensus *page, u
     if (page->future_blocks_total > p->future_blocks)
         p->future_ns = now_ns;
     p->future_blocks = page->future_blocks_total;
-    if (!page->head_valid || (p->moved_ns != 0 && block_id_equal(&p->head, &page->head)))
+    if (!page->head_valid || block_id_equal(&p->head, &page->head))
         return;
     /* The page is read only a few times a second, so it says when. */
     bool says_when = page->head_changed_ms != 0 && page->head_changed_ms <= now_ns / MS_NS;

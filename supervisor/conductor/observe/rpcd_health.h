@@ -6,9 +6,10 @@
 #include <stdint.h>
 
 struct rpcd_life {
-    uint64_t down_ns;          /* since when rpcd is down; 0: it is up */
-    uint64_t ended_ns;         /* when rpcd last ended; 0: never */
-    uint64_t doubted_until_ns; /* rpcd does not count as stable before this time */
+    bool is_up;
+    uint64_t down_ns;          /* when it last ended */
+    uint64_t repeats_until_ns; /* another exit before then is a crash loop */
+    uint64_t doubted_until_ns; /* the end of the penalty for that */
 };
 
 void rpcd_health_note(struct rpcd_life *life, bool is_up, uint64_t now_ns);

@@ -5,7 +5,7 @@
 
 static uint64_t count_lag(uint64_t head_number, const struct block_id *safe_head)
 {
-    return hash_is_known(safe_head->hash) && head_number > safe_head->number ? head_number - safe_head->number : 0;
+    return hash_is_known(safe_head->hash) ? limit_minus(head_number, safe_head->number) : 0;
 }
 
 void safe_lag_take_health(struct safe_lag *l, uint64_t limit, const struct msg_health *h)
@@ -24,5 +24,5 @@ void safe_lag_take_health(struct safe_lag *l, uint64_t limit, const struct msg_h
 
 uint64_t safe_lag_needed(const struct safe_lag *l, uint64_t limit, uint64_t head_number)
 {
-    return limit != 0 && !l->is_disproved && head_number >= limit ? head_number - limit + 1 : 0;
+    return limit != 0 && !l->is_disproved ? limit_minus(head_number + 1, limit) : 0;
 }

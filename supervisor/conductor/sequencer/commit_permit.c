@@ -35,28 +35,23 @@ void permit_on_event(struct sequencer *q, enum permit_event event, const char *w
     (void)tell(q, next);
 }
 
-/* Suspends the permit, and makes op-node adopt the blocks from that one on again. */
-static void give_back(struct sequencer *q, uint64_t from_number, const char *why)
-{
-    struct permit *p = &q->permit;
-    bool is_repeated = p->state == PERMIT_GIVING_BACK;
-    if (!is_repeated && !sequencer_is_starting(q->step))
-        q->start.not_before_ns = 0;
-    if (!is_repeated || from_number < p->left_number)
-        p->left_number = from_number;
-    p->refused_ns = q->facts->now_ns;
-    permit_on_event(q, PERMIT_REFUSED, why);
-}
-
 void permit_on_refusal(struct sequencer *q, const struct msg_head_event *m)
 {
-    if (m->kind == HEAD_ABANDONED && q->permit.state != PERMIT_GIVING_BACK) {
-        q->permit.unexplained_ns = q->facts->now_ns;
-        sequencer_ask_check(q);
+    struct permit *p = &q->permit;
+    if (p->state != PERMIT_GIVING_BACK) {
+        p->left_number = m->from_number;
+        if (!sequencer_is_starting(q->step))
+            q->start.not_before_ns = 0;
+        if (m->kind == HEAD_ABANDONED) {
+            p->unexplained_ns = q->facts->now_ns;
+            sequencer_ask_check(q);
+        }
     }
-    give_back(q, m->from_number,
-              m->kind == HEAD_AHEAD ? "op-node is ahead of the consensus head"
-                                    : "op-node diverged from the committed chain");
+    p->left_number = limit_shorter(p->left_number, m->from_number);
+    p->refused_ns = q->facts->now_ns;
+    permit_on_event(q, PERMIT_REFUSED,
+                    m->kind == HEAD_AHEAD ? "op-node is ahead of the consensus head"
+                                          : "op-node diverged from the committed chain");
 }
 
 void permit_grant(struct sequencer *q, uint64_t looked_ns)

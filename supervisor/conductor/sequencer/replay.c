@@ -51,7 +51,7 @@ void replay_on_time(struct sequencer *q)
     (void)sequencer_send(q, ROLE_CONSENSUS, MSG_EXPORT, replay->request_id, &body, -1);
 }
 
-bool replay_on_export_result(struct sequencer *q, const struct chan_msg *msg)
+void replay_on_export_result(struct sequencer *q, const struct chan_msg *msg)
 {
     const struct facts *f = q->facts;
     struct replay *replay = &q->replay;
@@ -60,11 +60,9 @@ bool replay_on_export_result(struct sequencer *q, const struct chan_msg *msg)
     cmd.head_valid = res->head_valid;
     cmd.head = res->head;
     cmd.record_count = res->record_count;
-    if (replay->request_id == 0 || msg->request_id != replay->request_id)
-        return false;
     if (res->rc != 0 || msg->fd < 0 || q->plan.replay_to.number < res->head.number) {
         replay->awaited = (struct block_id){0};
-        return true;
+        return;
     }
     if (!block_id_equal(&replay->posted_above, &f->node.health.unsafe_head)) {
         replay->posted_above = f->node.health.unsafe_head;
@@ -75,14 +73,13 @@ bool replay_on_export_result(struct sequencer *q, const struct chan_msg *msg)
     replay->posted_from = f->node.health.unsafe_head.number;
     replay->not_before_ns = cmd.deadline_mono_ns + PACE_ANSWER_MS * MS_NS;
     (void)sequencer_send(q, ROLE_HEALTHD, MSG_NODE_CMD, replay->request_id, &cmd, msg->fd);
-    return true;
 }
 
 static void note_gossip(struct sequencer *q, const struct msg_node_result *res)
 {
     const struct facts *f = q->facts;
     const uint64_t now_s = facts_cluster_wall_ms(f) / 1000, probe_ns = q->gossip.probe_ns;
-    gossip_take_replay(&q->gossip, res, q->replay.target, now_s - limit_shorter(f->node.health.unsafe_timestamp, now_s),
+    gossip_take_replay(&q->gossip, res, q->replay.target, limit_minus(now_s, f->node.health.unsafe_timestamp),
                        f->now_ns);
     if (probe_ns <= f->now_ns && q->gossip.probe_ns > f->now_ns)
         LOG_WARN("op-node is not receiving blocks over P2P in time; replaying them from consensus. If this repeats, "
@@ -121,6 +118,5 @@ bool replay_is_refused(const struct sequencer *q)
     const struct msg_health *h = &f->node.health;
     return h->unsafe_head.number != 0 && block_id_equal(&h->unsafe_head, &q->replay.posted_above) &&
            h->checked_mono_ns >= q->replay.posted_ns + LIMIT_TAKE_MS * MS_NS && h->derived_l1 > q->replay.posted_l1 &&
-           f->cluster.last.head.number > h->unsafe_head.number && h->el_syncing != NODE_YES &&
-           op_node_answers(&f->node) && op_node_is_well_but_old(&f->node);
+           f->cluster.last.head.number > h->unsafe_head.number;
 }

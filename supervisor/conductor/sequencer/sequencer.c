@@ -60,7 +60,7 @@ void sequencer_ask_check(struct sequencer *q)
 
 void sequencer_on_leadership(struct sequencer *q, bool is_won)
 {
-    q->begin_log = q->failure_log = (struct log_repeat){0};
+    work_reset_logs(q);
     q->start = q->stop = (struct retry){0};
     q->is_ahead = q->closes_relay = false;
     permit_on_event(q, PERMIT_NEW_TERM, "");
@@ -76,18 +76,18 @@ void sequencer_on_resume(struct sequencer *q)
 
 void sequencer_on_node(struct sequencer *q, const struct op_node_news *news)
 {
-    if (q->facts->node.sequencer <= SEQUENCER_IDLE || (news != NULL && news->may_be_new))
+    if (q->facts->node.sequencer <= SEQUENCER_IDLE || news->may_be_new)
         permit_on_event(q, PERMIT_ENDED, "");
-    if (news != NULL && news->went_back)
+    if (news->went_back)
         permit_on_event(q, PERMIT_WENT_BACK, "op-node rewound its unsafe head");
-    if (news != NULL && news->client_went_back)
+    if (news->client_went_back)
         permit_on_event(q, PERMIT_WENT_BACK, "the execution client rewound its head");
 }
 
 void sequencer_on_process(struct sequencer *q, bool is_up)
 {
     q->start.not_before_ns = 0;
-    sequencer_on_node(q, NULL);
+    sequencer_on_node(q, &(struct op_node_news){0});
     if (!is_up)
         sequencer_on_event(q, EVENT_NODE_DOWN);
 }
@@ -103,36 +103,31 @@ void sequencer_on_head_event(struct sequencer *q, const struct msg_head_event *m
 
 void sequencer_on_export_result(struct sequencer *q, const struct chan_msg *msg)
 {
-    if (!replay_on_export_result(q, msg))
+    if (work_awaiting(q, msg->request_id) == WORK_EXPORT)
         start_on_export_result(q, msg);
+    else if (msg->request_id == q->replay.request_id)
+        replay_on_export_result(q, msg);
 }
 
-static bool awaits_stop(const struct sequencer *q, uint64_t request_id)
+bool sequencer_awaits(const struct sequencer *q, uint64_t request_id)
 {
-    return work_is_waiting(q, WORK_STOP, request_id) || work_is_waiting(q, WORK_STOP_FIRST, request_id);
-}
-
-bool sequencer_read_result(const struct sequencer *q, uint64_t request_id, const struct msg_node_result *result,
-                           enum sequencer_news *ret_news)
-{
-    bool is_start = work_is_waiting(q, WORK_START, request_id);
-    *ret_news = result->verb != NODE_CMD_FOLLOW ? sequencer_read(result->sequencer_active) : NEWS_COUNT;
-    /* A command without a clear answer may still have taken effect. */
-    if (*ret_news == NEWS_SILENCE && (is_start || awaits_stop(q, request_id)))
-        *ret_news = NEWS_UNCLEAR;
-    /* Health checks show what the other commands have done. */
-    return is_start ||
-           (result->verb != NODE_CMD_CHECK && result->verb != NODE_CMD_RESET && result->verb != NODE_CMD_FOLLOW);
+    return work_awaiting(q, request_id) != WORK_NONE;
 }
 
 void sequencer_on_node_result(struct sequencer *q, uint64_t request_id, const struct msg_node_result *result)
 {
     const struct work_result r = {.text = *result->text != '\0' ? result->text : "op-node gave no reason",
                                   .node = result};
-    if (work_is_waiting(q, WORK_START, request_id))
+    switch (work_awaiting(q, request_id)) {
+    case WORK_START:
         start_on_result(q, &r);
-    else if (awaits_stop(q, request_id))
+        break;
+    case WORK_STOP:
+    case WORK_STOP_FIRST:
         handover_on_stop_result(q, &r);
-    else if (result->verb == NODE_CMD_FOLLOW && request_id == q->replay.request_id)
-        replay_on_result(q, result);
+        break;
+    default:
+        if (request_id == q->replay.request_id)
+            replay_on_result(q, result);
+    }
 }

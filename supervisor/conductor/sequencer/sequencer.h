@@ -83,7 +83,7 @@ struct replay {
 struct sequencer {
     const struct facts *facts;
     struct sequencer_port port;
-    uint64_t request_count;
+    uint64_t request_count; /* each request has its own ID, and none has 0 */
     enum sequencer_work step;
     struct work work;
     struct retry start, stop;
@@ -137,7 +137,7 @@ void sequencer_on_event(struct sequencer *q, enum sequencer_event event);
 void sequencer_on_time(struct sequencer *q);
 void sequencer_on_leadership(struct sequencer *q, bool is_won);
 void sequencer_on_resume(struct sequencer *q);
-/* The facts about op-node have changed. news: NULL if they have not come from a health check. */
+/* The facts about op-node have changed. news: all zero if they have not come from a health check. */
 void sequencer_on_node(struct sequencer *q, const struct op_node_news *news);
 /* The managed op-node was spawned or has exited. */
 void sequencer_on_process(struct sequencer *q, bool is_up);
@@ -145,9 +145,8 @@ void sequencer_on_head_event(struct sequencer *q, const struct msg_head_event *m
 void sequencer_on_export_result(struct sequencer *q, const struct chan_msg *msg);
 void sequencer_on_last_block(struct sequencer *q, const struct msg_last_block *m);
 void sequencer_on_transfer_result(struct sequencer *q, const struct chan_msg *msg);
-/* What the answer to that request shows of the sequencer. Returns false if it shows nothing of op-node. */
-bool sequencer_read_result(const struct sequencer *q, uint64_t request_id, const struct msg_node_result *result,
-                           enum sequencer_news *ret_news);
+/* Whether the current step awaits the answer to that request. */
+bool sequencer_awaits(const struct sequencer *q, uint64_t request_id);
 void sequencer_on_node_result(struct sequencer *q, uint64_t request_id, const struct msg_node_result *result);
 /* This process stood still for so long. */
 void sequencer_on_standstill(struct sequencer *q, uint64_t passed_ns);

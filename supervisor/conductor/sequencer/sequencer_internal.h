@@ -38,11 +38,13 @@ void work_handle(struct sequencer *q, enum sequencer_event event, const struct w
 /* Sends the request of the current step. */
 void work_request(struct sequencer *q, enum proc_role to, enum msg_type type, const void *body, int fd,
                   uint64_t deadline_ns);
-/* Whether the answer to this request is awaited. */
-bool work_is_waiting(const struct sequencer *q, enum sequencer_work step, uint64_t request_id);
-/* failure: NULL on success. */
-void work_report(struct sequencer *q, enum outcome_kind kind, const struct msg_node_result *node,
-                 const struct work_result *failure);
+/* The step that awaits the answer to this request, or WORK_NONE. */
+enum sequencer_work work_awaiting(const struct sequencer *q, uint64_t request_id);
+/* node: op-node's answer, or NULL. */
+void work_report(struct sequencer *q, enum outcome_kind kind, const struct msg_node_result *node);
+void work_report_failure(struct sequencer *q, enum outcome_kind kind, const struct work_result *r);
+/* The next attempt is logged even if it repeats an earlier one. */
+void work_reset_logs(struct sequencer *q);
 void work_log_begin(struct sequencer *q, const char *what);
 void work_log_failure(struct sequencer *q, const char *what, const char *err);
 
@@ -72,8 +74,7 @@ void handover_request_transfer(struct sequencer *q);
 void handover_fail(struct sequencer *q, const struct work_result *r);
 /* Ends the wait for the last block if none is coming. Returns whether it has. */
 bool handover_on_plan(struct sequencer *q);
-/* Ends the steps that wait for facts, not for an answer. Returns false if the usual deadline applies. */
-bool handover_on_time(struct sequencer *q);
+void handover_await_successor(struct sequencer *q);
 
 /* ---- commit_permit.c ---- */
 /* Updates the permit, and tells consensus. `why` is logged when the permit is suspended. */
@@ -91,14 +92,14 @@ void leave_on_rewound(struct sequencer *q);
 /* ---- replay.c ---- */
 void replay_watch_gossip(struct sequencer *q);
 void replay_on_time(struct sequencer *q);
-/* Takes the blocks that replay_on_time has requested. Returns false if the message is for somebody else. */
-bool replay_on_export_result(struct sequencer *q, const struct chan_msg *msg);
+/* Takes the blocks that replay_on_time has requested. */
+void replay_on_export_result(struct sequencer *q, const struct chan_msg *msg);
 /* op-node's answer to these blocks. */
 void replay_on_result(struct sequencer *q, const struct msg_node_result *res);
 /* Consensus has given blocks up: an export that is under way may have them. */
 void replay_cancel(struct sequencer *q);
-/* Whether op-node has got the next block of consensus, and has not taken it although nothing else is wrong. An op-node
- * that stands still refuses nothing, so it must have read a new L1 block since. */
+/* Whether op-node has got the next block of consensus, and has not imported it. An op-node that hangs rejects nothing,
+ * so it must have read a new L1 block since. */
 bool replay_is_refused(const struct sequencer *q);
 
 #endif

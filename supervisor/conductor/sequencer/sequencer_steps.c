@@ -17,23 +17,26 @@ void work_request(struct sequencer *q, enum proc_role to, enum msg_type type, co
         work_handle(q, EVENT_FAILED, &(struct work_result){.rc = rc, .text = err_text(rc), .is_excused = true});
 }
 
-bool work_is_waiting(const struct sequencer *q, enum sequencer_work step, uint64_t request_id)
+enum sequencer_work work_awaiting(const struct sequencer *q, uint64_t request_id)
 {
-    return q->step == step && q->work.request_id == request_id;
+    return q->work.request_id == request_id ? q->step : WORK_NONE;
 }
 
-void work_report(struct sequencer *q, enum outcome_kind kind, const struct msg_node_result *node,
-                 const struct work_result *failure)
+void work_report(struct sequencer *q, enum outcome_kind kind, const struct msg_node_result *node)
 {
-    const struct outcome outcome = {.kind = kind,
-                                    .has_failed = failure != NULL,
-                                    .rc = failure != NULL ? failure->rc : 0,
-                                    .text = failure != NULL ? failure->text : "",
-                                    .node = node,
-                                    .work = &q->work};
-    if (failure == NULL && (kind == OUTCOME_START || kind == OUTCOME_STOP))
-        q->begin_log = q->failure_log = (struct log_repeat){0};
+    q->port.report(q->port.ctx, &(struct outcome){.kind = kind, .text = "", .node = node, .work = &q->work});
+}
+
+void work_report_failure(struct sequencer *q, enum outcome_kind kind, const struct work_result *r)
+{
+    const struct outcome outcome = {
+        .kind = kind, .has_failed = true, .rc = r->rc, .text = r->text, .node = r->node, .work = &q->work};
     q->port.report(q->port.ctx, &outcome);
+}
+
+void work_reset_logs(struct sequencer *q)
+{
+    q->begin_log = q->failure_log = (struct log_repeat){0};
 }
 
 void work_log_begin(struct sequencer *q, const char *what)
@@ -41,7 +44,7 @@ void work_log_begin(struct sequencer *q, const char *what)
     const struct facts *f = q->facts;
     const bool is_due = log_repeat_note(&q->begin_log, log_repeat_hash(0, what), f->now_ns);
     LOG_AT(is_due ? LOG_INFO : LOG_DEBUG, what, LOG_S("server", f->opts->server_id),
-           LOG_B("leader", sequencer_leads(q)), LOG_B("healthy", f->node.is_healthy),
+           LOG_B("leader", sequencer_leads(q)), LOG_B("healthy", op_node_is_healthy(&f->node)),
            LOG_B("active", f->node.sequencer == SEQUENCER_RUNS));
 }
 
@@ -55,11 +58,10 @@ void work_log_failure(struct sequencer *q, const char *what, const char *err)
 
 /* ---- the table ---- */
 
-static void end(struct sequencer *q, enum outcome_kind kind, const struct work_result *failure)
+static void reopen_relay(struct sequencer *q)
 {
     if (q->facts->node.sequencer >= SEQUENCER_MAY_RUN)
         handover_open_relay(q);
-    work_report(q, kind, NULL, failure);
 }
 
 static void fail(struct sequencer *q, enum sequencer_work step, const struct work_result *r)
@@ -70,7 +72,8 @@ static void fail(struct sequencer *q, enum sequencer_work step, const struct wor
         handover_fail_stop(q, r);
     } else {
         handover_fail(q, r);
-        end(q, OUTCOME_END, r);
+        reopen_relay(q);
+        work_report_failure(q, OUTCOME_END, r);
     }
 }
 
@@ -80,7 +83,7 @@ void work_handle(struct sequencer *q, enum sequencer_event event, const struct w
     const struct sequencer_move move = sequencer_find_move(before, event);
     q->step = move.next;
     if (move.is_unclear)
-        work_report(q, OUTCOME_UNCLEAR, NULL, NULL);
+        work_report(q, OUTCOME_UNCLEAR, NULL);
     switch (move.action) {
     case DO_EXPORT:
         start_request_export(q);
@@ -106,13 +109,15 @@ void work_handle(struct sequencer *q, enum sequencer_event event, const struct w
         q->work.deadline_ns = sequencer_after(q, RECORD_MAX_AGE_MS);
         return;
     case DO_FINISH:
-        end(q, OUTCOME_END, NULL);
+        reopen_relay(q);
+        work_report(q, OUTCOME_END, NULL);
         return;
     case DO_FAIL:
         fail(q, before, r);
         return;
     case DO_DROP:
-        end(q, OUTCOME_DROPPED, &(struct work_result){.rc = OC_ESHUTDOWN, .text = ""});
+        reopen_relay(q);
+        work_report_failure(q, OUTCOME_DROPPED, &(struct work_result){.rc = OC_ESHUTDOWN, .text = ""});
         return;
     default:
         return;
@@ -121,8 +126,9 @@ void work_handle(struct sequencer *q, enum sequencer_event event, const struct w
 
 void sequencer_on_event(struct sequencer *q, enum sequencer_event event)
 {
-    const struct work_result ended = {.rc = OC_ECLOSED, .text = "the consensus worker ended during the transfer"};
-    work_handle(q, event, event == EVENT_CONSENSUS_DOWN ? &ended : &(struct work_result){.text = ""});
+    /* Of the events without a result, only EVENT_CONSENSUS_DOWN makes a step fail. */
+    work_handle(q, event,
+                &(struct work_result){.rc = OC_ECLOSED, .text = "the consensus worker ended during the transfer"});
 }
 
 void work_begin(struct sequencer *q, enum sequencer_event event, const struct work *work)
@@ -136,13 +142,18 @@ void work_begin(struct sequencer *q, enum sequencer_event event, const struct wo
 
 void sequencer_on_time(struct sequencer *q)
 {
+    /* The other steps await no answer. See handover_on_plan() for the last block. */
     static const char *const texts[WORK_COUNT] = {
         [WORK_EXPORT] = "consensus did not export its head in time",
         [WORK_START] = "healthd did not answer in time",
         [WORK_STOP] = "healthd did not answer in time",
+        [WORK_STOP_FIRST] = "healthd did not answer in time",
         [WORK_TRANSFER] = "leadership transfer timeout",
     };
-    if (q->step != WORK_NONE && !handover_on_time(q) && q->facts->now_ns >= q->work.deadline_ns)
+    const bool is_futile = q->step == WORK_STOP_FIRST && !op_node_answers(&q->facts->node);
+    if (q->step == WORK_SUCCESSOR)
+        handover_await_successor(q);
+    else if (texts[q->step] != NULL && (is_futile || q->facts->now_ns >= q->work.deadline_ns))
         work_handle(q, EVENT_TIMEOUT, &(struct work_result){.rc = OC_EDEADLINE, .text = texts[q->step]});
     if (q->permit.state == PERMIT_HELD)
         q->permit.held_ns = q->facts->now_ns;

@@ -15,11 +15,11 @@ void start_request_export(struct sequencer *q)
     const bool is_forked = node->number == head->number && !block_id_equal(node, head);
     if (bring_is_needed(q))
         body.above_number = bring_above(q, head->number, q->start.failures);
-    else if (f->node.is_checked && f->node.health.node_reachable)
-        body.above_number = node->number - limit_shorter(is_forked, node->number);
+    else if (op_node_is_reached(&f->node))
+        body.above_number = limit_minus(node->number, is_forked);
     /* op-node needs the blocks that it left, even if its last known head is above them. */
     if (q->permit.state == PERMIT_GIVING_BACK)
-        body.above_number = limit_shorter(body.above_number, limit_longer(q->permit.left_number, 1) - 1);
+        body.above_number = limit_shorter(body.above_number, limit_minus(q->permit.left_number, 1));
     if (q->work.verb != NODE_CMD_ADOPT)
         work_log_begin(q, "starting sequencer");
     work_request(q, ROLE_CONSENSUS, MSG_EXPORT, &body, -1, body.deadline_mono_ns);
@@ -40,7 +40,7 @@ void start_request_own_head(struct sequencer *q)
 
 void start_fail(struct sequencer *q, const struct work_result *r)
 {
-    work_report(q, OUTCOME_START, r->node, r);
+    work_report_failure(q, OUTCOME_START, r);
     q->start.failures += !r->is_excused;
     q->start.refusals = r->node != NULL && r->node->rc == NODE_REFUSED ? q->start.refusals + 1 : 0;
     q->start.not_before_ns = sequencer_after(q, limit_backoff_ms(q->start.failures, LIMIT_RETRY_MS, PACE_ANSWER_MS));
@@ -64,15 +64,14 @@ void start_on_export_result(struct sequencer *q, const struct chan_msg *msg)
     r.start.head_valid = res->head_valid;
     r.start.head = res->head;
     r.start.record_count = msg->fd >= 0 ? res->record_count : 0;
-    if (!work_is_waiting(q, WORK_EXPORT, msg->request_id))
-        return;
     q->work.is_partial = res->is_partial != 0;
     enum course_way way = q->plan.course.way;
-    if (rc == 0 && way != WAY_JOIN &&
-        (way != WAY_REJOIN || q->work.verb == NODE_CMD_ADOPT)) /* op-node has gone back meanwhile */
+    if (rc != 0)
+        work_handle(q, EVENT_FAILED, &r);
+    else if (way == WAY_JOIN || (way == WAY_REJOIN && q->work.verb != NODE_CMD_ADOPT))
+        work_handle(q, EVENT_DONE, &r);
+    else /* op-node has rewound meanwhile */
         sequencer_on_event(q, EVENT_CANCEL);
-    else
-        work_handle(q, rc == 0 ? EVENT_DONE : EVENT_FAILED, &r);
 }
 
 /* The chain continued without consensus. Until consensus adopts a head that a majority reports, starts are only
@@ -89,7 +88,8 @@ static void note_ahead(struct sequencer *q, const struct msg_node_result *res)
 
 static void note_start(struct sequencer *q, const struct msg_node_result *res)
 {
-    work_report(q, OUTCOME_START, res, NULL);
+    work_reset_logs(q);
+    work_report(q, OUTCOME_START, res);
     q->start = (struct retry){0};
     q->is_ahead = false;
     q->has_ever_started = true;
@@ -101,26 +101,39 @@ static void note_start(struct sequencer *q, const struct msg_node_result *res)
              LOG_HASH("hash", res->head.hash), LOG_U("posted", res->posted_count), LOG_U("took_us", res->duration_us));
 }
 
+static bool has_succeeded(const struct sequencer *q, const struct msg_node_result *res)
+{
+    switch (res->rc) {
+    case NODE_OK:
+        return true;
+    case NODE_ALREADY:
+        return q->work.verb != NODE_CMD_RESTART;
+    case NODE_AHEAD:
+        /* A running sequencer commits blocks during its adoption. So its head may be above the exported one, and still
+         * be the current consensus head. */
+        return q->work.is_partial ||
+               (q->work.verb == NODE_CMD_ADOPT && block_id_equal(&q->facts->cluster.last.head, &res->head));
+    default:
+        return false;
+    }
+}
+
 void start_on_result(struct sequencer *q, const struct work_result *r)
 {
     const struct msg_node_result *res = r->node;
-    /* A running sequencer commits blocks during its adoption. So its head may be above the exported one, and still be
-     * the current consensus head. */
-    bool moved_on = q->work.verb == NODE_CMD_ADOPT && res->rc == NODE_AHEAD &&
-                    block_id_equal(&q->facts->cluster.last.head, &res->head);
-
-    if (q->work.verb == NODE_CMD_RESTART && res->rc == NODE_OK) {
-        work_report(q, OUTCOME_OWN_HEAD, res, NULL);
-    } else if (q->work.is_partial && (res->rc == NODE_OK || res->rc == NODE_AHEAD)) {
-        q->permit.left_number = res->head.number + 1; /* the next decision asks for more */
-        work_report(q, OUTCOME_REPLAYED, res, NULL);
-    } else if (q->work.verb != NODE_CMD_RESTART && (res->rc == NODE_OK || res->rc == NODE_ALREADY || moved_on)) {
-        note_start(q, res);
-    } else {
+    if (!has_succeeded(q, res)) {
         if (res->rc == NODE_AHEAD)
             note_ahead(q, res);
         work_handle(q, EVENT_FAILED, r);
         return;
+    }
+    if (q->work.verb == NODE_CMD_RESTART) {
+        work_report(q, OUTCOME_OWN_HEAD, res);
+    } else if (q->work.is_partial) {
+        q->permit.left_number = res->head.number + 1; /* the next decision asks for more */
+        work_report(q, OUTCOME_REPLAYED, res);
+    } else {
+        note_start(q, res);
     }
     work_handle(q, EVENT_DONE, r);
 }

@@ -10,7 +10,7 @@ void sequencer_hand_over(struct sequencer *q, const struct handover *handover)
 {
     struct handover *running = &q->work.handover;
     if (q->step >= WORK_LAST_BLOCK && q->step <= WORK_TRANSFER) { /* it serves the new request, too */
-        work_report(q, OUTCOME_DROPPED, NULL, &(struct work_result){.rc = OC_ETRANSFER, .text = ""});
+        work_report_failure(q, OUTCOME_DROPPED, &(struct work_result){.rc = OC_ETRANSFER, .text = ""});
         running->asked_verb = handover->asked_verb;
         running->asked_id = handover->asked_id;
         return;
@@ -83,14 +83,15 @@ void handover_on_stop_result(struct sequencer *q, const struct work_result *r)
     const struct msg_node_result *res = r->node;
     if (res->rc == NODE_OK || res->rc == NODE_ALREADY) {
         q->stop = (struct retry){0};
-        work_report(q, OUTCOME_STOP, res, NULL);
+        work_reset_logs(q);
+        work_report(q, OUTCOME_STOP, res);
         LOG_INFO("stopped sequencer", LOG_S("server", q->facts->opts->server_id), LOG_HASH("hash", res->head.hash),
                  LOG_U("took_us", res->duration_us));
         work_handle(q, EVENT_DONE, r);
         return;
     }
     if (q->step == WORK_STOP_FIRST) {
-        work_report(q, OUTCOME_STOP, res, r);
+        work_report_failure(q, OUTCOME_STOP, r);
         LOG_WARN("failed to stop sequencer, transferring leadership anyway", LOG_S("err", r->text));
     }
     work_handle(q, EVENT_FAILED, r);
@@ -98,7 +99,7 @@ void handover_on_stop_result(struct sequencer *q, const struct work_result *r)
 
 void handover_fail_stop(struct sequencer *q, const struct work_result *r)
 {
-    work_report(q, OUTCOME_STOP, r->node, r);
+    work_report_failure(q, OUTCOME_STOP, r);
     q->stop.not_before_ns = sequencer_after(q, limit_backoff_ms(++q->stop.failures, LIMIT_RETRY_MS, LIMIT_START_MS));
     work_log_failure(q, "stop sequencer", r->text);
 }
@@ -112,17 +113,20 @@ void handover_request_transfer(struct sequencer *q)
         sequencer_on_event(q, EVENT_NOT_NEEDED);
         return;
     }
-    const struct page_server *heir = cluster_find_member(&q->facts->cluster, h->target.target_id);
-    /* An operator wants that very node, and a true answer. Else a slow disk is not worth the wait. */
-    h->target.timeout_ms = (uint32_t)limit_transfer_ms(heir != NULL && h->asked_verb != 0 ? heir->record.disk_ms : 0);
-    h->target.steps_down = h->kind == TRANSFER_OR_STEP_DOWN && h->asked_verb == 0;
+    uint64_t disk_ms = 0;
+    /* An operator wants that very node, and a true answer. Otherwise a slow disk is not worth the wait. */
+    if (h->asked_verb != 0)
+        disk_ms = cluster_member_or_blank(&q->facts->cluster, h->target.target_id)->record.disk_ms;
+    else
+        h->target.steps_down = h->kind == TRANSFER_OR_STEP_DOWN;
+    h->target.timeout_ms = (uint32_t)limit_transfer_ms(disk_ms);
     LOG_INFO("transferring leadership", LOG_S("server", q->facts->opts->server_id), LOG_S("to", h->target.target_id));
     work_request(q, ROLE_CONSENSUS, MSG_TRANSFER, &h->target, -1, sequencer_after(q, h->target.timeout_ms));
 }
 
 void handover_fail(struct sequencer *q, const struct work_result *r)
 {
-    work_report(q, OUTCOME_TRANSFER, NULL, r);
+    work_report_failure(q, OUTCOME_TRANSFER, r);
     work_log_failure(q, "transfer leadership", r->text);
 }
 
@@ -132,14 +136,14 @@ void sequencer_on_transfer_result(struct sequencer *q, const struct chan_msg *ms
     struct msg_transfer_result res = *(const struct msg_transfer_result *)msg->body;
     const struct work_result r = {.rc = res.rc, .text = *res.text != '\0' ? res.text : err_text(res.rc)};
     res.text[TEXT_SIZE - 1] = '\0';
-    if (!work_is_waiting(q, WORK_TRANSFER, msg->request_id))
+    if (work_awaiting(q, msg->request_id) != WORK_TRANSFER)
         return;
     if (res.rc != 0) {
         work_handle(q, EVENT_FAILED, &r);
         return;
     }
     q->work.handover.has_stepped_down = res.stepped_down != 0;
-    work_report(q, OUTCOME_TRANSFER, NULL, NULL);
+    work_report(q, OUTCOME_TRANSFER, NULL);
     if (res.stepped_down == 0)
         LOG_INFO("transferred leadership", LOG_S("server", f->opts->server_id),
                  LOG_S("to", q->work.handover.target.target_id),
@@ -173,21 +177,16 @@ bool handover_on_plan(struct sequencer *q)
     return true;
 }
 
-bool handover_on_time(struct sequencer *q)
+void handover_await_successor(struct sequencer *q)
 {
-    const struct facts *f = q->facts;
-    bool is_over = f->now_ns >= q->work.deadline_ns;
-    if (q->step == WORK_LAST_BLOCK) /* see handover_on_plan() */
-        return true;
-    if (q->step == WORK_SUCCESSOR && has_successor(&f->cluster)) {
-        work_report(q, OUTCOME_SUCCESSOR, NULL, NULL);
-    } else if (q->step == WORK_SUCCESSOR && is_over) {
-        work_report(q, OUTCOME_SUCCESSOR, NULL,
-                    &(struct work_result){.rc = OC_EDEADLINE, .text = "no other node started sequencing in time"});
+    if (has_successor(&q->facts->cluster)) {
+        work_report(q, OUTCOME_SUCCESSOR, NULL);
+        sequencer_on_event(q, EVENT_DONE);
+    } else if (q->facts->now_ns >= q->work.deadline_ns) {
+        work_report_failure(
+            q, OUTCOME_SUCCESSOR,
+            &(struct work_result){.rc = OC_EDEADLINE, .text = "no other node started sequencing in time"});
         LOG_WARN("Leadership was transferred, but no other node started sequencing in time");
-    } else if (q->step != WORK_STOP_FIRST || op_node_answers(&f->node)) {
-        return false;
+        sequencer_on_event(q, EVENT_TIMEOUT);
     }
-    sequencer_on_event(q, EVENT_TIMEOUT);
-    return true;
 }

@@ -89,7 +89,8 @@ static int make_fit(void **state)
     in.now_ns = 1000 * MS;
     in.cluster.is_up = true;
     in.node.sequencer = SEQUENCER_IDLE;
-    in.node.is_checked = in.node.is_healthy = true;
+    in.node.is_checked = in.rpcd.is_up = true;
+    in.cluster.leaderless_ns = UINT64_MAX;
     in.node.verdict_ns = 900 * MS;
     in.node.health = (struct msg_health){
         .conductor_enabled = NODE_YES, .node_reachable = 1, .el_syncing = NODE_NO, .unsafe_head = {.number = 90}};
@@ -111,7 +112,6 @@ static void test_reasons_of_the_node(void **state)
     assert_int_equal(assess_now().rank.readiness, READY_LAGGING);
     in.node.health.el_syncing = NODE_YES;
     assert_int_equal(assess_now().rank.readiness, READY_EL_SYNCING);
-    in.node.is_healthy = false;
     in.node.failing = HEALTH_BIT(HEALTH_PEERS);
     assert_int_equal(assess_now().rank.readiness, READY_UNHEALTHY);
     in.node.health.node_reachable = 0;
@@ -143,7 +143,6 @@ static void test_a_verdict_runs_out(void **state)
 static void test_an_old_head_of_the_whole_chain(void **state)
 {
     (void)state;
-    in.node.is_healthy = false;
     in.node.failing = HEALTH_BIT(HEALTH_UNSAFE_LAG);
     in.node.health.unsafe_head.number = 100;
     assert_int_equal(assess_now().rank.readiness, READY_OK);
@@ -170,7 +169,6 @@ static void test_doubt_explains_an_old_head_but_no_other_fault(void **state)
     (void)state;
     in.place.placement = PLACED_IN_DOUBT;
     assert_int_equal(assess_now().rank.readiness, READY_COMPARING);
-    in.node.is_healthy = false;
     in.node.failing = HEALTH_BIT(HEALTH_PEERS);
     assert_int_equal(assess_now().rank.readiness, READY_UNHEALTHY);
     in.node.failing = HEALTH_BIT(HEALTH_UNSAFE_LAG);
@@ -218,7 +216,7 @@ static void test_reasons_of_the_cluster(void **state)
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         in.cluster.is_up = rows[i].consensus_up;
         in.cluster.view.server_count = rows[i].is_member; /* both names are empty */
-        in.cluster.leaderless_ns = rows[i].leaderless_ms != 0 ? in.now_ns - rows[i].leaderless_ms * MS : 0;
+        in.cluster.leaderless_ns = rows[i].leaderless_ms != 0 ? in.now_ns - rows[i].leaderless_ms * MS : UINT64_MAX;
         opts.election_timeout_ms = rows[i].election_ms;
         if (assess_now().readiness != rows[i].want)
             fail_msg("row %zu: %s", i, ready_reason_words(assess_now().readiness)->sentence);
@@ -345,7 +343,7 @@ static void test_the_life_of_rpcd(void **state)
 
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        struct rpcd_life life = {0};
+        struct rpcd_life life = {.is_up = true};
 
         for (unsigned k = 0; k < 8 && rows[i].changes[k] != 0; k++)
             rpcd_health_note(&life, k % 2 == 1, rows[i].changes[k] * MS);

@@ -313,7 +313,7 @@ static void every_action_has_a_name(void **state)
     (void)state;
     for (unsigned action = 0; action < DECIDE_ACTION_COUNT; action++) {
         const struct decide_output out = {.action = (enum decide_action)action, .why = "why"};
-        events_note_decision(f.c, &(struct decide_input){0}, &out, &f.consensus.servers[1]);
+        events_note_decision(f.c, &(struct decide_input){.failover.target = &f.consensus.servers[1]}, &out);
         assert_string_not_equal(told(RECORDED_DECISION)->subject, "");
     }
 }
