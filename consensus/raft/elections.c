@@ -269,6 +269,8 @@ void driver_peer_gone(struct driver *d, uint64_t now_ms, uint64_t peer_id)
     struct driver_peer *p = driver_forget_connection(d, peer_id);
     p->progress_ms = p->answered_ms = 0;
     p->grant_from.end_ms = p->grant_to.end_ms = 0; /* a process that has ended neither keeps a grant nor uses one */
+    if (driver_is_leader(d) && raft_transferee(&d->raft) == peer_id)
+        d->transfer_end_ms = d->now_ms;
     driver_give_leader_up(d, peer_id);
 }
 
@@ -324,8 +326,9 @@ int driver_transfer(struct driver *d, uint64_t now_ms, uint64_t id, bool asked)
     d->transfer_asked = asked && id != 0; /* before the step: it may send the message to the target */
     int rv = driver_step(d, &event);
     const struct driver_peer *target = driver_find_peer(d, raft_transferee(&d->raft));
-    d->transfer_end_ms =
-        d->now_ms + limit_stand_ms(d->options.election_timeout_ms, target != NULL ? target->disk_ms : 0);
+    /* Nothing is committed meanwhile. A disk that has just hung for seconds must not stretch that without limit. */
+    const uint64_t disk_ms = target != NULL ? limit_shorter(target->disk_ms, LIMIT_TRANSFER_MS) : 0;
+    d->transfer_end_ms = d->now_ms + limit_stand_ms(d->options.election_timeout_ms, disk_ms);
     driver_leave(d);
     if (rv == 0)
         return 0;
