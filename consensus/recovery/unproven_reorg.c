@@ -67,6 +67,15 @@ static bool may_have_returned(const struct head_case *c, const struct support *s
            ((is_derived && is_current) || (placement == PLACED_DEAD && !s->is_confirmed && is_new_branch_void));
 }
 
+/* Its sequencer has built the next block on another L1 block of the same height. This counts even if op-node has just
+ * restarted, when a lower head alone could also mean lost data. */
+static bool builds_on_other_fork(const struct head_case *c, const struct member_head *m)
+{
+    const struct epoch *e = chain_record_epoch_of(c->record, m->head.number + 1);
+    return m->is_self && l1_evidence_lacks_next_origin(c, m) && c->rebuilt.origin.number == e->origin.number &&
+           hash_is_known(c->rebuilt.origin.hash);
+}
+
 static enum suspicion suspect(const struct head_case *c, const struct support *s, const struct member_head *m,
                               enum placement placement)
 {
@@ -77,7 +86,7 @@ static enum suspicion suspect(const struct head_case *c, const struct support *s
     const bool is_contradicted = s->is_confirmed && s->confirmed_l1 + 1 >= c->members->l1_number;
     if (member_head_is_discarded(m, c->record))
         return may_have_returned(c, s, m, placement) ? SUSPICION_STRONG : SUSPICION_NONE;
-    if (has_derived_another(c, m) || (went_back && saw_reorg && !is_contradicted))
+    if (has_derived_another(c, m) || (((went_back && saw_reorg) || builds_on_other_fork(c, m)) && !is_contradicted))
         return SUSPICION_STRONG;
     const bool may_be_right = went_back || placement == PLACED_ELSEWHERE ||
                               m->head.number < chain_record_first(c->record) || l1_evidence_lacks_next_origin(c, m);

@@ -6,6 +6,7 @@ static struct stall_watch watch;
 static struct recovery_advice advice;
 static uint64_t now_ms;
 static bool knows_marks;
+static struct rebuilt_block rebuilt;
 
 static void read_l1(uint64_t current, uint64_t head)
 {
@@ -29,6 +30,7 @@ static int setup(void **state)
     (void)members_setup(state);
     watch = (struct stall_watch){0};
     now_ms = 0;
+    rebuilt = (struct rebuilt_block){0};
     knows_marks = true;
     put_all(105, 112);
     read_l1(L1_HEAD, L1_HEAD);
@@ -39,7 +41,7 @@ static uint64_t after(uint64_t ms)
 {
     now_ms += ms;
     const struct head_case heads = {
-        .record = record, .members = &members, .has_stood_still = now_ms >= LIMIT_RETURN_MS};
+        .record = record, .members = &members, .rebuilt = rebuilt, .has_stood_still = now_ms >= LIMIT_RETURN_MS};
     const struct head_verdict verdict = members_judge(heads);
     recovery_advise(
         &(struct recovery_case){.heads = &heads, .verdict = &verdict, .now_ms = now_ms, .knows_marks = knows_marks},
@@ -166,6 +168,19 @@ static void an_op_node_that_saw_a_reorg_is_named_unless_it_is_contradicted(void 
     assert_int_equal(after(0), RECOVERY_NONE);
 }
 
+static void a_restarted_sequencer_on_another_l1_fork_is_named(void **state)
+{
+    (void)state;
+    put_all(111, 100);
+    rebuilt = (struct rebuilt_block){make_block(111, 1), make_l1_block(28, 1)};
+    assert_int_equal(after(10000), RECOVERY_CATCHING_UP);
+    rebuilt.origin = make_l1_block(27, 1); /* its endpoint may only be slow */
+    assert_int_equal(after(0), RECOVERY_CATCHING_UP);
+    rebuilt.origin = make_l1_block(28, 2);
+    assert_int_equal(after(0), RECOVERY_UNPROVEN);
+    assert_block(advice.origin, make_l1_block(28, 1));
+}
+
 static void a_member_with_a_stale_log_suspects_no_reorg(void **state)
 {
     (void)state;
@@ -238,6 +253,7 @@ int main(void)
         T(a_refused_block_is_discarded_only_above_the_safe_mark),
         T(a_lagging_op_node_suggests_a_reorg_only_if_nothing_else_explains_it),
         T(an_op_node_that_saw_a_reorg_is_named_unless_it_is_contradicted),
+        T(a_restarted_sequencer_on_another_l1_fork_is_named),
         T(a_member_with_a_stale_log_suspects_no_reorg),
         T(a_block_that_only_one_has_derived_is_named),
         T(a_discarded_head_is_named_again_only_if_l1_has_lost_the_new_branch),
