@@ -109,10 +109,13 @@ static enum proposal_result apply_proposal(struct node *n, uint64_t index, struc
         n->burst_began_ms = now_ms;
     n->head_changed_ms = now_ms;
     n->recovery.has_seen_commit |= is_news(n, index) && n->self_head.number + 1 >= before.number;
-    if (is_rewind && is_news(n, index)) {
+    /* The page must not show the old verdict with the new head. For example, gossip brings a replacement block before
+     * the log does, and op-node would still count as diverged when this node is elected. */
+    if ((is_rewind || n->head_watch.placement == PLACED_ELSEWHERE) && is_news(n, index)) {
         leader_view_take(n, &view);
-        move_head_judge(n, &view, n->head_changed_ms); /* the page must not show the old verdict with the new head */
-        report_move_rewind(n, &rewind);
+        move_head_judge(n, &view, now_ms);
+        if (is_rewind)
+            report_move_rewind(n, &rewind);
     }
     return result;
 }

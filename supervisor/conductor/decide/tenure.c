@@ -81,7 +81,8 @@ static void update_term(struct tenure *all, const struct facts *f, const struct 
         t->building_ns = limit_longer(a->from_ns, f->now_ns);
     t->from_ns = a->from_ns;
     t->conditions = a->conditions;
-    t->health = a->health.ability;
+    /* rpcd is running, so the end of its penalty must not pass for a repair. */
+    t->health = conditions_evaluate(a->conditions & ~COND(RPCD_UNSTABLE), SCOPE_HEALTH, ABILITY_NONE).ability;
     t->if_replaced = f->deadline;
     t->inherited_timeouts = f->deadline.timeouts;
     if (a->activity == ACTIVITY_RECOVERING)

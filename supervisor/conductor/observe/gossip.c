@@ -21,10 +21,9 @@ void gossip_take_head(struct gossip *g, uint64_t number, uint64_t now_ns)
             (struct gossip){.term = g->term, .explained = number, .works_until_ns = now_ns + LIMIT_NO_BLOCK_MS * MS_NS};
 }
 
-void gossip_take_replay(struct gossip *g, const struct msg_node_result *result, uint64_t target, uint64_t age_s,
+void gossip_take_replay(struct gossip *g, const struct msg_node_result *result, uint64_t target, bool is_current,
                         uint64_t now_ns)
 {
-    const bool is_fresh = age_s <= LIMIT_FRESH_MS / 1000;
     const uint64_t head = result->head.number;
     gossip_take_head(g, limit_minus(head, result->posted_count), now_ns);
     const uint64_t missed = limit_minus(target, g->explained);
@@ -35,11 +34,11 @@ void gossip_take_replay(struct gossip *g, const struct msg_node_result *result, 
         g->misses = (unsigned)limit_shorter(g->misses, 1);
         return;
     }
-    if (missed == 0 || (now_ns < g->probe_ns && is_fresh))
+    if (missed == 0 || (now_ns < g->probe_ns && is_current))
         return;
     g->misses++;
     g->missed_blocks += missed;
-    if (!is_fresh) { /* a chain that is catching up proves nothing */
+    if (!is_current) { /* gossip drops old blocks, and cannot close a gap */
         g->missed_blocks = 0;
         g->misses = 1;
         g->probe_ns = now_ns + LIMIT_NO_BLOCK_MS * MS_NS;

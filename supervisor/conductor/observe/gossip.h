@@ -21,8 +21,8 @@ struct gossip {
 void gossip_reset(struct gossip *g, const struct known_cluster *k);
 /* op-node has this head, and no replay is in progress. */
 void gossip_take_head(struct gossip *g, uint64_t number, uint64_t now_ns);
-/* A replay up to block `target` has ended. age_s is the age of op-node's head. */
-void gossip_take_replay(struct gossip *g, const struct msg_node_result *result, uint64_t target, uint64_t age_s,
+/* A replay up to block `target` has ended. is_current: neither the chain nor this op-node is catching up. */
+void gossip_take_replay(struct gossip *g, const struct msg_node_result *result, uint64_t target, bool is_current,
                         uint64_t now_ns);
 /* How long gossip may take for the next block. interval_ns is the time between the last two commits. */
 uint64_t gossip_wait_ns(const struct gossip *g, uint64_t interval_ns, uint64_t now_ns);

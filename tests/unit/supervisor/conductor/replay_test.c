@@ -40,8 +40,10 @@ static void check_after(uint64_t ms, uint64_t head)
 static void answer_export(uint64_t above, uint64_t up_to)
 {
     struct fake_sent s = fake_take(f, MSG_EXPORT);
-    const struct msg_export_result found = {
-        .head_valid = 1, .head = s.body.export.up_to, .record_count = up_to - above};
+    const struct msg_export_result found = {.head_valid = 1,
+                                            .head = s.body.export.up_to,
+                                            .record_count = up_to - above,
+                                            .is_partial = up_to - above >= EXPORT_BLOCKS_MAX};
     struct chan_msg msg = {.type = MSG_EXPORT_RESULT,
                            .request_id = s.request_id,
                            .body = &found,
@@ -106,6 +108,19 @@ static void every_miss_waits_for_a_slow_import(void **state)
     fake_expect_none(f, MSG_EXPORT);
     check_after(0, 12);
     assert_int_equal(f->record.failover.gossip, GOSSIP_RECEIVED);
+}
+
+static void a_backlog_is_no_evidence_against_gossip(void **state)
+{
+    (void)state;
+    f->more.unsafe_timestamp = FAKE_WALL_MS / 1000;
+    f->consensus.replay_depth = 1000;
+    acknowledge(200);
+    check_after(1000, 7);
+    expect_feeding(7, 200, 193);
+    acknowledge(210);
+    expect_feeding(200, 210, 10);
+    assert_int_not_equal(f->record.failover.gossip, GOSSIP_MISSING);
 }
 
 static void the_report_overtakes_the_commit_index(void **state)
@@ -282,6 +297,7 @@ int main(void)
         TF(old_blocks_are_no_evidence_against_gossip),
         TF(every_miss_waits_for_a_slow_import),
         TF(the_report_overtakes_the_commit_index),
+        TF(a_backlog_is_no_evidence_against_gossip),
         TF(from_the_genesis_block_on),
         TF(not_after_a_pause),
         TF(not_while_the_leader_waits_for_evidence),
