@@ -32,7 +32,7 @@ enum fault {
 static struct {
     uint64_t mean_ms[FAULT_COUNT];
     unsigned loss, slow, disk_ms, gossip_loss;
-    bool is_gentle, slow_resets;
+    bool is_gentle, slow_resets, reorders;
 } plan;
 
 struct host *faults_any_host(struct world *w)
@@ -61,7 +61,7 @@ void faults_plan(struct world *w)
     plan.slow = (unsigned)dice_below(&w->dice, 15);
     plan.disk_ms = (unsigned)dice_below(&w->dice, 20);
     plan.gossip_loss = dice_chance(&w->dice, 20) ? 100 : (unsigned)dice_below(&w->dice, 30);
-    w->network.reorders = dice_chance(&w->dice, 30);
+    plan.reorders = dice_chance(&w->dice, 30);
     plan.is_gentle = false;
     w->late_duplicates = dice_chance(&w->dice, 50);
 }
@@ -298,6 +298,7 @@ void faults_run(struct world *w, uint64_t ms)
     uint64_t at_ms[FAULT_COUNT];
     set_network_and_disks(w, plan.loss, plan.slow, plan.disk_ms, plan.gossip_loss);
     w->slow_resets = plan.slow_resets;
+    w->network.reorders = plan.reorders;
     for (unsigned i = 0; i < FAULT_COUNT; i++)
         at_ms[i] = plan.mean_ms[i] > 0 ? w->now_ms + draw_pause(w, plan.mean_ms[i]) : NEVER;
     for (uint64_t end_ms = w->now_ms + ms; w->now_ms < end_ms;) {
@@ -379,7 +380,7 @@ void faults_end(struct world *w, bool lasting)
     world_log(w, NULL, "---- faults end%s", lasting ? ", some stay broken" : "");
     faults_heal_links(w);
     set_network_and_disks(w, 0, 0, 1, 0);
-    w->slow_resets = false;
+    w->slow_resets = w->network.reorders = false;
     faults_end_l1(w);
     faults_end_mix_up(w);
     for (unsigned i = 0; i < w->host_count; i++)
