@@ -76,10 +76,11 @@ static void check_trouble(struct doctor_report *r, const struct conductor_status
                    "op-node has received the next block, but does not import it");
         break;
     case TROUBLE_GAP:
-        doctor_add(r, DOCTOR_ERROR, FINDING_CLIENT_STUCK,
-                   "unless the execution client is syncing, peer it with the others, or " SET_ENGINE
-                   ". Alternatively, start op-node once with " CLIENT_SYNC_OWN_HEAD_ARGUMENT,
-                   "the execution client lacks the blocks below op-node's head, and op-node does not forward them");
+        doctor_add(
+            r, DOCTOR_ERROR, FINDING_CLIENT_STUCK,
+            "unless the execution client is syncing, restart op-node, this once with " CLIENT_SYNC_OWN_HEAD_ARGUMENT
+            ". To avoid this, " SET_ENGINE,
+            "the execution client lacks the blocks below op-node's head, and op-node does not forward them");
         break;
     case TROUBLE_UNAWARE:
         doctor_add(r, DOCTOR_WARNING, FINDING_BLOCK_TOO_LARGE,

@@ -139,7 +139,7 @@ def follower_away(stack, outcome, seconds):
     follower_returns(stack, outcome, n)
 
 
-def follower_loses_blocks(stack, outcome):
+def follower_loses_blocks(stack, outcome, parts=MACHINE):
     """By an older copy of its client's data, because op-reth ignores debug_setHead."""
     n = (begin(stack, outcome)[0] + 1) % len(SEQUENCERS)
     stack.processes.kill("batcher")
@@ -148,7 +148,7 @@ def follower_loses_blocks(stack, outcome):
     stack.processes.thaw("el", n)
     if not goes_on(outcome, [n], 4):
         return
-    stack.power_off([n])
+    stack.power_off([n], parts)
     shutil.rmtree(stack.dir / f"data/el-{n}")
     (stack.dir / "data/copy").rename(stack.dir / f"data/el-{n}")
     follower_returns(stack, outcome, n)

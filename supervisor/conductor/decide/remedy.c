@@ -30,11 +30,12 @@ struct remedy remedy_for_trouble(const struct facts *f, const struct remedy_trie
         if (f->opts->node_needs_block && is_head_awaited(f))
             return (struct remedy){"op-node needs a block to find its head, and there is none to replay", true};
         return (struct remedy){0};
-    case TROUBLE_GAP: /* if the blocks are not kept, only that sync can bring them */
-        if (f->opts->node_needs_block &&
-            client->block.number + f->cluster.view.replay_depth >= f->cluster.view.head.number)
-            return (struct remedy){"the execution client lacks blocks that op-node does not accept in this sync mode",
-                                   true};
+    case TROUBLE_GAP:
+        /* The execution client crashes and loses its last block. op-node keeps sending the one after it, and ignores a
+         * replay at or below its own head. If the blocks are not retained, only a sync from peers can bring them. */
+        if (client->block.number + f->cluster.view.replay_depth >= f->cluster.view.head.number)
+            return (struct remedy){"the execution client lacks blocks that op-node does not send again",
+                                   f->opts->node_needs_block};
         return (struct remedy){0};
     default:
         return (struct remedy){0};

@@ -137,6 +137,7 @@ static void test_which_trouble_gets_a_restart(void **state)
         {TROUBLE_UNAWARE, PLAIN, true, true},     {TROUBLE_UNAWARE, OWN_MODE, true, false},
         {TROUBLE_NO_HEAD, PLAIN, true, true},     {TROUBLE_NO_HEAD, OWN_MODE, false, false},
         {TROUBLE_NO_HEAD, FOLLOWS, false, false}, {TROUBLE_STUCK, FOLLOWS, true, false},
+        {TROUBLE_GAP, PLAIN, true, true},         {TROUBLE_GAP, OWN_MODE, true, false},
     };
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         const enum twist twist = rows[i].twist;
@@ -150,6 +151,8 @@ static void test_which_trouble_gets_a_restart(void **state)
         }
         if (twist == PAUSED || twist == STOPPED)
             fake_admin(f, 1, twist == PAUSED ? ADMIN_PAUSE : ADMIN_STOP, "");
+        f->consensus.replay_depth = 10;
+        fake_publish(f);
         f->more.client.trouble = rows[i].trouble;
         fake_heads(f, 10, 10, NODE_NO);
         fake_run_ms(f, 1000);
