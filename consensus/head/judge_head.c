@@ -104,33 +104,33 @@ static void rule_refused(const struct head_case *c, const struct member_head *a,
 
 /* ---- the chain went on without consensus ---- */
 
-/* Taking discarded blocks back on top of the head loses nothing, but op-nodes get time to leave them first. An
- * operator's choice of a head that nobody has is undone at once. */
-static bool may_take_back(const struct head_case *c, const struct block_id *block)
-{
-    const enum rewind_reason gone = find_why_discarded(c->record, block);
-    return gone == REWIND_NONE || (!is_any_on_chain(c) && (gone == REWIND_OPERATOR || c->has_stood_still));
-}
-
-static void find_descendant(const struct head_case *c, const struct block_id *block, member_set have,
+/* Taking discarded blocks back on top of the head loses nothing, but op-nodes get time to leave them first, unless they
+ * are `proven` to follow the current L1. An operator's choice of a head that nobody has is undone at once. */
+static void find_descendant(const struct head_case *c, const struct block_id *block, member_set have, member_set proven,
                             struct head_verdict *v)
 {
     const struct block_id *head = chain_record_head(c->record);
-    if (block->number > head->number && may_take_back(c, block))
-        *v = (struct head_verdict){.evidence = {.kind = EVIDENCE_DESCENDS, .found = *block},
-                                   .reason = REWIND_MAJORITY,
-                                   .head = *block,
-                                   .witnesses = have & SAME(c->members, facts.ancestor, head)};
+    if (block->number <= head->number)
+        return;
+    const enum rewind_reason gone = find_why_discarded(c->record, block);
+    if (gone != REWIND_NONE && is_any_on_chain(c))
+        return;
+    if (gone != REWIND_NONE && gone != REWIND_OPERATOR && !c->has_stood_still)
+        have &= proven;
+    *v = (struct head_verdict){.evidence = {.kind = EVIDENCE_DESCENDS, .found = *block},
+                               .reason = REWIND_MAJORITY,
+                               .head = *block,
+                               .witnesses = have & SAME(c->members, facts.ancestor, head)};
 }
 
 static void rule_higher_head(const struct head_case *c, const struct member_head *a, struct head_verdict *v)
 {
-    find_descendant(c, &a->head, SAME(c->members, head, &a->head), v);
+    find_descendant(c, &a->head, SAME(c->members, head, &a->head), 0, v);
 }
 
 static void rule_higher_safe_head(const struct head_case *c, const struct member_head *a, struct head_verdict *v)
 {
-    find_descendant(c, &a->derived, SAME(c->members, derived, &a->derived), v);
+    find_descendant(c, &a->derived, SAME(c->members, derived, &a->derived), find_up_to_date(c), v);
 }
 
 /* ---- an operator ---- */

@@ -168,6 +168,9 @@ void check_handover(struct host *from, const struct host *to)
                    : has_committed ? "commits blocks on time"
                                    : "has not tried",
                    w->playing);
+    /* The only follower drops gossip because of its own hidden fault. Trying it costs one more failover. */
+    if (from->truth.suspected_until_ms > w->now_ms && to != NULL && (to->truth.flaws & FLAW(CLOCK)) != 0)
+        truth_note_accident(w);
     if (from->truth.handed_term != term) {
         check_rate(from);
         deadline_note_transfer(from);

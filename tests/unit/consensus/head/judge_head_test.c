@@ -230,6 +230,20 @@ static void they_come_back_only_if_nobody_can_go_on_without_them(void **state)
     }
 }
 
+static void a_safe_head_from_the_current_l1_returns_without_a_wait(void **state)
+{
+    (void)state;
+    history_move(record, make_block(111, 1), REWIND_L1_REORG);
+    for (struct member_head *m = members.of; m < members.of + 3; m++) {
+        stand(m, HEAD_BLOCK, 1, 111);
+        m->safe_head = make_block(115, 1);
+        m->facts.node_l1 = make_blind_view(L1_HEAD, 1);
+        m->derivation.current_l1 = L1_HEAD;
+    }
+    assert_int_equal(members_judge((struct head_case){.stall_l1 = L1_HEAD}).evidence.kind, EVIDENCE_NONE);
+    assert_block(members_judge((struct head_case){.stall_l1 = L1_HEAD - 1}).head, make_block(115, 1));
+}
+
 static void a_safe_head_that_l1_has_again_replaces_the_new_blocks(void **state)
 {
     (void)state;
@@ -329,6 +343,7 @@ int main(void)
         MEMBERS_TEST(an_operator_needs_force_unless_the_block_builds_on_the_head),
         MEMBERS_TEST(not_even_force_adopts_a_block_that_nobody_has),
         MEMBERS_TEST(an_operator_may_choose_the_first_head),
+        MEMBERS_TEST(a_safe_head_from_the_current_l1_returns_without_a_wait),
         MEMBERS_TEST(a_safe_head_that_l1_has_again_replaces_the_new_blocks),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

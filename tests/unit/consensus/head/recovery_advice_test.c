@@ -172,7 +172,7 @@ static void a_restarted_sequencer_on_another_l1_fork_is_named(void **state)
 {
     (void)state;
     put_all(111, 100);
-    rebuilt = (struct rebuilt_block){make_block(111, 1), make_l1_block(28, 1)};
+    rebuilt = (struct rebuilt_block){.parent = make_block(111, 1), .origin = make_l1_block(28, 1)};
     assert_int_equal(after(10000), RECOVERY_CATCHING_UP);
     rebuilt.origin = make_l1_block(27, 1); /* its endpoint may only be slow */
     assert_int_equal(after(0), RECOVERY_CATCHING_UP);
