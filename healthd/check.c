@@ -43,6 +43,12 @@ static void check_age(struct check_verdict *v, enum health_reason reason, const 
 static void check_unsafe_head(const struct config_healthd *config, const struct check_facts *f, struct check_verdict *v)
 {
     uint64_t lag = age_s(f, f->unsafe_timestamp);
+    if (f->unsafe_timestamp > f->wall_s + 1 && f->head_still_s > config->unsafe_interval_ms / 1000) {
+        fail(v, HEALTH_UNSAFE_LAG,
+             "the unsafe head has not moved for %llu s, and is %llu s ahead of this machine's clock",
+             (unsigned long long)f->head_still_s, (unsigned long long)(f->unsafe_timestamp - f->wall_s));
+        return;
+    }
     check_age(v, HEALTH_UNSAFE_LAG, "unsafe", f->unsafe_timestamp, lag > f->head_still_s ? lag : f->head_still_s,
               config->unsafe_interval_ms);
 }

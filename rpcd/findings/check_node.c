@@ -61,13 +61,14 @@ static void check_health_with_old_head(struct doctor_report *r, const struct con
     else if (expected_no_blocks(s))
         doctor_pass(r, FINDING_UNHEALTHY, "op-node and its execution client respond, and no block is due");
     else
-        doctor_add(r, DOCTOR_WARNING, FINDING_CHAIN_CATCHING_UP,
-                   "wait: after a halt or a stall, the leader builds the missed blocks as fast as it can",
-                   "%s. The last health check said: %s",
-                   s->leader->is_sequencing
-                       ? "the chain is catching up with the clock"
-                       : "the chain is behind the clock, and the leader has yet to start its sequencer",
-                   s->health_text);
+        doctor_add(
+            r, DOCTOR_WARNING, FINDING_CHAIN_CATCHING_UP,
+            "wait: after a halt or a stall, the leader builds the missed blocks as fast as it can. "
+            "If the age keeps growing, blocks take longer than the block time: check the execution clients and L1",
+            "%s. The last health check said: %s",
+            s->leader->is_sequencing ? "the chain is catching up with the clock"
+                                     : "the chain is behind the clock, and the leader has yet to start its sequencer",
+            s->health_text);
 }
 
 static void check_health(struct doctor_report *r, const struct conductor_status *s)

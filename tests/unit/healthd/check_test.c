@@ -129,6 +129,7 @@ static void test_a_distrusted_clock(void **state)
     assert_int_equal(evaluate(&all_rules, &f, text), HEALTH_OK);
     f.head_still_s = 11;
     assert_int_equal(evaluate(&all_rules, &f, text), HEALTH_UNSAFE_LAG);
+    assert_non_null(strstr(text, "ahead of this machine's clock"));
 }
 
 /* An old head hides no other rule that fails. */
