@@ -185,7 +185,7 @@ static void take_reports(const struct node *n, struct pause_case *ret)
         if (m->id != view.leader_id)
             continue;
         ret->is_paused = m->word == WORD_PAUSE;
-        ret->sequences = record.sequencing != 0 || record.is_building != 0; /* op-node may only be silent */
+        ret->sequences = record.sequencing != 0;
         ret->saw_both_steps = record.asks_for_halt != 0;
     }
 }

@@ -277,7 +277,6 @@ struct msg_self_record {
     struct failover_report failover;
     /* Not for peers: */
     uint64_t asks_for_halt;   /* see pause_watch.h */
-    uint64_t is_building;     /* see facts_is_building() */
     uint64_t goes_later;      /* in an election, better voters go first */
     uint64_t late_ms;         /* after this long without a block, a leader is late */
     uint64_t went_back_ns;    /* 0: op-node's L1 heads have broken or skipped since */

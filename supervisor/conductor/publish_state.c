@@ -66,8 +66,7 @@ void report_record(struct conductor *c)
         .pause_word = facts_pause_word(f),
         .lifts_halt = f->orders.lifts_halt,
         .asks_for_halt = pause_watch_sees_halt(&f->pause_watch),
-        .is_building = facts_is_building(f),
-        .sequencing = f->node.sequencer == SEQUENCER_RUNS,
+        .sequencing = f->node.sequencer == SEQUENCER_RUNS || facts_is_building(f), /* healthd may be down */
         .health_unknown = f->now_ns >= facts_verdict_ends_ns(f),
         .unsafe_head = f->node.health.unsafe_head,
         .wall_ms = c->report.record.wall_ms,
