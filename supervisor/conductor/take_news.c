@@ -10,7 +10,7 @@ static void change_leadership(struct conductor *c, bool is_won)
     struct facts *f = &c->facts;
     LOG_INFO("Leadership status changed", LOG_S("server", f->opts->server_id), LOG_B("leader", is_won),
              LOG_U("term", f->cluster.last.term));
-    progress_forget_leader(&f->progress, f->now_ns);
+    progress_forget_leader(&f->progress, f->timing.pace.block_ms * MS_NS, f->now_ns);
     sequencer_on_leadership(&c->sequencer, is_won);
 }
 

@@ -41,6 +41,18 @@ def leader_signer_fails(s):
 
 
 @scenario(**OPTIONS)
+def successor_of_a_failed_signer_restarts(s):
+    """The only node that can publish crashes soon after it has taken over. It leads again within 15 s."""
+    lead = s.c.wait_sequencer()
+    lead.ctl("--yes", "drain", s.others(lead)[0].name)
+    s.switch(lead, gossip_drop_out=100)
+    successor = s.c.wait_sequencer(30, not_this=lead)
+    successor.kill_child("op-node")
+    s.c.wait_sequencer(10, not_this=successor)
+    assert s.c.wait_sequencer(15, not_this=lead) is successor
+
+
+@scenario(**OPTIONS)
 def all_signers_fail(s):
     """No node can publish. Each other sequencer is tried once, the last one stays, and doctor reports an error on every
     member until the signer works again."""

@@ -99,6 +99,7 @@ struct assessment assess(const struct situation *s)
     struct assessment a = {.course = course_of(f),
                            .scale = rank_scale_of(&f->cluster.view, leads, &f->timing.pace),
                            .gossip = s->doing.gossip};
+    a.scale.wall_ms = facts_cluster_wall_ms(f);
     a.scale.safe_needed = facts_safe_needed(f);
     a.conditions = check_health(s, &a.course) | check_orders(s) | check_cluster(s);
     a.health = conditions_evaluate(a.conditions, SCOPE_HEALTH, ABILITY_NONE);

@@ -12,7 +12,7 @@ static const struct {
     const char *why;
 } criteria[CRITERION_COUNT] = {
     [CRITERION_ABILITY]    = {1, 0,               LIMIT_NOTICE_MS, NULL},
-    [CRITERION_PUBLISHING] = {0, 0,               LIMIT_NOTICE_MS, "no follower receives this node's blocks over P2P"},
+    [CRITERION_PUBLISHING] = {0, 0,        LIMIT_BACKOFF_FIRST_MS, "no follower receives this node's blocks over P2P"},
     [CRITERION_CHECKS]     = {1, 0,               LIMIT_NOTICE_MS, "this node fails more health checks than another voter"},
     [CRITERION_HEAD]       = {0, 0,           4 * LIMIT_NOTICE_MS, "this node's unsafe head is stale and is not catching up"},
     [CRITERION_L1]         = {1, LIMIT_NOTICE_MS, LIMIT_NOTICE_MS, "this node's L1 head is behind that of another voter"},

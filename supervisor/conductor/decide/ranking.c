@@ -77,6 +77,8 @@ struct rank rank_of(const struct msg_self_record *record, const struct rank_scal
                      .failures = f.failures,
                      .priority = record->priority,
                      .distance = head_distance(scale->page, record->unsafe_head.number)};
+    r.clock_error = (limit_longer(record->wall_ms, scale->wall_ms) - limit_shorter(record->wall_ms, scale->wall_ms)) /
+                    LIMIT_FUTURE_MS;
     bool lacks_l1 = is_told && scale->l1_timestamp > f.l1_timestamp + LIMIT_NOTICE_MS / 1000;
     /* Clocks and settings may differ, so the same safe head may look old on one node only. */
     bool lacks_batches =
@@ -146,6 +148,7 @@ static bool goes_first(const struct page_consensus *page, const struct candidate
         /* When nobody is known to be able, they take turns. */
         x->ability > ABILITY_MAYBE ? 0 : compare(x->failures, y->failures),
         compare_flaws(x, y),
+        compare(x->clock_error > 0, y->clock_error > 0),
         compare(x->is_deriving, y->is_deriving),
         compare(x->failures, y->failures),
         compare(y->priority, x->priority),

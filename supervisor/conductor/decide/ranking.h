@@ -33,7 +33,8 @@ struct rank {
     uint64_t flaws[CRITERION_COUNT]; /* lower is better */
     enum divergence divergence;
     /* These choose among equals, but are no reason to hand over: */
-    bool is_deriving; /* after a restart, op-node follows the head but builds nothing until it has reread L1 */
+    bool is_deriving;     /* after a restart, op-node follows the head but builds nothing until it has reread L1 */
+    uint64_t clock_error; /* in multiples of LIMIT_FUTURE_MS, which is more than the age of a report */
     unsigned failures;
     uint64_t priority;
     uint64_t distance; /* of its head from that of consensus */
@@ -48,6 +49,7 @@ struct rank_scale {
     uint64_t current_l1;        /* likewise */
     uint64_t safe_number;       /* likewise */
     uint64_t fresh_safe_number; /* of any voter that does not find it old */
+    uint64_t wall_ms;           /* the median of the members' clocks */
     uint64_t disk_max_ms;
     uint64_t safe_needed; /* an op-node with a lower safe head builds nothing (safe_lag.h) */
 };

@@ -50,11 +50,11 @@ void progress_take_time(struct progress *p, uint64_t block_time_ns, uint64_t now
     p->slow_after_ns = p->block_ns;
 }
 
-void progress_forget_leader(struct progress *p, uint64_t now_ns)
+void progress_forget_leader(struct progress *p, uint64_t block_time_ns, uint64_t now_ns)
 {
     /* L1 is slow for all nodes. The leader is replaced, and its successor is just as slow. Trying the others as well
      * would cost a block or two each, so the next trial waits. */
-    if (p->slow_blocks > 0)
+    if (p->slow_blocks > 0 || p->interval_ns > block_time_ns + block_time_ns / 8)
         p->shared_until_ns = now_ns + LIMIT_SHARED_SLOWDOWN_MS * MS_NS;
     p->age_s = p->slow_blocks = p->in_a_row = 0;
 }

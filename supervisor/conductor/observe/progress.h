@@ -30,7 +30,7 @@ void progress_take_age(struct progress *p, uint64_t age_s, uint64_t now_ns);
 /* Counts slow blocks. Call it after progress_take_page(). */
 void progress_take_time(struct progress *p, uint64_t block_time_ns, uint64_t now_ns);
 /* Leadership has changed, and a leader is judged only by its own blocks. */
-void progress_forget_leader(struct progress *p, uint64_t now_ns);
+void progress_forget_leader(struct progress *p, uint64_t block_time_ns, uint64_t now_ns);
 /* Whether this node's blocks are too old, and it does not catch up. */
 bool progress_falls_behind(const struct progress *p, uint64_t now_ns);
 

@@ -69,6 +69,16 @@ static void test_an_old_head_must_get_younger(void **state)
     assert_false(progress_falls_behind(&p, 900 * S));
 }
 
+static void test_the_successor_of_a_slow_leader_stays(void **state)
+{
+    struct progress punctual = {.interval_ns = S + S / 20}, slow = {.interval_ns = S + S / 2};
+    (void)state;
+    progress_forget_leader(&punctual, S, 10 * S);
+    progress_forget_leader(&slow, S, 10 * S);
+    assert_int_equal(punctual.shared_until_ns, 0);
+    assert_int_equal(slow.shared_until_ns, 310 * S);
+}
+
 static void test_the_block_time(void **state)
 {
     static const uint64_t times_ms[] = {2000, 1000, 250, 200};
@@ -106,6 +116,7 @@ int main(void)
         cmocka_unit_test(test_rows_of_blocks),
         cmocka_unit_test(test_the_page_says_when_unless_that_is_in_the_future),
         cmocka_unit_test(test_an_old_head_must_get_younger),
+        cmocka_unit_test(test_the_successor_of_a_slow_leader_stays),
         cmocka_unit_test(test_the_block_time),
         cmocka_unit_test(test_the_block_time_may_change),
     };

@@ -186,6 +186,10 @@ static void test_the_choice_among_equals(void **state)
     assert_int_equal(find_best(filter), 'c');
     b->priority = 1;
     assert_int_equal(find_best(filter), 'b');
+    b->wall_ms = 40000;
+    assert_int_equal(find_best(filter), 'c');
+    b->wall_ms = 1500;
+    assert_int_equal(find_best(filter), 'b');
     b->fitness.failures = 1;
     assert_int_equal(find_best(filter), 'c');
     assert_int_equal(outranks(b, c) | outranks(c, b), 0); /* none of that is a reason to hand over */
