@@ -51,8 +51,9 @@ static bool is_any_on_chain(const struct head_case *c)
 }
 
 /* L1 reorgs, the cluster rewinds, and one node builds new blocks and restarts. The others have not noticed the reorg,
- * and still call a discarded block safe. That counts only from an op-node that has derived an L1 block which appeared
- * during the stall, because derivation would have found the reorg there. Then L1 has returned to its old fork. */
+ * and still call a discarded block safe. That counts only from an op-node that has read an L1 block which appeared
+ * during the stall, because derivation would have found the reorg there. It is not enough in follow mode, where the
+ * safe head stays until the replacements are batched, so the stall must also be long. */
 static member_set find_up_to_date(const struct head_case *c)
 {
     member_set set = 0;
@@ -75,7 +76,7 @@ static void rule_derived(const struct head_case *c, const struct member_head *a,
     if (theirs != safe)
         v->witnesses &= SAME(c->members, facts.ancestor, theirs);
     if (find_why_discarded(c->record, safe) != REWIND_NONE)
-        v->witnesses &= is_any_on_chain(c) ? 0 : find_up_to_date(c);
+        v->witnesses &= is_any_on_chain(c) || !c->has_stood_still ? 0 : find_up_to_date(c);
 }
 
 static void rule_bad_hash(const struct head_case *c, const struct member_head *a, struct head_verdict *v)
@@ -104,19 +105,17 @@ static void rule_refused(const struct head_case *c, const struct member_head *a,
 
 /* ---- the chain went on without consensus ---- */
 
-/* Taking discarded blocks back on top of the head loses nothing, but op-nodes get time to leave them first, unless they
- * are `proven` to follow the current L1. An operator's choice of a head that nobody has is undone at once. */
-static void find_descendant(const struct head_case *c, const struct block_id *block, member_set have, member_set proven,
+/* Taking discarded blocks back on top of the head loses nothing, but op-nodes get time to leave them first. An
+ * operator's choice of a head that nobody has is undone at once. */
+static void find_descendant(const struct head_case *c, const struct block_id *block, member_set have,
                             struct head_verdict *v)
 {
     const struct block_id *head = chain_record_head(c->record);
     if (block->number <= head->number)
         return;
     const enum rewind_reason gone = find_why_discarded(c->record, block);
-    if (gone != REWIND_NONE && is_any_on_chain(c))
+    if (gone != REWIND_NONE && (is_any_on_chain(c) || (gone != REWIND_OPERATOR && !c->has_stood_still)))
         return;
-    if (gone != REWIND_NONE && gone != REWIND_OPERATOR && !c->has_stood_still)
-        have &= proven;
     *v = (struct head_verdict){.evidence = {.kind = EVIDENCE_DESCENDS, .found = *block},
                                .reason = REWIND_MAJORITY,
                                .head = *block,
@@ -125,12 +124,12 @@ static void find_descendant(const struct head_case *c, const struct block_id *bl
 
 static void rule_higher_head(const struct head_case *c, const struct member_head *a, struct head_verdict *v)
 {
-    find_descendant(c, &a->head, SAME(c->members, head, &a->head), 0, v);
+    find_descendant(c, &a->head, SAME(c->members, head, &a->head), v);
 }
 
 static void rule_higher_safe_head(const struct head_case *c, const struct member_head *a, struct head_verdict *v)
 {
-    find_descendant(c, &a->derived, SAME(c->members, derived, &a->derived), find_up_to_date(c), v);
+    find_descendant(c, &a->derived, SAME(c->members, derived, &a->derived), v);
 }
 
 /* ---- an operator ---- */

@@ -95,8 +95,6 @@ void check_head_moved(struct host *h, uint64_t index, struct entry *e)
         world_log(w, h, "entry %" PRIu64 " replaces block (%u) with (%u)", index, before, head);
     if (!is_commit) {
         w->adoptions++;
-        if (w->blocks[head].was_given_up) /* the return to discarded blocks had to wait for a new L1 block */
-            w->l1.believed_ms = later(w->l1.believed_ms, w->now_ms);
         world_log(w, h, "the head moves from %" PRIu64 " to %" PRIu64 " (%u), reason %u, evidence %u",
                   w->blocks[before].id.number, id->number, head, (unsigned)p.reason, p.evidence.kind);
     }

@@ -71,10 +71,13 @@ static uint64_t find_end_of_faults(struct world *w, uint64_t begin)
     for (unsigned i = 0; i < w->host_count; i++) {
         const struct host *h = &w->hosts[i];
         uint32_t safe = h->opnode.safe;
-        bool looks_old = h->cons_page.body.placement == PLACED_DEAD ||
-                         (w->blocks[safe].id.number <= w->unseen_number && !block_is_ancestor(w, safe, w->chain_head));
-        if (h->cons.up && looks_old && block_is_good(w, h->opnode.head))
-            w->l1.believed_ms = later(begin, w->last_acked_ms) + LATE_MS;
+        if (!h->cons.up || !block_is_good(w, h->opnode.head))
+            continue;
+        const bool may_be_old =
+            w->blocks[safe].was_given_up || w->blocks[safe].id.number <= w->unseen_number ||
+            chain_record_gave_up_unseen(state_record(h->node->state), &w->blocks[safe].id) != REWIND_NONE;
+        if (h->cons_page.body.placement == PLACED_DEAD || (may_be_old && !block_is_ancestor(w, safe, w->chain_head)))
+            w->l1.believed_ms = later(later(begin, w->operator.chose_ms), w->last_acked_ms) + LATE_MS;
     }
     begin = later(begin, later(w->l1.believed_ms, w->operator.chose_ms));
     for (unsigned i = 0; i < w->host_count; i++)

@@ -117,14 +117,15 @@ static struct block_id find_unproven(const struct world *w, struct block_id name
 }
 
 /* In follow mode, only a restart makes op-node forget a next origin that L1 has lost. It matters if no other op-node
- * can sequence. */
+ * can sequence. Each voter needs a turn of 12 s to show that, so the operator waits only for the first two. */
 static bool is_stranded(const struct world *w, const struct host *leader)
 {
+    const bool has_waited = w->now_ms > w->last_acked_ms + 2 * (uint64_t)STRANDED_MS;
     for (const struct host *h = w->hosts; h < w->hosts + w->host_count; h++) {
         const struct opnode *o = &h->opnode;
-        if (can_sequence(h) &&
-            !(o->follows_source && h->cons_page.body.placement == PLACED_DEAD && o->next_origin != L1_NONE &&
-              w->l1.blocks[o->next_origin].parent == o->origin && !block_is_good(w, o->head)))
+        const bool keeps_origin = o->next_origin != L1_NONE && w->l1.blocks[o->next_origin].parent == o->origin;
+        if (can_sequence(h) && !(o->follows_source && h->cons_page.body.placement == PLACED_DEAD &&
+                                 (keeps_origin || (has_waited && h != leader)) && !block_is_good(w, o->head)))
             return false;
     }
     return leader->opnode.up && leader->cons_page.body.placement == PLACED_DEAD &&

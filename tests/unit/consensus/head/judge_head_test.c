@@ -230,7 +230,7 @@ static void they_come_back_only_if_nobody_can_go_on_without_them(void **state)
     }
 }
 
-static void a_safe_head_from_the_current_l1_returns_without_a_wait(void **state)
+static void a_stale_safe_head_in_follow_mode_does_not_return_early(void **state)
 {
     (void)state;
     history_move(record, make_block(111, 1), REWIND_L1_REORG);
@@ -240,8 +240,7 @@ static void a_safe_head_from_the_current_l1_returns_without_a_wait(void **state)
         m->facts.node_l1 = make_blind_view(L1_HEAD, 1);
         m->derivation.current_l1 = L1_HEAD;
     }
-    assert_int_equal(members_judge((struct head_case){.stall_l1 = L1_HEAD}).evidence.kind, EVIDENCE_NONE);
-    assert_block(members_judge((struct head_case){.stall_l1 = L1_HEAD - 1}).head, make_block(115, 1));
+    assert_int_equal(members_judge((struct head_case){.stall_l1 = L1_HEAD - 1}).evidence.kind, EVIDENCE_NONE);
 }
 
 static void a_safe_head_that_l1_has_again_replaces_the_new_blocks(void **state)
@@ -260,7 +259,7 @@ static void a_safe_head_that_l1_has_again_replaces_the_new_blocks(void **state)
     members.of[0].facts.node_l1 = make_blind_view(L1_HEAD + 1, 2); /* their endpoints are stuck on the old fork */
     assert_int_equal(judge_after_a_standstill().evidence.kind, EVIDENCE_NONE);
     members.of[0].facts.node_l1 = make_blind_view(L1_HEAD, 1);
-    assert_int_equal(members_judge((struct head_case){.stall_l1 = L1_HEAD - 1}).evidence.kind, EVIDENCE_DERIVED);
+    assert_int_equal(members_judge((struct head_case){.stall_l1 = L1_HEAD - 1}).evidence.kind, EVIDENCE_NONE);
     assert_int_equal(judge().evidence.kind, EVIDENCE_NONE);
     assert_block(judge_after_a_standstill().head, make_block(115, 1));
     members.of[0].head = make_block(116, 2);
@@ -343,7 +342,7 @@ int main(void)
         MEMBERS_TEST(an_operator_needs_force_unless_the_block_builds_on_the_head),
         MEMBERS_TEST(not_even_force_adopts_a_block_that_nobody_has),
         MEMBERS_TEST(an_operator_may_choose_the_first_head),
-        MEMBERS_TEST(a_safe_head_from_the_current_l1_returns_without_a_wait),
+        MEMBERS_TEST(a_stale_safe_head_in_follow_mode_does_not_return_early),
         MEMBERS_TEST(a_safe_head_that_l1_has_again_replaces_the_new_blocks),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
