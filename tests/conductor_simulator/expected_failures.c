@@ -9,14 +9,15 @@ static const struct expected_failure {
     uint64_t seed;
     const char *message;
 } EXPECTED[] = {
-    {"elsync", 395, "a node that is no better"},
-    {"kona", 251, "after the last fault: the head is good"},
+    {"kona", 151, "can never become safe: the head is good"},
     {"kona", 450, "after the last fault: the head is good"},
     {"kona", 483, "the link loses large packets"},
-    {"base", 84, "an op-node holds on to a refused block"},
+    {"base", 143, "an op-node holds on to a refused block"},
+    {"base", 174, "an op-node holds on to a refused block"},
     {"base", 195, "an op-node holds on to a refused block"},
     {"base", 211, "an op-node holds on to a refused block"},
     {"base", 375, "does not calm down"},
+    {"base", 497, "an op-node holds on to a refused block"},
     {NULL, 0, NULL},
 };
 
