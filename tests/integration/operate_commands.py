@@ -100,6 +100,7 @@ def draining(c):
     lead, asked, third = roles(c)
     lead.ctl("pause")
     assert "remains the leader, because it is paused" in asked.ctl("drain", lead.name, code=1)
+    asked.ctl("undrain", lead.name)  # otherwise the resume starts a transfer, which races with the next command
     lead.ctl("resume")
     assert f"{lead.name} is drained, and" in asked.ctl("drain", lead.name)
     assert not lead.call("conductor_leader")
