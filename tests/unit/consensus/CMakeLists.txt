@@ -5,7 +5,7 @@ oc_add_unit_test(consensus_identity SOURCES entries/identity_test.c LIBS oc_cons
 
 include(head/tests.cmake)
 
-foreach(name driver lost_log_end turn trust foreign_member vote lease step_down disk_pace)
+foreach(name driver lost_log_end lost_peer turn trust foreign_member vote lease step_down disk_pace)
   oc_add_unit_test(consensus_${name} SOURCES raft/${name}_test.c raft/driver_rig.c LIBS oc_consensus_core)
 endforeach()
 oc_add_unit_test(consensus_libraft_workarounds SOURCES raft/libraft_workarounds_test.c

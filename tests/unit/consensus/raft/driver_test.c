@@ -272,64 +272,6 @@ static void an_append_of_an_old_term_gets_a_whole_answer(void **state)
     end(w);
 }
 
-static void a_gone_leader_is_replaced_early(void **state)
-{
-    (void)state;
-    struct world *w = start(3, 0);
-    assert_int_equal(receive(w, 2, append(2, 1, 1, NULL)), 0);
-    advance(w, 5);
-    driver_peer_gone(w->driver, w->now, 3); /* not the leader: nothing */
-    advance(w, 20);
-    assert_int_equal(driver_view(w->driver).elections, 0);
-    driver_peer_gone(w->driver, w->now, 2);
-    advance(w, 20);
-    assert_int_equal(driver_view(w->driver).elections, 1);
-    assert_true(count_sent(w, WIRE_REQUEST_VOTE, 3) > 0);
-    answer_votes(w, 3);
-    assert_int_equal(driver_view(w->driver).state, RAFT_ROLE_LEADER);
-    end(w);
-}
-
-static void it_keeps_asking_until_the_others_time_out(void **state)
-{
-    (void)state;
-    struct world *w = start(3, 0);
-    assert_int_equal(receive(w, 2, append(2, 1, 1, NULL)), 0);
-    driver_peer_gone(w->driver, w->now, 2);
-    for (unsigned i = 0; i < 7; i++) {
-        const unsigned before = count_sent(w, WIRE_REQUEST_VOTE, 3);
-        advance(w, ET / 3);
-        assert_true(count_sent(w, WIRE_REQUEST_VOTE, 3) > before);
-    }
-    end(w);
-}
-
-static void a_transfer_ends_when_its_target_is_gone(void **state)
-{
-    (void)state;
-    struct world *w = start(3, 0);
-    advance(w, 2 * ET);
-    answer_votes(w, 3);
-    assert_int_equal(driver_transfer(w->driver, w->now, 2, false), 0);
-    driver_peer_gone(w->driver, w->now, 2);
-    advance(w, ET / 2);
-    assert_int_equal(driver_view(w->driver).state, RAFT_ROLE_LEADER);
-    assert_false(driver_view(w->driver).transferring);
-    end(w);
-}
-
-static void a_silent_leader_is_replaced_at_a_fixed_time(void **state)
-{
-    (void)state;
-    struct world *w = start(3, 0);
-    for (unsigned i = 0; i < 20; i++, advance(w, ET + ET / 2 - 5)) /* only late */
-        assert_int_equal(receive(w, 2, append(2, 1, 1, NULL)), 0);
-    assert_int_equal(driver_view(w->driver).elections, 0);
-    advance(w, 10);
-    assert_int_equal(driver_view(w->driver).elections, 1);
-    end(w);
-}
-
 static void a_higher_term_is_told_to_who_asks_before_the_vote(void **state)
 {
     (void)state;
@@ -585,10 +527,6 @@ int main(void)
         cmocka_unit_test(follows_and_waits_while_bytes_arrive),
         cmocka_unit_test(a_lost_answer_is_repeated_with_the_next_heartbeat),
         cmocka_unit_test(an_append_of_an_old_term_gets_a_whole_answer),
-        cmocka_unit_test(a_gone_leader_is_replaced_early),
-        cmocka_unit_test(a_transfer_ends_when_its_target_is_gone),
-        cmocka_unit_test(it_keeps_asking_until_the_others_time_out),
-        cmocka_unit_test(a_silent_leader_is_replaced_at_a_fixed_time),
         cmocka_unit_test(a_higher_term_is_told_to_who_asks_before_the_vote),
         cmocka_unit_test(a_guest_votes_once),
         cmocka_unit_test(a_snapshot_is_installed),

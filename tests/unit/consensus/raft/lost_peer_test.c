@@ -1,0 +1,76 @@
+/* How soon the driver reacts when the leader or a transfer target disappears. */
+#include "tests/unit/consensus/raft/driver_rig.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+
+#include <cmocka.h>
+
+static void a_gone_leader_is_replaced_early(void **state)
+{
+    (void)state;
+    struct world *w = start(3, 0);
+    assert_int_equal(receive(w, 2, append(2, 1, 1, NULL)), 0);
+    advance(w, 5);
+    driver_peer_gone(w->driver, w->now, 3); /* not the leader: nothing */
+    advance(w, 20);
+    assert_int_equal(driver_view(w->driver).elections, 0);
+    driver_peer_gone(w->driver, w->now, 2);
+    advance(w, 20);
+    assert_int_equal(driver_view(w->driver).elections, 1);
+    assert_true(count_sent(w, WIRE_REQUEST_VOTE, 3) > 0);
+    answer_votes(w, 3);
+    assert_int_equal(driver_view(w->driver).state, RAFT_ROLE_LEADER);
+    end(w);
+}
+
+static void it_keeps_asking_until_the_others_time_out(void **state)
+{
+    (void)state;
+    struct world *w = start(3, 0);
+    assert_int_equal(receive(w, 2, append(2, 1, 1, NULL)), 0);
+    driver_peer_gone(w->driver, w->now, 2);
+    for (unsigned i = 0; i < 7; i++) {
+        const unsigned before = count_sent(w, WIRE_REQUEST_VOTE, 3);
+        advance(w, ET / 3);
+        assert_true(count_sent(w, WIRE_REQUEST_VOTE, 3) > before);
+    }
+    end(w);
+}
+
+static void a_transfer_ends_when_its_target_is_gone(void **state)
+{
+    (void)state;
+    struct world *w = start(3, 0);
+    advance(w, 2 * ET);
+    answer_votes(w, 3);
+    assert_int_equal(driver_transfer(w->driver, w->now, 2, false), 0);
+    driver_peer_gone(w->driver, w->now, 2);
+    advance(w, ET / 2);
+    assert_int_equal(driver_view(w->driver).state, RAFT_ROLE_LEADER);
+    assert_false(driver_view(w->driver).transferring);
+    end(w);
+}
+
+static void a_silent_leader_is_replaced_at_a_fixed_time(void **state)
+{
+    (void)state;
+    struct world *w = start(3, 0);
+    for (unsigned i = 0; i < 20; i++, advance(w, ET + ET / 2 - 5)) /* only late */
+        assert_int_equal(receive(w, 2, append(2, 1, 1, NULL)), 0);
+    assert_int_equal(driver_view(w->driver).elections, 0);
+    advance(w, 10);
+    assert_int_equal(driver_view(w->driver).elections, 1);
+    end(w);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_gone_leader_is_replaced_early),
+        cmocka_unit_test(it_keeps_asking_until_the_others_time_out),
+        cmocka_unit_test(a_transfer_ends_when_its_target_is_gone),
+        cmocka_unit_test(a_silent_leader_is_replaced_at_a_fixed_time),
+    };
+    return cmocka_run_group_tests_name("lost peer", tests, NULL, NULL);
+}
