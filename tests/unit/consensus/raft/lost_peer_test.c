@@ -42,7 +42,7 @@ static void a_transfer_ends_when_its_target_is_gone(void **state)
 {
     (void)state;
     struct world *w = start(3, 0);
-    advance(w, 2 * ET);
+    advance(w, UINT64_C(2) * ET);
     answer_votes(w, 3);
     assert_int_equal(driver_transfer(w->driver, w->now, 2, false), 0);
     driver_peer_gone(w->driver, w->now, 2);
