@@ -13,9 +13,9 @@ uint64_t bring_above(const struct sequencer *q, uint64_t target, unsigned failur
 {
     const struct facts *f = q->facts;
     const uint64_t reach = op_node_reach(&f->node), head = f->cluster.view.head.number;
-    if (!bring_is_needed(q))
+    if (!bring_is_needed(q) || target == 0)
         return reach;
-    uint64_t above = limit_shorter(reach, target - 1); /* target 0: there is no head, and so no limit */
+    uint64_t above = limit_shorter(reach, target - 1);
     const uint64_t older = limit_minus(above, limit_minus(head, f->cluster.view.replay_depth));
     if (op_node_has(&f->node, HABIT_TAKES_ANY))
         above -= limit_shorter(UINT64_C(1) << limit_shorter(failures, OLDER_DOUBLINGS_MAX), older);

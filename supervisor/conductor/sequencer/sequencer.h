@@ -84,7 +84,7 @@ struct replay {
 struct sequencer {
     const struct facts *facts;
     struct sequencer_port port;
-    uint64_t request_count; /* each request has its own ID, and none has 0 */
+    uint64_t request_count; /* each request that is answered has its own ID, which is never 0 */
     enum sequencer_work step;
     struct work work;
     struct retry start, stop;
