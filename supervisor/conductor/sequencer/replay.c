@@ -70,7 +70,8 @@ void replay_on_export_result(struct sequencer *q, const struct chan_msg *msg)
         replay->posted_l1 = f->node.health.derived_l1;
     }
     replay->target = res->head.number;
-    replay->is_partial = res->is_partial != 0;
+    /* A few large blocks also fill an export, and those must still count as missed by gossip. */
+    replay->is_backlog = res->is_partial != 0 && res->record_count >= EXPORT_BLOCKS_MAX;
     replay->posted_from = f->node.health.unsafe_head.number;
     replay->not_before_ns = cmd.deadline_mono_ns + PACE_ANSWER_MS * MS_NS;
     (void)sequencer_send(q, ROLE_HEALTHD, MSG_NODE_CMD, replay->request_id, &cmd, msg->fd);
@@ -81,7 +82,7 @@ static void note_gossip(struct sequencer *q, const struct msg_node_result *res)
     const struct facts *f = q->facts;
     const uint64_t now_s = facts_cluster_wall_ms(f) / 1000, probe_ns = q->gossip.probe_ns;
     const bool is_fresh = now_s <= f->node.health.unsafe_timestamp + LIMIT_FRESH_MS / 1000;
-    gossip_take_replay(&q->gossip, res, q->replay.target, is_fresh && !q->replay.is_partial, f->now_ns);
+    gossip_take_replay(&q->gossip, res, q->replay.target, is_fresh && !q->replay.is_backlog, f->now_ns);
     if (probe_ns <= f->now_ns && q->gossip.probe_ns > f->now_ns)
         LOG_WARN("op-node is not receiving blocks over P2P in time; replaying them from consensus. If this repeats, "
                  "check its peers and the leader's signer",

@@ -71,7 +71,7 @@ struct replay {
     uint64_t awaited_ns;     /* … and since when */
     struct block_id applied; /* the newest acknowledged block that this node is known to have applied */
     uint64_t target;         /* the last block of the newest command */
-    bool is_partial;         /* op-node lacks more blocks than that command brings */
+    bool is_backlog;         /* op-node lacked more than EXPORT_BLOCKS_MAX blocks */
     uint64_t request_id;     /* of the newest export, and of the command that follows it */
     uint64_t not_before_ns;
     unsigned failures;            /* in a row */

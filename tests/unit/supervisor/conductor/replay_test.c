@@ -8,6 +8,7 @@
 #include <cmocka.h>
 
 static struct page_server *leader;
+static uint64_t blocks_per_export;
 
 static void acknowledge(uint64_t number)
 {
@@ -20,6 +21,7 @@ static void acknowledge(uint64_t number)
 static int setup_follower(void **state)
 {
     (void)setup(state);
+    blocks_per_export = EXPORT_BLOCKS_MAX;
     fake_workers_up(f);
     leader = fake_add_server(f, "b", READY_OK);
     fake_set_head(f, 6);
@@ -43,7 +45,7 @@ static void answer_export(uint64_t above, uint64_t up_to)
     const struct msg_export_result found = {.head_valid = 1,
                                             .head = s.body.export.up_to,
                                             .record_count = up_to - above,
-                                            .is_partial = up_to - above >= EXPORT_BLOCKS_MAX};
+                                            .is_partial = up_to - above >= blocks_per_export};
     struct chan_msg msg = {.type = MSG_EXPORT_RESULT,
                            .request_id = s.request_id,
                            .body = &found,
@@ -92,6 +94,12 @@ static void gossip_goes_first_while_it_works(void **state)
     check_after(500, 16);
     fake_expect_none(f, MSG_EXPORT);
     assert_int_equal(f->record.failover.gossip, GOSSIP_RECEIVED);
+}
+
+static void large_blocks_do_not_hide_missing_gossip(void **state)
+{
+    blocks_per_export = 3;
+    gossip_goes_first_while_it_works(state);
 }
 
 static void every_miss_waits_for_a_slow_import(void **state)
@@ -298,6 +306,7 @@ int main(void)
         TF(every_miss_waits_for_a_slow_import),
         TF(the_report_overtakes_the_commit_index),
         TF(a_backlog_is_no_evidence_against_gossip),
+        TF(large_blocks_do_not_hide_missing_gossip),
         TF(from_the_genesis_block_on),
         TF(not_after_a_pause),
         TF(not_while_the_leader_waits_for_evidence),
