@@ -1,6 +1,7 @@
 #include "consensus/check_settings.h"
 
 #include "consensus/entries/identity.h"
+#include "consensus/entries/level.h"
 #include "consensus/load_certificates.h"
 #include "consensus/node.h"
 #include "shared/base/err.h"
@@ -52,6 +53,9 @@ int check_settings_run(void)
     int code = worker_open_for_check(ROLE_CONSENSUS, &node.config, sizeof node.config);
     if (code != 0)
         return code;
+    if (config->replace_voter_after_ms != 0 && level_announce(config->max_level) < LEVEL_VOTER_SWAP)
+        LOG_WARN("--raft.replace-voter-after has no effect until you raise or remove --raft.max-level",
+                 LOG_U("needed", LEVEL_VOTER_SWAP));
     return is_name_valid(config->common.server_id) && certificates_load_first(&node) == 0 &&
                    can_listen(config->bind_host) && is_advertised_valid(config->advertised)
                ? WORKER_EXIT_OK

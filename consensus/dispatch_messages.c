@@ -225,6 +225,15 @@ static int on_supervisor_message(void *ctx, struct chan_msg *msg)
     }
 }
 
+/* The other settings of this worker need a restart. */
+static int take_settings(void *ctx, const void *config, char *ret_error)
+{
+    struct node *n = ctx;
+    *ret_error = '\0';
+    n->config.replace_voter_after_ms = ((const struct config_consensus *)config)->replace_voter_after_ms;
+    return 0;
+}
+
 /* If the supervisor has ended, this worker ends too. It still writes the log to disk. */
 static void on_supervisor_end(void *ctx, int rc)
 {
@@ -243,6 +252,8 @@ struct channels *channels_new(struct node *n)
     l->supervisor = (struct chan_poll){
         .peer = "supervisor", .on_message = on_supervisor_message, .on_end = on_supervisor_end, .ctx = l};
     l->rpcd = (struct chan_poll){.peer = "rpcd", .on_message = on_rpcd_message, .on_end = on_rpcd_end, .ctx = l};
+    n->worker.take_settings = take_settings;
+    n->worker.ctx = n;
     if (chan_poll_open(&l->supervisor, &n->loop, n->worker.sup) < 0) {
         free(l);
         return NULL;

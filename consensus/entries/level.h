@@ -18,6 +18,8 @@
 #define LEVEL_ORDERS 4
 /* From this level on, the safe and finalized marks are replicated, and the block index survives an adopted head. */
 #define LEVEL_SAFE_MARKS 5
+/* From this level on, one configuration entry may demote a voter and name the standby that replaces it. */
+#define LEVEL_VOTER_SWAP 5
 
 /* What this server announces. max_level: --raft.max-level; 0: not set. */
 static inline unsigned level_announce(uint64_t max_level)

@@ -181,6 +181,7 @@ void formation_tick(struct node *n, uint64_t now_ms)
     const struct driver_view view = node_view(n);
     struct reason why = {REASON_NONE, ""};
     forget_probes_of_members(n);
+    formation_track_members(n, now_ms);
     if (view.leader_ready)
         formation_start_repair(n, now_ms);
     else

@@ -7,7 +7,13 @@
 #include "consensus/formation/survey.h"
 #include "shared/proto/reason_codes.h"
 
+struct member;
 struct node;
+
+struct member_sync {
+    uint64_t id;
+    uint64_t in_sync_ms; /* when it was last reachable and caught up, or came to this position in the membership */
+};
 
 struct formation {
     struct survey survey;
@@ -20,7 +26,8 @@ struct formation {
     uint64_t probed_ms[CLUSTER_SERVERS_MAX]; /* when each listed server last probed this one; 0: never */
     uint64_t repaired_ms, repaired_version;  /* when the last repair began, and in which configuration */
     unsigned next_repair;                    /* one repair that keeps failing must not hold up the others */
-    struct reason outside;                   /* see page_consensus */
+    struct member_sync sync[CLUSTER_SERVERS_MAX];
+    struct reason outside; /* see page_consensus */
 };
 
 void formation_start(struct node *n, uint64_t now_ms);
@@ -32,5 +39,9 @@ void formation_on_probed(void *node, const struct frame_hello *hello);
 void formation_report(struct node *n, const char *name, const char *text);
 /* On a leader: begins the next repair, if one is needed (start_repairs.c). */
 void formation_start_repair(struct node *n, uint64_t now_ms);
+/* Updates `sync` (start_replacement.c). */
+void formation_track_members(struct node *n, uint64_t now_ms);
+/* On a leader, after formation_track_members: replaces this member with a standby if that is due, and returns true. */
+bool formation_start_replacement(struct node *n, const struct member *failed, uint64_t now_ms);
 
 #endif

@@ -1,5 +1,16 @@
 #include "consensus/formation/repair.h"
 
+/* If an optional member has replaced an initial one, removing it would leave the cluster one voter short, although the
+ * initial member may be back as a standby. */
+bool repair_may_remove(const struct repair_input *in)
+{
+    unsigned standbys = 0;
+    for (unsigned i = 0; i < in->membership->count; i++)
+        standbys += in->membership->members[i].role == MEMBER_STANDBY;
+    const bool is_needed = in->membership->count - standbys <= in->list->initial_count;
+    return member_list_is_optional(in->list, in->name) && !(in->replaces_voters && standbys > 0 && is_needed);
+}
+
 enum repair repair_choose(const struct repair_input *in, uint64_t now_ms)
 {
     const struct member *m = identity_find_name(in->membership, in->name);
@@ -19,5 +30,5 @@ enum repair repair_choose(const struct repair_input *in, uint64_t now_ms)
         return in->auto_rejoin ? REPAIR_REJOIN : REPAIR_NONE;
     const bool is_gone = !in->is_connected && (in->has_stopped || now_ms >= in->heard_ms + REPAIR_LEAVE_MS);
     /* A standby costs no majority, and would return as a voter. */
-    return is_optional && is_gone && m->role != MEMBER_STANDBY ? REPAIR_LEAVE : REPAIR_NONE;
+    return is_gone && m->role != MEMBER_STANDBY && repair_may_remove(in) ? REPAIR_LEAVE : REPAIR_NONE;
 }

@@ -7,6 +7,8 @@
 
 /* An optional member leaves after this silence. To leave too early costs little, because it returns by itself. */
 #define REPAIR_LEAVE_MS 30000
+/* A server that needs longer to catch up keeps what it has got, and the next repair goes on from there. */
+#define REPAIR_TIMEOUT_MS 15000
 
 enum repair {
     REPAIR_NONE,
@@ -21,6 +23,7 @@ struct repair_input {
     const struct membership *membership;
     const uint8_t *cluster_id;
     bool auto_rejoin;
+    bool replaces_voters;        /* --raft.replace-voter-after is set */
     const char *name;            /* of a member, or a listed server */
     bool is_connected;           /* as a member */
     bool has_stopped;            /* that is the last thing it reported */
@@ -28,6 +31,8 @@ struct repair_input {
     const struct sighting *seen; /* at its address; NULL: there was no reason to ask */
 };
 
+/* Whether this member is removed when it is gone. Otherwise a standby may replace it. */
+bool repair_may_remove(const struct repair_input *in);
 enum repair repair_choose(const struct repair_input *in, uint64_t now_ms);
 
 #endif

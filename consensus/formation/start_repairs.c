@@ -4,8 +4,6 @@
 
 #define PROBED_LIVES_MS 5000 /* a server that wants in probes more often */
 #define RETRY_MS 5000
-/* A server that needs longer to catch up keeps what it has got, and the next repair goes on from there. */
-#define REPAIR_TIMEOUT_MS 15000
 
 /* Positions count the members first, then the listed servers. Returns false if there is nothing to look at.
  * ret_may_answer: there is a sign of a server at that address, so it is worth asking. */
@@ -40,6 +38,7 @@ static bool repair_server(struct node *n, const struct listed_member *who, bool 
                               .membership = node_membership(n),
                               .cluster_id = storage_identity(n->storage)->cluster_id,
                               .auto_rejoin = n->config.auto_rejoin != 0,
+                              .replaces_voters = n->config.replace_voter_after_ms != 0,
                               .name = who->name,
                               .is_connected = peers_is_connected(n->peers, known_id),
                               .heard_ms = heard_ms > n->formation.followed_ms ? heard_ms : n->formation.followed_ms};
@@ -48,8 +47,12 @@ static bool repair_server(struct node *n, const struct listed_member *who, bool 
     in.has_stopped = peers_get_record(n->peers, known_id, now_ms, &record, &age_ms) && record.reason == READY_STOPPED;
     if (may_answer && !in.is_connected)
         in.seen = survey_look(&n->formation.survey, n->peers, who, now_ms);
+    if (n->members.count > 0)
+        return false;
+    if (m != NULL && !repair_may_remove(&in) && formation_start_replacement(n, m, now_ms))
+        return true;
     const enum repair repair = repair_choose(&in, now_ms);
-    if (repair == REPAIR_NONE || n->members.count > 0)
+    if (repair == REPAIR_NONE)
         return false;
     struct msg_member_op op = {.verb = repair == REPAIR_LEAVE                   ? MEMBER_REMOVE
                                        : m != NULL && m->role == MEMBER_STANDBY ? MEMBER_ADD_NONVOTER
@@ -63,7 +66,7 @@ static bool repair_server(struct node *n, const struct listed_member *who, bool 
     if (listed != NULL) /* it has to ask again, or a server that has just stopped would be added */
         n->formation.probed_ms[listed - in.list->members] = 0;
     formation_report(n, who->name, texts[repair]);
-    members_repair(n, &op, in.seen != NULL ? in.seen->raft_id : known_id);
+    members_repair(n, &op, in.seen != NULL ? in.seen->raft_id : known_id, 0);
     return true;
 }
 

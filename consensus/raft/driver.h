@@ -192,6 +192,9 @@ int driver_barrier(struct driver *d, uint64_t now_ms, uint64_t *ret_index, uint6
 int driver_member_add(struct driver *d, uint64_t now_ms, const struct member *added, uint64_t old_id);
 int driver_member_set_role(struct driver *d, uint64_t now_ms, uint64_t id, enum member_role role);
 int driver_member_remove(struct driver *d, uint64_t now_ms, uint64_t id);
+/* Makes a voter or spare a standby, and a standby a spare. Only the demotion changes the set of voters, so this is
+ * still a single-server change. Needs LEVEL_VOTER_SWAP. */
+int driver_member_swap(struct driver *d, uint64_t now_ms, uint64_t demoted_id, uint64_t standby_id);
 /* If this server is the only voter, changes its address in the configuration to the one in its options. -EEXIST:
  * nothing to do. */
 int driver_renew_address(struct driver *d, uint64_t now_ms);
@@ -234,6 +237,8 @@ uint64_t driver_last_contact_ms(const struct driver *d, uint64_t peer_id);
 /* Whether the peer has answered this leader in this term on its present connection. Before that, it would ignore a
  * transfer. */
 bool driver_is_followed_by(const struct driver *d, uint64_t peer_id);
+/* Up to where this leader knows that the peer has stored its log. */
+uint64_t driver_match_of(const struct driver *d, uint64_t peer_id);
 /* Whether this leader has waited too long for that voter to store an entry. 0: the most up-to-date voter. */
 bool driver_is_stuck(const struct driver *d, uint64_t now_ms, uint64_t peer_id);
 /* How long a durable write takes lately: the median of the last few, or the time of the one that is under way if that

@@ -165,8 +165,6 @@ uint64_t driver_term_of(const struct driver *d, uint64_t index);
 /* ---- peer_state.c ---- */
 struct driver_peer *driver_peer(struct driver *d, uint64_t id);                  /* adds the peer if it is new */
 const struct driver_peer *driver_find_peer(const struct driver *d, uint64_t id); /* NULL: not there */
-/* Up to where this leader knows that the peer has stored its log. */
-uint64_t driver_match_of(const struct driver *d, uint64_t peer_id);
 /* A connection began or ended: what was sent on the old one may be lost. */
 struct driver_peer *driver_forget_connection(struct driver *d, uint64_t peer_id);
 

@@ -1,4 +1,5 @@
 /* Changes the configuration, one server at a time, and converts it to and from the core's form. */
+#include "consensus/entries/identity.h"
 #include "consensus/raft/driver_internal.h"
 #include "shared/base/err.h"
 
@@ -121,6 +122,21 @@ int driver_member_set_role(struct driver *d, uint64_t now_ms, uint64_t id, enum 
     if (member->role == role)
         return -EEXIST;
     member->role = role;
+    return submit(d, &m);
+}
+
+int driver_member_swap(struct driver *d, uint64_t now_ms, uint64_t demoted_id, uint64_t standby_id)
+{
+    struct membership m;
+    struct member *demoted;
+    int rc = begin(d, now_ms, demoted_id, &m, &demoted);
+    if (rc != 0)
+        return rc;
+    const struct member *standby = identity_find_id(&m, standby_id);
+    if (standby == NULL || standby->role != MEMBER_STANDBY || demoted->role == MEMBER_STANDBY)
+        return OC_EUNKNOWN;
+    demoted->role = MEMBER_STANDBY;
+    m.members[standby - m.members].role = MEMBER_SPARE;
     return submit(d, &m);
 }
 

@@ -40,7 +40,21 @@ static unsigned count_missing(const struct membership *a, const struct membershi
     return n;
 }
 
-/* Changes are made to one server at a time. But after the others were lost, an operator may have made one member the
+/* Whether `next` is the result of driver_member_swap. */
+static bool is_swap(const struct membership *next, const struct membership *last)
+{
+    unsigned demoted = 0, chosen = 0;
+    for (unsigned i = 0; i < next->count && next->count == last->count; i++) {
+        const struct member *is = &next->members[i], *was = &last->members[i];
+        if (is->id != was->id || strcmp(is->address, was->address) != 0)
+            return false;
+        demoted += was->role != MEMBER_STANDBY && is->role == MEMBER_STANDBY;
+        chosen += was->role == MEMBER_STANDBY && is->role == MEMBER_SPARE;
+    }
+    return demoted == 1 && chosen == 1 && count_missing(next, last) == 2;
+}
+
+/* Changes are made to one voter at a time. But after the others were lost, an operator may have made one member the
  * only one by force. */
 static bool may_follow(const struct membership *next, const struct membership *last)
 {
@@ -48,7 +62,7 @@ static bool may_follow(const struct membership *next, const struct membership *l
     if (next->count == 1 && identity_parse_address(next->members[0].address, name, NULL) == 0 &&
         identity_find_name(last, name) != NULL)
         return true;
-    return count_missing(next, last) <= 1 && count_missing(last, next) <= 1;
+    return (count_missing(next, last) <= 1 && count_missing(last, next) <= 1) || is_swap(next, last);
 }
 
 static bool check_change(const struct driver *d, const struct wire_msg *m)

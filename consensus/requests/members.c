@@ -100,7 +100,7 @@ static int decide_known(struct node *n, const struct member *known)
         (known->role == MEMBER_VOTER || (known->role == MEMBER_STANDBY && job->op.verb == MEMBER_ADD_NONVOTER)))
         return JOB_DONE;
     job->old_id = job->target_id;
-    job->step = has_new_address ? STEP_ADD : STEP_REACH;
+    job->step = has_new_address ? STEP_ADD : job->replaced_id != 0 ? STEP_SWAP : STEP_REACH;
     return 0;
 }
 
@@ -229,7 +229,10 @@ static int check_quorum(struct node *n)
 {
     struct member_job *job = n->members.jobs;
     const struct membership *conf = node_membership(n);
-    uint64_t id = job->step == STEP_ADD ? job->old_id : job->target_id, now = clock_mono_ms();
+    const uint64_t id = job->step == STEP_ADD    ? job->old_id
+                        : job->step == STEP_SWAP ? job->replaced_id
+                                                 : job->target_id;
+    const uint64_t now = clock_mono_ms();
     bool votes_after = job->step == STEP_PROMOTE && job->op.verb == MEMBER_ADD_VOTER;
     char text[TEXT_SIZE];
     if (job->op.is_forced)
@@ -281,6 +284,8 @@ static int submit(struct node *n)
     switch (job->step) {
     case STEP_ADD:
         return driver_member_add(n->driver, now, &job->added, job->old_id);
+    case STEP_SWAP:
+        return driver_member_swap(n->driver, now, job->replaced_id, job->target_id);
     case STEP_PROMOTE:
     case STEP_DEMOTE:
         return driver_member_set_role(n->driver, now, job->target_id,
@@ -347,7 +352,7 @@ static int take_step(struct node *n)
         return decide(n);
     if (n->members.is_committed) {
         n->members.is_committed = false;
-        if (job->step != STEP_ADD)
+        if (job->step != STEP_ADD && job->step != STEP_SWAP)
             return JOB_DONE;
         job->step = STEP_REACH;
         return 0;
@@ -464,9 +469,10 @@ void members_request(struct node *n, const struct chan_msg *msg)
     n->members.next_poll_ns = 0;
 }
 
-void members_repair(struct node *n, const struct msg_member_op *op, uint64_t raft_id)
+void members_repair(struct node *n, const struct msg_member_op *op, uint64_t raft_id, uint64_t replaced_id)
 {
-    n->members.jobs[0] = (struct member_job){.step = STEP_DECIDE, .is_repair = true, .op = *op, .target_id = raft_id};
+    n->members.jobs[0] = (struct member_job){
+        .step = STEP_DECIDE, .is_repair = true, .op = *op, .target_id = raft_id, .replaced_id = replaced_id};
     n->members.count = 1;
     n->members.next_poll_ns = 0;
 }

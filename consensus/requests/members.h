@@ -18,6 +18,7 @@ enum member_step {
     STEP_PROBE,  /* ask the server at this address for its identity */
     STEP_DECIDE, /* compare with the configuration */
     STEP_ADD,    /* in place of old_id, if there is one */
+    STEP_SWAP,   /* demote replaced_id, and make the standby a spare */
     STEP_REACH,  /* wait until it is connected */
     STEP_CATCH_UP,
     STEP_PROMOTE,
@@ -34,6 +35,7 @@ struct member_job {
     uint64_t term;      /* in which this server leads; 0 before STEP_DECIDE */
     uint64_t target_id; /* raft ids */
     uint64_t old_id;
+    uint64_t replaced_id;
     struct member added;
     uint64_t reached_ms;      /* when the job last did not wait for a connection to the server */
     uint64_t quorum_check_ms; /* when check_quorum began to wait; 0: it does not */
@@ -54,8 +56,9 @@ struct members {
 
 /* Handles MEMBER_OP from rpcd; answers later, or at once if it refuses the request. */
 void members_request(struct node *n, const struct chan_msg *msg);
-/* Begins a change that the leader has decided on itself. No other job may run. raft_id: of the server to add. */
-void members_repair(struct node *n, const struct msg_member_op *op, uint64_t raft_id);
+/* Begins a change that the leader has decided on itself. No other job may run. raft_id: of the server to add.
+ * replaced_id: the member whose vote that server, a standby, takes; 0: none. */
+void members_repair(struct node *n, const struct msg_member_op *op, uint64_t raft_id, uint64_t replaced_id);
 /* Sends MEMBER_RESULT to rpcd. text: NULL or empty for the error code's own text. */
 void members_answer(struct node *n, uint64_t request_id, int rc, const char *text);
 /* rpcd is gone: the running job goes on without an answer, and the waiting ones are dropped. */

@@ -73,3 +73,8 @@ bool url_is_websocket(const char *url)
     return url_has_websocket_scheme(url) && server.host[0] != '\0' && server.port != 0 &&
            (at_sign == NULL || at_sign + 1 == find_host(url));
 }
+
+bool url_host_is_loopback(const char *host)
+{
+    return strncmp(host, "127.", 4) == 0 || strcmp(host, "::1") == 0 || strcmp(host, "localhost") == 0;
+}

@@ -18,6 +18,8 @@ struct url_server url_find_server(const char *url);
 /* Whether the host is an IP address, and so needs no look-up. */
 bool url_server_is_address(const struct url_server *server);
 
+bool url_host_is_loopback(const char *host);
+
 /* Whether it is the absolute path of a Unix socket, which geth calls IPC. */
 bool url_is_ipc(const char *url);
 

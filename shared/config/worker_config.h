@@ -56,8 +56,9 @@ struct config_consensus {
     uint64_t trailing_logs;
     uint64_t window_payloads;
     uint64_t window_bytes;
-    uint64_t keep_bytes; /* --raft.keep-bytes */
-    uint64_t max_level;  /* 0: not set */
+    uint64_t keep_bytes;             /* --raft.keep-bytes */
+    uint64_t max_level;              /* 0: not set */
+    uint64_t replace_voter_after_ms; /* 0: never */
     uint32_t auto_rejoin;
     uint32_t had_blocks; /* an earlier process of this conductor was in a cluster with blocks */
     uint32_t has_tls;    /* the certificates are in WORKER_FD_CERTIFICATES */

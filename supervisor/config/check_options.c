@@ -19,6 +19,8 @@
 #define BODY_MIN_BYTES 4096
 #define BODY_MAX_BYTES (1 << 30) /* the code that prints and proxies bodies keeps their length in an int */
 #define COMMIT_TIMEOUT_MIN_MS 10
+#define REPLACE_VOTER_MIN_MS 1000
+#define BOOST_TOLERANCE "--healthcheck.rollup-boost-partial-healthiness-tolerance-"
 #define DNS_LABEL_MAX_CHARS 63
 
 struct check {
@@ -103,8 +105,15 @@ static int check_advertised(const struct check *c)
     const char *addr = c->opts->consensus_advertised;
     const char *colon = strrchr(addr, ':');
     uint64_t port = 0;
-    if (*addr == '\0' &&
-        (strcmp(c->opts->consensus_host, "0.0.0.0") == 0 || strcmp(c->opts->consensus_host, "::") == 0))
+    const bool is_wildcard =
+        strcmp(c->opts->consensus_host, "0.0.0.0") == 0 || strcmp(c->opts->consensus_host, "::") == 0;
+    if (*addr == '\0' && is_wildcard && c->opts->listed.count > 0) /* a listed node takes its address from its entry */
+        return FAIL_CONFIG(
+            c,
+            "--raft.server.id is \"%s\", which --raft.initial-members does not list: correct the name or the "
+            "list. For a node that joins later, set --consensus.advertised",
+            FLAG_SHOWN("raft.server.id", c->opts->server_id));
+    if (*addr == '\0' && is_wildcard)
         return FAIL_CONFIG(c,
                            "local bind address is not advertisable: --consensus.addr is %s, which no other conductor "
                            "can dial; set --consensus.advertised to host:port, for example 10.0.0.1:%u",
@@ -122,11 +131,6 @@ static int check_advertised(const struct check *c)
     return 0;
 }
 
-static bool is_loopback(const char *host)
-{
-    return strncmp(host, "127.", 4) == 0 || strcmp(host, "::1") == 0 || strcmp(host, "localhost") == 0;
-}
-
 static int check_tls(const struct check *c)
 {
     struct options *o = c->opts;
@@ -134,7 +138,7 @@ static int check_tls(const struct check *c)
     if (count == 0 && o->tls_allow_plain)
         return FAIL_CONFIG(c, "--consensus.tls.allow-plain needs --consensus.tls.cert, --consensus.tls.key and "
                               "--consensus.tls.ca");
-    if (count == 0 && !is_loopback(o->consensus_host))
+    if (count == 0 && !url_host_is_loopback(o->consensus_host))
         options_warn(
             o, "",
             "Connections between conductors are not protected. Use mTLS (--consensus.tls.cert), or keep port %u "
@@ -228,6 +232,8 @@ static int check_raft(const struct check *c)
                            (unsigned long long)o->snapshot_interval_ms, RAFT_TIMEOUT_MIN_MS);
     if (o->snapshot_threshold == 0)
         return FAIL_CONFIG(c, "failed to create raft: --raft.snapshot-threshold is 0; want at least 1");
+    if (o->replace_voter_after_ms != 0 && o->replace_voter_after_ms < REPLACE_VOTER_MIN_MS)
+        return FAIL_CONFIG(c, "--raft.replace-voter-after must be at least 1s, or 0 to turn it off");
     if (o->max_level == 0 && given_text(c->given, "raft.max-level") != NULL)
         return FAIL_CONFIG(c, "--raft.max-level is 0; want at least 1, or leave it out");
     /* A node that lags by less than the window counts as ready, so consensus must be able to keep that many. */
@@ -282,11 +288,13 @@ static int check_health(const struct check *c)
     if ((o->boost_tolerance_limit == 0) != (o->boost_tolerance_interval_ms == 0))
         return FAIL_CONFIG(c, "invalid health check config: only one of RollupBoostPartialHealthinessToleranceLimit or "
                               "RollupBoostPartialHealthinessToleranceIntervalSeconds found to be defined. Either "
-                              "define both of them or none.");
+                              "define both of them or none. The flags are " BOOST_TOLERANCE "limit and " BOOST_TOLERANCE
+                              "interval-seconds");
     if (o->max_deadline_ms == 0 || o->max_deadline_ms > LIMIT_MEMORY_MS)
         return FAIL_CONFIG(c, "--failover.max-deadline must be above zero and at most 10m");
     if (o->min_deadline_ms > o->max_deadline_ms)
-        return FAIL_CONFIG(c, "--failover.min-deadline must not exceed --failover.max-deadline");
+        return FAIL_CONFIG(c, "--failover.min-deadline must not exceed --failover.max-deadline, which is %gs",
+                           (double)o->max_deadline_ms / 1e3);
     return 0;
 }
 
@@ -382,7 +390,7 @@ static int check_secret(const struct check *c)
     struct options *o = c->opts;
     struct stat st;
     char error[512];
-    if (o->jwt_secret_path[0] == '\0' && !is_loopback(o->rpc_host))
+    if (o->jwt_secret_path[0] == '\0' && !url_host_is_loopback(o->rpc_host))
         options_warn(
             o, "",
             "Anyone who can reach the RPC port can stop the chain. Use tokens (--rpc.jwt-secret), or keep port "

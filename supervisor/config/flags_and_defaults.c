@@ -55,6 +55,10 @@ const struct flag flag_table[] = {
      "chain is running.", FIELD(start_active)},
     {"raft.auto-rejoin", FLAG_BOOL, GROUP_RAFT, NEED_NO, NULL, "true",
      "Automatically add a member again after it has lost its Raft storage.", FIELD_THAT(MATCHES, auto_rejoin)},
+    {"raft.replace-voter-after", FLAG_DURATION, GROUP_RAFT, NEED_NO, "DURATION", "0s",
+     "Replace a voter with a ready non-voter (standby) when it has been unreachable or behind the Raft log for this "
+     "long, for example 5m. The voter becomes a standby. With 0, no voter is replaced.",
+     FIELD_THAT(RELOADS | MATCHES, replace_voter_after_ms)},
     {"raft.bootstrap", FLAG_BOOL, GROUP_RAFT, NEED_NO, NULL, "false",
      "Create a single-node cluster unless this node already belongs to a cluster. The node stays paused until "
      "conductorctl resume.", FIELD(raft_bootstrap)},

@@ -34,10 +34,10 @@ static const char *find_obstacle(const char *url)
 /* op-node's built-in default is left out, because that is also the default address of our own RPC. */
 static void take_node_url(struct options *opts, const struct given *given)
 {
-    const char *url = options_find_node_setting(opts, given, CLIENT_L1_FLAG_LONG, NULL);
+    const char *url = options_find_node_setting(opts, given->envp, CLIENT_L1_FLAG_LONG, NULL);
     for (unsigned kind = 0; kind < CLIENT_KIND_COUNT && url == NULL; kind++)
         if (opts->node_kind <= CLIENT_UNKNOWN || opts->node_kind == kind)
-            url = options_find_node_setting(opts, given, CLIENT_L1_FLAG, client_of(kind)->l1_variable);
+            url = options_find_node_setting(opts, given->envp, CLIENT_L1_FLAG, client_of(kind)->l1_variable);
     const char *obstacle = url != NULL ? find_obstacle(url) : "is not in its command or in OP_NODE_L1_ETH_RPC";
     if (obstacle == NULL)
         snprintf(opts->l1_rpc, sizeof opts->l1_rpc, "%s", url);

@@ -7,13 +7,13 @@
 #include <inttypes.h>
 #include <string.h>
 
-const char *options_find_node_setting(const struct options *opts, const struct given *given, const char *flag_name,
+const char *options_find_node_setting(const struct options *opts, char *const envp[], const char *flag_name,
                                       const char *env_name)
 {
     if (opts->node_argv == NULL)
         return NULL;
     const size_t len = strlen(flag_name);
-    const char *text = env_name != NULL ? env_find(given->envp, env_name) : NULL;
+    const char *text = env_name != NULL ? env_find(envp, env_name) : NULL;
     for (char *const *arg = opts->node_argv + 1; *arg != NULL; arg++) {
         if (**arg != '-')
             continue;
@@ -31,7 +31,7 @@ const char *options_find_node_setting(const struct options *opts, const struct g
 void options_read_safe_lag(struct options *opts, const struct given *given)
 {
     static const char flag[] = "sequencer.max-safe-lag";
-    const char *text = options_find_node_setting(opts, given, flag, CLIENT_SAFE_LAG_VARIABLE);
+    const char *text = options_find_node_setting(opts, given->envp, flag, CLIENT_SAFE_LAG_VARIABLE);
     uint64_t of_node;
     if (text == NULL)
         return;
@@ -48,6 +48,6 @@ void options_read_safe_lag(struct options *opts, const struct given *given)
 
 void options_read_sync_mode(struct options *opts, const struct given *given)
 {
-    const char *mode = options_find_node_setting(opts, given, CLIENT_SYNC_FLAG, CLIENT_SYNC_VARIABLE);
+    const char *mode = options_find_node_setting(opts, given->envp, CLIENT_SYNC_FLAG, CLIENT_SYNC_VARIABLE);
     opts->node_needs_block = mode != NULL && strcmp(mode, CLIENT_SYNC_NEEDS_BLOCK) == 0;
 }

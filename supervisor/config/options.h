@@ -33,6 +33,7 @@ struct options {
     struct member_list listed;
     bool start_active;
     bool auto_rejoin;
+    uint64_t replace_voter_after_ms; /* 0: never */
     bool raft_witness;
     bool drop_refused;
     char server_id[SERVER_ID_SIZE];
@@ -155,5 +156,10 @@ void options_report_free(struct options_report *report);
 
 /* "vX.Y.Z+COMMIT", as /healthz and the info metric report it. */
 const char *options_version(void);
+
+/* A setting of the managed op-node, as op-node reads it: one dash or two, the last flag wins, and a flag beats the
+ * variable. NULL: it is not set or empty, or op-node is not managed. */
+const char *options_find_node_setting(const struct options *opts, char *const envp[], const char *flag_name,
+                                      const char *env_name);
 
 #endif

@@ -52,11 +52,6 @@ void options_read_safe_lag(struct options *opts, const struct given *given);
 /* Finds out whether the managed op-node has no head until it gets a block. */
 void options_read_sync_mode(struct options *opts, const struct given *given);
 
-/* A setting of the managed op-node, as op-node reads it: one dash or two, the last flag wins, and a flag beats the
- * variable. NULL: it is not set or empty, or op-node is not managed. */
-const char *options_find_node_setting(const struct options *opts, const struct given *given, const char *flag_name,
-                                      const char *env_name);
-
 /* Splits a command line into words like a POSIX shell: quotes and backslashes work, nothing is expanded. A line end is
  * a blank. *ret_argv is NULL-terminated; the caller frees it with one free(). Returns 0, OC_ESYNTAX (an open quote or a
  * trailing backslash) or -ENOMEM. */

@@ -50,6 +50,7 @@ void worker_settings_for_consensus(const struct options *opts, uint32_t incarnat
     ret->bootstrap = opts->raft_bootstrap;
     ret->listed = opts->listed;
     ret->auto_rejoin = opts->auto_rejoin;
+    ret->replace_voter_after_ms = opts->replace_voter_after_ms;
     ret->drop_refused = opts->drop_refused;
     ret->election_timeout_ms = (uint32_t)opts->election_timeout_ms;
     ret->snapshot_interval_ms = opts->snapshot_interval_ms;

@@ -38,6 +38,9 @@ oc_conductor_sim_scenario(follower_without_gossip "a follower without gossip" 4)
 oc_conductor_sim_scenario(clock_jump "a clock jump" 8)
 oc_conductor_sim_scenario(partial_partition "a partial partition" 8)
 oc_conductor_sim_scenario(overloaded_builders "overloaded builders" 3)
+oc_conductor_sim_scenario(dead_voter "a dead voter" 6)
+oc_conductor_sim_scenario(interrupted_replacement "an interrupted replacement" 10)
+oc_conductor_sim_scenario(replacements_among_faults "replacements among faults" 4)
 
 # Like the models, the seeded campaigns explore states in virtual time, so tests/check runs them.
 get_directory_property(campaigns TESTS)

@@ -165,6 +165,7 @@ void consensus_start(struct host *h)
     n->config.election_timeout_ms = NODE_ET_MS;
     n->config.listed = h->options.listed;
     n->config.auto_rejoin = h->options.auto_rejoin;
+    n->config.replace_voter_after_ms = h->options.replace_voter_after_ms;
     snprintf(n->config.storage_dir, sizeof n->config.storage_dir, "%u", h->index + 1);
     n->raft_id = h->raft_id;
     n->storage = &h->storage;

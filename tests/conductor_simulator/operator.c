@@ -148,10 +148,17 @@ void operator_join(struct world *w, struct host *h)
     begin(w, h, MOVE_ADD);
 }
 
+void operator_demote(struct world *w, struct host *h)
+{
+    begin(w, h, MOVE_DEMOTE);
+}
+
 void operator_move(struct world *w)
 {
     struct host *h = &w->hosts[dice_below(&w->dice, w->host_count)];
     unsigned voters = world_count_voters(w);
+    if (h->options.replace_voter_after_ms != 0) /* these scenarios check that the number of voters stays the same */
+        return;
     /* A minority on a fork of L1 must not become a majority. */
     if (w->operator.move != MOVE_NONE || is_change_pending(w) || w->l1.fork_until_ms > w->now_ms)
         return;

@@ -90,10 +90,11 @@ static const char *find_expected(const struct run_options *options, uint64_t see
 static void run_seed(const struct run_options *options, uint64_t seed, struct totals *totals)
 {
     struct world *w = &world;
-    world_init(w, seed, options->like, options->scenario != NULL, options->verbose);
+    const struct scenario *chosen = options->scenario != NULL ? scenarios_find(options->scenario) : NULL;
+    world_init(w, seed, options->like, chosen != NULL, scenarios_hosts_min(chosen), options->verbose);
     uint64_t begin_ms = w->now_ms;
     w->l1.is_stable = options->stable_l1;
-    scenarios_run(w, options->scenario != NULL ? scenarios_find(options->scenario) : NULL);
+    scenarios_run(w, chosen);
     if (find_expected(options, seed) != NULL)
         seed_failed(UNEXPECTED_PASS);
     struct totals t = {.seeds = 1,

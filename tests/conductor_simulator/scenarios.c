@@ -503,12 +503,27 @@ static const struct scenario SCENARIOS[] = {
     {"a partial partition", scenario_partial_partition, 100, false},
     {"overloaded builders", scenario_overloaded_builders, 20, false},
     {"hours", scenario_hours, 2, false},
+    {"a dead voter", scenario_dead_voter, 100, false},
+    {"an interrupted replacement", scenario_interrupted_replacement, 100, false},
+    {"replacements among faults", scenario_replacements_among_faults, 100, false},
     {"many faults", scenario_many_faults, SHARES, false},
 };
 
+static bool has_standby(const struct scenario *s)
+{
+    return s->play == scenario_dead_voter || s->play == scenario_interrupted_replacement ||
+           s->play == scenario_replacements_among_faults;
+}
+
+unsigned scenarios_hosts_min(const struct scenario *s)
+{
+    return s != NULL && has_standby(s) ? 4 : 3;
+}
+
 static bool can_play(const struct world *w, const struct scenario *s)
 {
-    return !(s->changes_l1 && w->l1.is_stable) && !(s->play == scenario_safe_lag && w->like->ignores_max_safe_lag);
+    return w->host_count >= scenarios_hosts_min(s) && !(s->changes_l1 && w->l1.is_stable) &&
+           !(s->play == scenario_safe_lag && w->like->ignores_max_safe_lag);
 }
 
 static const struct scenario *choose_scenario(struct world *w)
@@ -533,6 +548,8 @@ static void set_flags(struct host *h, const struct scenario *s)
     const struct world *w = h->world;
     if (s->play == scenario_safe_lag) /* the usual lag stays below this limit */
         h->options.max_safe_lag = h->options.safe_interval_ms / w->block_time_ms + w->block_count;
+    if (has_standby(s))
+        h->options.replace_voter_after_ms = s->play == scenario_replacements_among_faults ? 1000 : 20000;
     if (s->play == scenario_overloaded_builders)
         h->options.boost_enabled = true;
     if (s->play == scenario_clock_jump) /* a second wrong clock could leave no quorum of clocks that agree */

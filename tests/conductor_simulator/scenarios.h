@@ -8,6 +8,8 @@
 struct scenario;
 /* NULL: none has this name. */
 const struct scenario *scenarios_find(const char *name);
+/* s may be NULL. */
+unsigned scenarios_hosts_min(const struct scenario *s);
 /* chosen is NULL if the seed decides. */
 void scenarios_run(struct world *w, const struct scenario *chosen);
 /* Any voter but the leader that has an op-node; NULL: none. */
@@ -46,5 +48,10 @@ void scenario_halt_by_pauses(struct world *w);
 void scenario_unpaused_voter(struct world *w);
 void scenario_drain(struct world *w);
 void scenario_orders_among_faults(struct world *w);
+
+/* ---- scenarios_standby.c: --raft.replace-voter-after ---- */
+void scenario_dead_voter(struct world *w);
+void scenario_interrupted_replacement(struct world *w);
+void scenario_replacements_among_faults(struct world *w);
 
 #endif

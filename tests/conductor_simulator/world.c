@@ -342,7 +342,8 @@ static void choose_checks(struct world *w)
     }
 }
 
-void world_init(struct world *w, uint64_t seed, const struct habits *like, bool is_formed, bool verbose)
+void world_init(struct world *w, uint64_t seed, const struct habits *like, bool is_formed, unsigned hosts_min,
+                bool verbose)
 {
     static const uint64_t BLOCK_TIMES_MS[] = {200, 500, 1000, 2000};
     *w = (struct world){.seed = seed, .like = like, .verbose = verbose, .now_ms = 10000, .playing = "the start"};
@@ -350,6 +351,7 @@ void world_init(struct world *w, uint64_t seed, const struct habits *like, bool 
     dice_init(&w->dice, seed);
     w->network.dice = &w->dice;
     w->host_count = 3 + (unsigned)(dice_chance(&w->dice, 50) ? 0 : dice_below(&w->dice, HOSTS_MAX - 2));
+    w->host_count = (unsigned)later(w->host_count, hosts_min);
     w->block_time_ms = BLOCK_TIMES_MS[dice_below(&w->dice, 4)];
     if (like == habits_find("kona") && w->block_time_ms < 1000) /* it knows only whole seconds */
         w->block_time_ms = 1000;

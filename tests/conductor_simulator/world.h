@@ -333,7 +333,8 @@ struct world {
 
 /* ---- world.c ---- */
 /* is_formed: the cluster exists from the start, whatever the seed would choose. */
-void world_init(struct world *w, uint64_t seed, const struct habits *like, bool is_formed, bool verbose);
+void world_init(struct world *w, uint64_t seed, const struct habits *like, bool is_formed, unsigned hosts_min,
+                bool verbose);
 void world_free(struct world *w);
 /* To the next millisecond in which something happens … */
 void world_step(struct world *w);
@@ -496,6 +497,7 @@ void check_started(struct opnode *o, struct host *caller);
 void operator_move(struct world *w);
 /* Switches the machine on and makes it a voter. */
 void operator_join(struct world *w, struct host *h);
+void operator_demote(struct world *w, struct host *h);
 uint64_t operator_due_ms(const struct world *w);
 void operator_step(struct world *w);
 /* Consensus answers. */

@@ -54,6 +54,9 @@ static int change_any(struct sim *s, struct driver *d)
     if (m->role == MEMBER_VOTER) {
         if (count_voters(now) <= 2 && !sim_chance(s, 10))
             return -1;
+        for (const struct member *other = now->members; other < now->members + now->count; other++)
+            if (other->role == MEMBER_STANDBY && sim_chance(s, 50))
+                return driver_member_swap(d, s->now_ms, id, other->id);
         return sim_chance(s, 50) ? driver_member_remove(d, s->now_ms, id)
                                  : driver_member_set_role(d, s->now_ms, id, MEMBER_STANDBY);
     }

@@ -33,6 +33,8 @@ oc_add_unit_test(consensus_members_quorum SOURCES requests/members_quorum_test.c
 oc_add_unit_test(consensus_members SOURCES requests/members_test.c LIBS oc_consensus_node oc_consensus_peers)
 oc_add_unit_test(consensus_silent_supervisor SOURCES silent_supervisor_test.c LIBS oc_consensus_node oc_consensus_peers)
 
+oc_add_unit_test(consensus_replacement SOURCES formation/replacement_test.c
+                 ${CMAKE_SOURCE_DIR}/consensus/formation/replacement.c LIBS oc_consensus_core)
 oc_add_unit_test(consensus_formation SOURCES formation/formation_test.c ${CMAKE_SOURCE_DIR}/consensus/formation/founding.c
                  ${CMAKE_SOURCE_DIR}/consensus/formation/repair.c LIBS oc_consensus_core)
 

@@ -95,6 +95,24 @@ static void a_useless_configuration_is_refused(void **state)
     end(w);
 }
 
+static void a_swap_changes_only_one_vote(void **state)
+{
+    (void)state;
+    struct world *w = start(3, 0);
+    struct membership m = members(4);
+    m.members[3].role = MEMBER_STANDBY;
+    assert_int_equal(receive_entry(w, change_to(&m)), 0);
+    m.members[2].role = MEMBER_STANDBY;
+    m.members[3].role = MEMBER_VOTER;
+    assert_int_equal(receive_entry(w, change_to(&m)), OC_EPROTO);
+    m.members[3].role = m.members[1].role = MEMBER_SPARE;
+    assert_int_equal(receive_entry(w, change_to(&m)), OC_EPROTO);
+    m.members[1].role = MEMBER_VOTER;
+    assert_int_equal(receive_entry(w, change_to(&m)), 0);
+    assert_int_equal(configuration_count_voters(driver_view(w->driver).membership), 2);
+    end(w);
+}
+
 static void servers_come_and_go_one_at_a_time(void **state)
 {
     (void)state;
@@ -166,9 +184,9 @@ static void an_unreadable_snapshot_replaces_nothing(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(an_unreadable_command_is_left_out),       cmocka_unit_test(a_strange_barrier_is_refused),
-        cmocka_unit_test(a_useless_configuration_is_refused),      cmocka_unit_test(servers_come_and_go_one_at_a_time),
-        cmocka_unit_test(an_unreadable_snapshot_replaces_nothing),
+        cmocka_unit_test(an_unreadable_command_is_left_out),  cmocka_unit_test(a_strange_barrier_is_refused),
+        cmocka_unit_test(a_useless_configuration_is_refused), cmocka_unit_test(a_swap_changes_only_one_vote),
+        cmocka_unit_test(servers_come_and_go_one_at_a_time),  cmocka_unit_test(an_unreadable_snapshot_replaces_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -77,6 +77,7 @@ static const struct value_case value_cases[] = {
     {"raft.optional-members", "c=h:3", NULL, "--raft.initial-members=a=h:1,b=h:2"},
     {"raft.start-active", "true", "2", "--raft.initial-members=a=h:1"},
     {"raft.auto-rejoin", "false", "2", NULL},
+    {"raft.replace-voter-after", "5m", "5", NULL},
     {"raft.bootstrap", "true", "yes", NULL},
     {"raft.witness", "T", "2", NULL},
     {"raft.heartbeat-timeout", "1s", "1", NULL},

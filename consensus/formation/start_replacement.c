@@ -1,0 +1,72 @@
+/* Tracks which members are in sync, and starts the replacement that replacement.h chooses. */
+#include "consensus/entries/level.h"
+#include "consensus/formation/repair.h"
+#include "consensus/formation/replacement.h"
+#include "consensus/node.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+/* A member that is not needed for the quorum may store an entry some time after it is committed. */
+#define LAG_MAX_ENTRIES 16
+
+/* Only the leader knows how much of the log a member has stored. Followers track reachability, so that a leadership
+ * transfer does not restart the wait for a dead voter. */
+static bool is_in_sync(const struct node *n, uint64_t id, uint64_t now_ms)
+{
+    const struct driver_view view = node_view(n);
+    if (id == n->raft_id)
+        return true;
+    return peers_is_connected(n->peers, id) && now_ms <= peers_contact_ms(n->peers, id) + RECORD_MAX_AGE_MS &&
+           (view.state != RAFT_ROLE_LEADER || driver_match_of(n->driver, id) + LAG_MAX_ENTRIES >= view.commit_index);
+}
+
+void formation_track_members(struct node *n, uint64_t now_ms)
+{
+    const struct membership *all = node_membership(n);
+    for (unsigned i = 0; i < CLUSTER_SERVERS_MAX; i++) {
+        struct member_sync *sync = &n->formation.sync[i];
+        const uint64_t id = i < all->count ? all->members[i].id : 0;
+        if (sync->id != id || (id != 0 && is_in_sync(n, id, now_ms)))
+            *sync = (struct member_sync){id, now_ms};
+    }
+}
+
+static void describe_member(const struct node *n, unsigned position, uint64_t now_ms, struct member_condition *ret)
+{
+    const struct member *m = &node_membership(n)->members[position];
+    char name[SERVER_ID_SIZE];
+    uint64_t age_ms;
+    node_server_name(n, m->id, name);
+    *ret = (struct member_condition){.role = m->role,
+                                     .is_optional = member_list_is_optional(&n->config.listed, name),
+                                     .is_drained = orders_drain(state_orders(n->state), name),
+                                     .out_of_sync_ms = now_ms - n->formation.sync[position].in_sync_ms};
+    if (!peers_get_record(n->peers, m->id, now_ms, &ret->report, &age_ms) || age_ms > RECORD_MAX_AGE_MS)
+        ret->report.reason = READY_UNKNOWN;
+}
+
+bool formation_start_replacement(struct node *n, const struct member *failed, uint64_t now_ms)
+{
+    const struct membership *all = node_membership(n);
+    const unsigned position = (unsigned)(failed - all->members);
+    /* After a long partition of the whole network, a leader can be elected before every voter has reconnected. */
+    if (n->formation.sync[position].in_sync_ms == now_ms || now_ms < n->formation.followed_ms + LIMIT_EVIDENCE_MS)
+        return false;
+    struct replacement_input in = {.after_ms = n->config.replace_voter_after_ms, .count = all->count};
+    for (unsigned i = 0; i < all->count; i++)
+        describe_member(n, i, now_ms, &in.members[i]);
+    const int chosen = replacement_choose(&in, position);
+    if (chosen < 0 || node_level(n) < LEVEL_VOTER_SWAP)
+        return false;
+    struct msg_member_op op = {
+        .verb = MEMBER_ADD_VOTER, .version = all->index, .deadline_mono_ns = (now_ms + REPAIR_TIMEOUT_MS) * MS_NS};
+    char name[SERVER_ID_SIZE], text[TEXT_SIZE];
+    (void)identity_parse_address(all->members[chosen].address, op.id, op.addr);
+    node_server_name(n, failed->id, name);
+    snprintf(text, sizeof text, "has been unreachable or lagging for %" PRIu64 " s: replacing it with standby %.128s",
+             in.members[position].out_of_sync_ms / 1000, op.id);
+    formation_report(n, name, text);
+    members_repair(n, &op, all->members[chosen].id, failed->id);
+    return true;
+}

@@ -1,0 +1,166 @@
+/* Three voters and at least one standby, with --raft.replace-voter-after. */
+#include "tests/conductor_simulator/operator_orders.h"
+#include "tests/conductor_simulator/scenarios.h"
+
+#define VOTERS 3
+/* The time for noticing a failure, which for a hung disk takes 16 blocks, and for retrying a failed attempt. */
+#define SLACK_MS 60000
+
+static uint64_t delay_ms(const struct world *w)
+{
+    return w->hosts[0].options.replace_voter_after_ms;
+}
+
+static void await_operator(struct world *w)
+{
+    for (const uint64_t end_ms = w->now_ms + SLACK_MS; operator_is_busy(w); run_ms(w, 100))
+        if (w->now_ms > end_ms)
+            world_fail(w, "the operator cannot set up the standby");
+}
+
+static unsigned count_witnesses(const struct world *w)
+{
+    unsigned count = 0;
+    for (const struct host *h = w->hosts; h < w->hosts + w->host_count; h++)
+        count += h->witness && world_is_voter(h);
+    return count;
+}
+
+/* Leaves at least two sequencers among the voters, and one among the standbys. */
+static void set_up(struct world *w)
+{
+    for (struct host *h = w->hosts; h < w->hosts + w->host_count; h++) {
+        if (h->absent)
+            operator_join(w, h);
+        await_operator(w);
+    }
+    while (world_count_voters(w) > VOTERS) {
+        struct host *h = faults_any_host(w);
+        if (h->witness == (count_witnesses(w) > 1))
+            operator_demote(w, h);
+        await_operator(w);
+    }
+    (void)expect_calm(w);
+}
+
+static struct host *find_voter(struct world *w)
+{
+    for (;;) {
+        struct host *h = faults_any_host(w);
+        if (world_is_voter(h))
+            return h;
+    }
+}
+
+static void lose(struct host *h)
+{
+    h->lost = true;
+    if (dice_chance(&h->world->dice, 50))
+        faults_power_off(h, NEVER);
+    else
+        faults_cut_off(h, true, true);
+}
+
+static void expect_no_change(struct world *w, uint64_t ms, const char *reason)
+{
+    const uint64_t version = w->cluster->committed.index;
+    run_ms(w, ms);
+    if (w->cluster->committed.index != version)
+        world_fail(w, "the membership changed although %s", reason);
+}
+
+static bool are_voters_alive(const struct world *w)
+{
+    for (const struct host *h = w->hosts; h < w->hosts + w->host_count; h++)
+        if (h->lost && world_is_voter(h))
+            return false;
+    return world_count_voters(w) == VOTERS;
+}
+
+static void expect_live_voters(struct world *w)
+{
+    for (const uint64_t end_ms = w->now_ms + delay_ms(w) + SLACK_MS; !are_voters_alive(w); run_ms(w, 100))
+        if (w->now_ms > end_ms || world_count_voters(w) > VOTERS)
+            world_fail(w, "the cluster does not return to %d live voters", VOTERS);
+}
+
+static void order_for_standbys(struct world *w, enum order_verb verb)
+{
+    for (const struct host *h = w->hosts; h < w->hosts + w->host_count; h++)
+        if (!world_is_voter(h))
+            operator_give_order(w, verb, h);
+}
+
+void scenario_dead_voter(struct world *w)
+{
+    set_up(w);
+    const bool is_drained = dice_chance(&w->dice, 30);
+    if (is_drained)
+        order_for_standbys(w, VERB_DRAIN);
+    struct host *failed = find_voter(w);
+    failed->lost = true;
+    if (dice_chance(&w->dice, 20))
+        faults_hit(failed, HOST_LOSES_LARGE_PACKETS, NEVER); /* it stays reachable, but stores no more blocks */
+    else
+        lose(failed);
+    expect_no_change(w, delay_ms(w) - 500, "the delay has not passed");
+    if (is_drained) {
+        expect_no_change(w, delay_ms(w), "all standbys are drained");
+        order_for_standbys(w, VERB_UNDRAIN);
+    }
+    expect_live_voters(w);
+    expect_progress(w, 2);
+    lose(find_voter(w));
+    expect_progress(w, 3);
+    faults_end(w, false);
+    expect_no_change(w, 2 * delay_ms(w), "all members have returned");
+}
+
+/* Runs until the leader has appended the demotion, and returns the standby that it has chosen. */
+static struct host *await_demotion(struct world *w)
+{
+    for (const uint64_t end_ms = w->now_ms + delay_ms(w) + SLACK_MS; w->now_ms < end_ms; world_step(w)) {
+        const struct host *leader = world_find_leader(w);
+        const struct membership *m = leader != NULL ? node_membership(leader->node) : NULL;
+        for (unsigned i = 0; m != NULL && i < m->count; i++)
+            if (m->members[i].role == MEMBER_SPARE)
+                return world_find_id(w, m->members[i].id);
+    }
+    world_fail(w, "no replacement begins");
+}
+
+void scenario_interrupted_replacement(struct world *w)
+{
+    set_up(w);
+    struct host *failed = scenarios_find_other_sequencer(w, NULL);
+    failed->lost = true;
+    faults_power_off(failed, NEVER);
+    struct host *standby = await_demotion(w), *leader = world_find_leader(w);
+    run_ms(w, dice_below(&w->dice, 20));
+    if (dice_chance(&w->dice, 50)) {
+        consensus_kill(leader, true);
+    } else {
+        lose(standby);
+        expect_progress(w, 3); /* this stalls if the promotion comes before the demotion */
+        failed->lost = false;
+        failed->sup.up_at_ms = w->now_ms;
+    }
+    expect_live_voters(w);
+    faults_end(w, false);
+}
+
+void scenario_replacements_among_faults(struct world *w)
+{
+    set_up(w);
+    faults_plan(w);
+    for (unsigned round = 0; round < 3; round++) {
+        faults_power_off(find_voter(w), NEVER);
+        run_ms(w, dice_below(&w->dice, delay_ms(w)));
+        faults_run(w, 1000 + dice_below(&w->dice, 5000));
+        faults_end(w, false);
+        expect_progress(w, 3);
+        expect_good_chain(w);
+        expect_live_voters(w);
+        expect_settled(w);
+    }
+}
