@@ -36,6 +36,8 @@ static int check_setup(struct options *opts, char *const envp[], char *error, si
         rc = certificate_files_read_rpc(opts, &workers.rpc_tls, error, error_size);
     workers.tls = &certificates.in_use;
     if (rc == 0)
+        rc = check_contradictions(opts, envp, error, error_size);
+    if (rc == 0)
         rc = check_places(opts, error, error_size);
     if (rc == 0)
         rc = check_op_node(opts, envp, error, error_size);

@@ -16,5 +16,7 @@ int check_places(const struct options *opts, char *error, size_t error_size);
 
 /* ask_worker.c: lets a worker judge its configuration. `error` is empty if the worker has printed the cause. */
 int check_ask_worker(struct workers *workers, enum proc_role role, char *error, size_t error_size);
+/* Logs warnings, too. */
+int check_contradictions(const struct options *opts, char *const envp[], char *error, size_t error_size);
 
 #endif

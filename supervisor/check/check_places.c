@@ -4,6 +4,7 @@
 #include "shared/base/err.h"
 #include "shared/base/log.h"
 #include "shared/base/own_address.h"
+#include "shared/base/url.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -54,6 +55,25 @@ static bool collide(const struct listener *a, const struct listener *b)
            (is_any(a->host) || is_any(b->host) || strcmp(numeric(a->host), numeric(b->host)) == 0);
 }
 
+/* The RPC ports of the conductor and of op-geth both default to 8545. */
+static int check_endpoints(const struct options *o, const struct listener *l, char *error, size_t error_size)
+{
+    const char *const endpoints[][2] = {
+        {"node.rpc", o->node_rpc}, {"execution.rpc", o->execution_rpc}, {"engine.rpc", o->engine_rpc}};
+    for (size_t i = 0; l->is_used && l->port != 0 && !o->raft_witness && i < sizeof endpoints / sizeof *endpoints;
+         i++) {
+        const struct url_server server = url_find_server(endpoints[i][1]);
+        const bool is_here =
+            is_any(l->host) ? url_host_is_loopback(server.host) : strcmp(numeric(l->host), numeric(server.host)) == 0;
+        if (!is_here || server.port != l->port)
+            continue;
+        snprintf(error, error_size, "--%s points at the conductor itself, because --%s is %u too: change one of them",
+                 endpoints[i][0], l->port_flag, l->port);
+        return -EADDRINUSE;
+    }
+    return 0;
+}
+
 static int check_listeners(const struct options *o, char *error, size_t error_size)
 {
     const struct listener all[] = {
@@ -66,6 +86,8 @@ static int check_listeners(const struct options *o, char *error, size_t error_si
     for (const struct listener *l = all; l < all + sizeof all / sizeof all[0]; l++) {
         if (l->is_used && !l->may_be_name && check_host(l, error, error_size) < 0)
             return -EADDRNOTAVAIL;
+        if (check_endpoints(o, l, error, error_size) < 0)
+            return -EADDRINUSE;
         if (l->is_used && l->port != 0 && l->port < FIRST_FREE_PORT)
             LOG_WARN("Ports below 1024 need CAP_NET_BIND_SERVICE", LOG_U(l->port_flag, l->port));
         for (const struct listener *other = all; other < l; other++) {

@@ -64,6 +64,45 @@ def mistakes(bin_dir):
     print("a check names each mistake, and its line")
 
 
+def contradictions(bin_dir):
+    with conductor(bin_dir) as c:
+        for name in "ab":
+            (c.dir / name).write_text(name * 64)
+        members = "seq-1=127.0.0.1:5001,seq-2=127.0.0.1:5002,seq-3=127.0.0.1:5003"
+        node = f"sleep --l2=http://localhost:5005 --l2.jwt-secret={c.dir}/a"
+        good = {"RAFT_INITIAL_MEMBERS": members, "CONSENSUS_PORT": 5001, "RPC_PORT": 5004, "L1_RPC": "none",
+                "NODE_RPC": "http://127.0.0.1:5006", "EXECUTION_RPC": "http://127.0.0.1:5007", "NODE_COMMAND": node,
+                "ENGINE_RPC": "http://127.0.0.1:5005", "ENGINE_JWT_SECRET": c.dir / "a", "RAFT_BOOTSTRAP": None}
+        for changes in ({}, {"ENGINE_RPC": "http://127.0.0.1:5008", "ENGINE_JWT_SECRET": c.dir / "b"}):
+            c.write(**good | changes)
+            done = c.check()
+            assert (done.returncode, done.stderr) == (0, ""), done
+        for changes, *words in [
+                ({"RAFT_SERVER_ID": "seq1", "CONSENSUS_ADDR": "0.0.0.0"}, "seq1", "--raft.initial-members does not list"),
+                ({"RPC_PORT": 5007}, "--execution.rpc", "the conductor itself", "--rpc.port"),
+                ({"RPC_PORT": 5006, "RPC_ADDR": "0.0.0.0"}, "--node.rpc", "the conductor itself"),
+                ({"ENGINE_JWT_SECRET": c.dir / "b"}, "--engine.jwt-secret", "--l2.jwt-secret"),
+                ({"FAILOVER_MIN_DEADLINE": "1m"}, "--failover.max-deadline, which is 30s"),
+                ({"RAFT_REPLACE_VOTER_AFTER": "5ms"}, "at least 1s")]:
+            c.write(**good | changes)
+            refused(c, *words)
+        for changes, words in [
+                ({"RAFT_SERVER_ID": "seq1"}, "does not list --raft.server.id"),
+                ({"CONSENSUS_ADVERTISED": "127.0.0.2:5001"}, "differs from this node's entry"),
+                ({"CONSENSUS_PORT": 5009}, "not --consensus.port"),
+                ({"RAFT_INITIAL_MEMBERS": members.replace("127.0.0", "192.0.2")}, "loopback"),
+                ({"NODE_RPC": good["EXECUTION_RPC"]}, "the same server"),
+                ({"NODE_COMMAND": node + " --rpc.port 5009"}, "op-node's --rpc.port"),
+                ({"NODE_COMMAND": node + " --conductor.rpc=http://127.0.0.1:5009"}, "--conductor.rpc"),
+                ({"NODE_COMMAND": node + " --metrics.port=7300", "METRICS_ENABLED": "true"}, "--metrics.port"),
+                ({"first": "OP_NODE_CONDUCTOR_ENABLED=false\n"}, "OP_NODE_CONDUCTOR_ENABLED"),
+                ({"RAFT_REPLACE_VOTER_AFTER": "5m", "RAFT_MAX_LEVEL": 4}, "--raft.max-level")]:
+            c.write(**good | changes)
+            done = c.check()
+            assert done.returncode == 0 and done.stderr.count("warning") == 1 and words in done.stderr, done
+    print("a check names both of two settings that contradict each other")
+
+
 def certificates(bin_dir):
     with conductor(bin_dir) as c:
         for args in (("init", c.dir), ("issue", "seq-1", c.dir), ("issue", "seq-2", c.dir)):
@@ -85,4 +124,5 @@ def certificates(bin_dir):
 
 
 if __name__ == "__main__":
-    sys.exit(run_cases({"valid": valid, "mistakes": mistakes, "certificates": certificates}, sys.argv))
+    sys.exit(run_cases({"valid": valid, "mistakes": mistakes, "contradictions": contradictions,
+                        "certificates": certificates}, sys.argv))

@@ -33,7 +33,7 @@ class Conductor:
             "RAFT_SERVER_ID": "seq-1", "RAFT_STORAGE_DIR": f"{directory}/storage", "CONSENSUS_ADDR": "127.0.0.1",
             "CONSENSUS_PORT": "0", "RPC_ADDR": "127.0.0.1", "RPC_PORT": "0",
             "RPC_ADMIN_SOCKET": f"{directory}/admin.sock", "NODE_RPC": f"http://127.0.0.1:{port}",
-            "EXECUTION_RPC": f"http://127.0.0.1:{port}", "HEALTHCHECK_INTERVAL": "100ms",
+            "EXECUTION_RPC": f"http://127.0.0.1:{port}/el", "HEALTHCHECK_INTERVAL": "100ms",
             "HEALTHCHECK_UNSAFE_INTERVAL": "30", "HEALTHCHECK_MIN_PEER_COUNT": "1"}
 
     def write(self, first="", **changes):

@@ -1,0 +1,104 @@
+/* Finds settings that are valid alone but contradict each other. A contradiction is only a warning if a proxy, NAT or a
+ * wrapper script around op-node could explain it. */
+#include "supervisor/check/check.h"
+
+#include "shared/base/err.h"
+#include "shared/base/log.h"
+#include "shared/base/url.h"
+#include "supervisor/config/parse_values.h"
+
+#include <stdio.h>
+#include <string.h>
+
+static bool is_same_server(const char *a_url, const char *b_url)
+{
+    const struct url_server a = url_find_server(a_url), b = url_find_server(b_url);
+    return a.host[0] != '\0' && a.port == b.port &&
+           (strcmp(a.host, b.host) == 0 || (url_host_is_loopback(a.host) && url_host_is_loopback(b.host)));
+}
+
+static void warn_about_membership(const struct options *o)
+{
+    const struct listed_member *own = member_list_find(&o->listed, o->server_id);
+    const struct url_server advertised = url_find_server(o->consensus_advertised);
+    if (own == NULL && o->listed.count > 0)
+        LOG_WARN("--raft.initial-members does not list --raft.server.id, so this node joins only when you add it",
+                 LOG_S("id", o->server_id));
+    if (own != NULL && strcmp(own->address, o->consensus_advertised) != 0)
+        LOG_WARN("--consensus.advertised differs from this node's entry in --raft.initial-members, so this node joins "
+                 "only when you add it",
+                 LOG_S("advertised", o->consensus_advertised), LOG_S("listed", own->address));
+    if (*o->consensus_advertised == '\0')
+        return;
+    if (advertised.port != o->consensus_port)
+        LOG_WARN("Other members dial a port that is not --consensus.port: check --consensus.advertised and "
+                 "--raft.initial-members",
+                 LOG_U("dialed", advertised.port), LOG_U("consensus.port", o->consensus_port));
+    if (url_host_is_loopback(o->consensus_host) && !url_host_is_loopback(advertised.host))
+        LOG_WARN("--consensus.addr is a loopback address, so other members cannot reach the advertised address",
+                 LOG_S("advertised", o->consensus_advertised));
+}
+
+/* Returns 0 if op-node's setting is absent or no number. */
+static uint64_t find_node_port(const struct options *o, char *const envp[], const char *flag, const char *variable)
+{
+    const char *text = options_find_node_setting(o, envp, flag, variable);
+    uint64_t port;
+    return text != NULL && go_parse_u64(text, &port) == 0 ? port : 0;
+}
+
+static void warn_about_clients(const struct options *o, char *const envp[])
+{
+    const uint64_t rpc_port = find_node_port(o, envp, "rpc.port", "OP_NODE_RPC_PORT");
+    const uint64_t metrics_port = find_node_port(o, envp, "metrics.port", "OP_NODE_METRICS_PORT");
+    const char *conductor =
+        options_find_node_setting(o, envp, "conductor.rpc", client_of(CLIENT_OP_NODE)->conductor_variable);
+    if (strcmp(o->node_rpc, o->execution_rpc) == 0)
+        LOG_WARN("--node.rpc and --execution.rpc name the same server, but op-node and the execution client are two");
+    if (rpc_port != 0 && !url_is_ipc(o->node_rpc) && rpc_port != url_find_server(o->node_rpc).port)
+        LOG_WARN("The port of --node.rpc is not op-node's --rpc.port",
+                 LOG_U("node.rpc", url_find_server(o->node_rpc).port), LOG_U("op-node", rpc_port));
+    if (conductor != NULL && url_find_server(conductor).port != o->rpc_port)
+        LOG_WARN("op-node's --conductor.rpc does not lead to --rpc.port. Remove it: the conductor sets it",
+                 LOG_U("rpc.port", o->rpc_port));
+    if (o->metrics_enabled && metrics_port != 0 && metrics_port == o->metrics_port)
+        LOG_WARN("The conductor and op-node have the same --metrics.port", LOG_U("port", metrics_port));
+}
+
+/* The secrets may differ if op-node uses another endpoint, such as rollup-boost. healthd tries the secret at startup.
+ */
+static bool has_wrong_engine_secret(const struct options *o, char *const envp[])
+{
+    const char *url = options_find_node_setting(o, envp, "l2", "OP_NODE_L2_ENGINE_RPC");
+    const char *path = options_find_node_setting(o, envp, "l2.jwt-secret", "OP_NODE_L2_ENGINE_AUTH");
+    uint8_t secret[JWT_SECRET_BYTES];
+    char ignored[TEXT_SIZE];
+    return url != NULL && path != NULL && is_same_server(url, o->engine_rpc) &&
+           jwt_secret_read(path, secret, ignored, sizeof ignored) >= 0 &&
+           memcmp(secret, o->engine_secret, sizeof secret) != 0;
+}
+
+static bool is_turned_off(const struct options *o, char *const envp[], const char *flag, const char *variable)
+{
+    const char *text = options_find_node_setting(o, envp, flag, variable);
+    bool is_on;
+    return text != NULL && go_parse_bool(text, &is_on) == 0 && !is_on;
+}
+
+int check_contradictions(const struct options *opts, char *const envp[], char *error, size_t error_size)
+{
+    warn_about_membership(opts);
+    if (opts->raft_witness)
+        return 0;
+    warn_about_clients(opts, envp);
+    if (is_turned_off(opts, envp, "conductor.enabled", client_of(CLIENT_OP_NODE)->enabled_variable) ||
+        is_turned_off(opts, envp, "sequencer.enabled", "OP_NODE_SEQUENCER_ENABLED"))
+        LOG_WARN("OP_NODE_CONDUCTOR_ENABLED or OP_NODE_SEQUENCER_ENABLED is false, but a managed op-node needs both to "
+                 "sequence");
+    if (!has_wrong_engine_secret(opts, envp))
+        return 0;
+    snprintf(error, error_size,
+             "--engine.jwt-secret and op-node's --l2.jwt-secret hold different secrets for the same Engine API: "
+             "give both the execution client's secret");
+    return OC_ESYNTAX;
+}
