@@ -1,5 +1,6 @@
 #include "healthd/healthd.h"
 
+#include "healthd/engine_probe.h"
 #include "healthd/l1_watch.h"
 #include "healthd/monitor.h"
 #include "healthd/op_node_commands.h"
@@ -14,6 +15,7 @@ struct healthd {
     struct monitor *monitor;
     struct commands *commands;
     struct l1_watch *l1; /* NULL: there is no --l1.rpc */
+    struct engine_probe engine;
     bool is_witness;
     uint32_t client_kind; /* of the last report */
     struct log_repeat result_log;
@@ -96,6 +98,7 @@ struct healthd *healthd_new(struct http *http, const struct config_healthd *conf
     d->commands = commands_new(http, config, &events);
     d->monitor = monitor_new(http, config, clock_mono_ns(), on_health, d);
     d->l1 = config->l1_rpc[0] != '\0' ? l1_watch_new(http, config->l1_rpc, on_l1, d) : NULL;
+    d->engine = (struct engine_probe){.http = http, .url = config->is_witness ? "" : config->engine_rpc};
     d->is_witness = config->is_witness != 0;
     if (d->commands == NULL || d->monitor == NULL || (d->l1 == NULL && config->l1_rpc[0] != '\0')) {
         healthd_free(d);
@@ -113,6 +116,7 @@ void healthd_free(struct healthd *d)
         return;
     commands_free(d->commands);
     monitor_free(d->monitor);
+    rpc_cancel(d->engine.call);
     l1_watch_free(d->l1);
     free(d);
 }
@@ -158,10 +162,11 @@ uint64_t healthd_tick(struct healthd *d, uint64_t now_ns)
 {
     uint64_t commands_ns = commands_tick(d->commands, now_ns);
     monitor_set_wedged(d->monitor, commands_is_wedged(d->commands));
+    uint64_t engine_ns = engine_probe_tick(&d->engine, now_ns);
+    monitor_set_engine(d->monitor, d->engine.state);
     uint64_t monitor_ns = d->is_witness ? UINT64_MAX : monitor_tick(d->monitor, now_ns);
     uint64_t l1_ns = d->l1 != NULL ? l1_watch_tick(d->l1, now_ns) : UINT64_MAX;
-    uint64_t next_ns = commands_ns < monitor_ns ? commands_ns : monitor_ns;
-    return l1_ns < next_ns ? l1_ns : next_ns;
+    return limit_shorter(limit_shorter(commands_ns, monitor_ns), limit_shorter(l1_ns, engine_ns));
 }
 
 bool healthd_is_idle(const struct healthd *d)

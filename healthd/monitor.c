@@ -478,6 +478,11 @@ void monitor_note_endpoint(struct monitor *m, enum l1_endpoint state, uint64_t c
     emit_facts(m);
 }
 
+void monitor_set_engine(struct monitor *m, enum engine_state state)
+{
+    m->page.last.client.engine = state;
+}
+
 void monitor_note_taken(struct monitor *m, const struct block_id *block)
 {
     node_facts_note_taken(&m->facts, block);

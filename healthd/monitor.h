@@ -72,5 +72,7 @@ void monitor_note_taken(struct monitor *m, const struct block_id *block);
 void monitor_note_invalid(struct monitor *m, const struct block_id *block);
 
 const struct page_health *monitor_page(const struct monitor *m);
+/* Appears in the next report. */
+void monitor_set_engine(struct monitor *m, enum engine_state state);
 
 #endif

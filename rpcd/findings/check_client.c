@@ -42,6 +42,24 @@ static void check_block_size(struct doctor_report *r, const struct conductor_sta
                       (double)max_bytes / 1e6);
 }
 
+static void check_engine(struct doctor_report *r, const struct conductor_status *s)
+{
+    const enum engine_state state = s->client.engine;
+    if (state == ENGINE_UNAUTHORIZED)
+        doctor_add(r, DOCTOR_WARNING, FINDING_ENGINE_UNUSABLE,
+                   "set --engine.jwt-secret to the execution client's secret, and restart the conductor. If the secret "
+                   "is right, "
+                   "check both clocks and the client's --authrpc.vhosts",
+                   "the Engine API rejects this conductor's JWT, so large blocks cannot be replayed");
+    else if (state == ENGINE_UNREACHABLE || state == ENGINE_WRONG_API)
+        doctor_add(r, DOCTOR_WARNING, FINDING_ENGINE_UNUSABLE,
+                   "check that the execution client is running, and that --engine.rpc names its --authrpc.port",
+                   "--engine.rpc %s, so large blocks cannot be replayed",
+                   state == ENGINE_UNREACHABLE ? "is unreachable" : "does not serve the Engine API");
+    else if (state == ENGINE_OK)
+        doctor_pass(r, FINDING_ENGINE_UNUSABLE, "the Engine API accepts this conductor's JWT");
+}
+
 /* The block is retained, so discarding it is a last resort, and pointless while another op-node has it. */
 static void report_too_large(struct doctor_report *r, const struct conductor_status *s)
 {
@@ -123,6 +141,7 @@ void doctor_check_client(struct doctor_report *r, const struct conductor_status 
     if (s->client.kind == CLIENT_AUTO)
         return;
     check_kind(r, s);
+    check_engine(r, s);
     check_trouble(r, s);
     if (client_has(s->client.kind, HABIT_RESET_HARMS))
         check_orphaned_blocks(r, s);

@@ -117,6 +117,7 @@ struct conductor_status {
     struct {
         enum client_kind kind; /* CLIENT_AUTO: a witness, an earlier release, or op-node has never answered */
         enum client_trouble trouble;
+        enum engine_state engine;
         bool is_managed, has_engine;
         uint64_t gas_limit, block_bytes;
         struct status_block block;

@@ -230,6 +230,7 @@ static void decode_op_node(struct conductor_status *s, const cJSON *json)
     s->client.trouble = status_value_of(NAMES_OF_TROUBLE, text(s, client, "trouble"), TROUBLE_NONE);
     s->client.is_managed = flag(s, client, "managed");
     s->client.has_engine = flag(s, client, "has_engine");
+    s->client.engine = status_value_of(NAMES_OF_ENGINE, text(s, client, "engine"), ENGINE_UNCHECKED);
     s->client.gas_limit = number(s, client, "gas_limit");
     s->client.block_bytes = number(s, client, "block_bytes");
     s->client.block = block(s, client, "block");

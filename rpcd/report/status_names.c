@@ -42,6 +42,11 @@ static const char *const troubles[] = {
     [TROUBLE_UNAWARE] = "unaware", [TROUBLE_STUCK] = "stuck",
     [TROUBLE_GAP] = "gap",
 };
+static const char *const engine_states[] = {[ENGINE_UNCHECKED] = "",
+                                            [ENGINE_OK] = "ok",
+                                            [ENGINE_UNREACHABLE] = "unreachable",
+                                            [ENGINE_UNAUTHORIZED] = "unauthorized",
+                                            [ENGINE_WRONG_API] = "wrong_api"};
 static const char *const endpoint_states[] = {[L1_ENDPOINT_NONE] = "none",
                                               [L1_ENDPOINT_SILENT] = "silent",
                                               [L1_ENDPOINT_OTHER_CHAIN] = "other_chain",
@@ -73,6 +78,8 @@ static const char *find_name(enum status_enum type, uint64_t value)
         return PICK(endpoint_states, value);
     case NAMES_OF_TROUBLE:
         return PICK(troubles, value);
+    case NAMES_OF_ENGINE:
+        return PICK(engine_states, value);
     case NAMES_OF_RECOVERY:
         return PICK(recovery_states, value);
     case NAMES_OF_GOSSIP:

@@ -12,6 +12,7 @@ enum status_enum {
     NAMES_OF_ABILITY,   /* enum ability */
     NAMES_OF_ENDPOINT,  /* enum l1_endpoint */
     NAMES_OF_TROUBLE,   /* enum client_trouble */
+    NAMES_OF_ENGINE,    /* enum engine_state */
     NAMES_OF_RECOVERY,  /* enum recovery_state */
     NAMES_OF_GOSSIP,    /* enum gossip_state */
     NAMES_OF_LIFECYCLE, /* enum lifecycle_state */

@@ -231,7 +231,7 @@ static void put_client(struct text *o, const struct client_report *c, const stru
              c->gas_limit, status_name_of(NAMES_OF_TROUBLE, c->trouble),
              c->trouble != TROUBLE_NONE ? c->block_bytes : 0);
     put_block(o, c->trouble != TROUBLE_NONE, &c->block);
-    text_put(o, "}");
+    text_put(o, ",\"engine\":\"%s\"}", status_name_of(NAMES_OF_ENGINE, c->engine));
 }
 
 static void put_consensus(struct text *o, const struct page_consensus *p, bool is_fresh)

@@ -334,6 +334,9 @@ enum client_trouble {
     TROUBLE_COUNT
 };
 
+/* The result of the last check of --engine.rpc. */
+enum engine_state { ENGINE_UNCHECKED, ENGINE_OK, ENGINE_UNREACHABLE, ENGINE_UNAUTHORIZED, ENGINE_WRONG_API };
+
 struct client_report {
     uint32_t kind;    /* enum client_kind; CLIENT_AUTO: not asked yet */
     uint32_t trouble; /* enum client_trouble */
@@ -343,7 +346,8 @@ struct client_report {
     uint64_t block_bytes;  /* … and its size */
     uint64_t gas_limit;    /* of the newest block; 0: not known */
     uint64_t status_ms;    /* how long a status takes; 0: it is answered from memory */
-    uint64_t has_engine;
+    uint32_t has_engine;
+    uint32_t engine; /* enum engine_state */
 };
 
 struct msg_health {

@@ -267,15 +267,15 @@ class Node:
         return rpc(self.node_port, method, *params, timeout=timeout, host=self.host)
 
     def ctl(self, *args, code=0, rpc=None):
-        """Runs conductorctl on this node, without a terminal, and checks its exit code. Returns what it printed, for --json
-        only its stdout. `rpc`: where to ask instead of the node's RPC port."""
+        """Runs conductorctl on this node, without a terminal, and checks its exit code unless `code` is None. Returns what it
+        printed, for --json only its stdout. `rpc`: where to ask instead of the node's RPC port."""
         secret = {"OP_CONDUCTOR_RPC_JWT_SECRET": str(self.cluster.dir / "jwt.hex")} if self.cluster.secret else {}
         if code == 0 and "adopt-head" in args and "--dry-run" not in args and ("--force" in args or "majority" in args):
             self.cluster.note_forced()
         out = subprocess.run([self.cluster.bin_dir / "conductorctl", "--rpc", rpc or f"http://{self.host}:{self.rpc_port}", *args],
                              env={**os.environ, **secret}, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=60, check=False)
         text = out.stdout if "--json" in args else out.stdout + out.stderr
-        assert out.returncode == code, f"conductorctl {' '.join(map(str, args))} on {self.name}: exit code {out.returncode}, not {code}:\n" \
+        assert code in (None, out.returncode), f"conductorctl {' '.join(map(str, args))} on {self.name}: exit code {out.returncode}, not {code}:\n" \
                                        f"{out.stdout}{out.stderr}"
         return text
 

@@ -189,7 +189,15 @@ static void do_forkchoice_updated(struct sim *s, struct rpc_call *call, struct j
         answer_status(call, true, "VALID", head);
 }
 
+/* The conductor asks only for the empty list, to check its secret. */
+static void do_payload_bodies(struct sim *s, struct rpc_call *call, struct json_span params)
+{
+    (void)s, (void)params;
+    rpc_result(call, "[]");
+}
+
 static const struct rpc_method METHODS[] = {
+    {"engine_getPayloadBodiesByHashV1", do_payload_bodies},
     {"engine_newPayloadV2", do_new_payload_v2},
     {"engine_newPayloadV3", do_new_payload_v3},
     {"engine_newPayloadV4", do_new_payload_v4},

@@ -22,6 +22,8 @@ oc_add_scenarios(forming snapshot_before_the_first_block conductor_started_besid
                  joining_with_an_empty_disk)
 oc_add_scenarios(self_repair a_list_forms_a_paused_cluster a_member_starts_late every_storage_is_lost_in_turn
                  names_lead_to_old_addresses a_node_outside_says_so)
+oc_add_scenarios(standby a_standby_replaces_a_dead_voter a_drained_standby_is_not_promoted
+                 an_optional_member_returns_its_vote doctor_names_the_standby)
 oc_add_scenarios(useless_leader paused_node_with_the_longest_log stopped_node_with_the_longest_log
                  leader_whose_rpcd_keeps_dying)
 oc_add_scenarios(failover_policy one_heavy_block leader_signer_fails pause_then_transfer)
@@ -51,7 +53,7 @@ oc_add_scenarios(cut_over cut_over_from_the_go_op_conductor)
 oc_add_scenarios(runbooks majority_lost_for_good)
 oc_add_scenarios(two_clusters a_lost_majority_comes_back a_leader_loses_its_storage)
 oc_add_scenarios(clients kona_goes_on_after_a_failed_commit_managed base_leads_again_managed
-                 large_block_by_the_engine_api_op_node)
+                 large_block_by_the_engine_api_op_node engine_api_mistakes_are_found_at_start)
 
 add_test(NAME scenarios.scene COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/scene_test.py ${CMAKE_SOURCE_DIR}/build/release/bin)
 set_tests_properties(scenarios.scene PROPERTIES TIMEOUT 120 COST 10 ENVIRONMENT "PYTHONDONTWRITEBYTECODE=1")

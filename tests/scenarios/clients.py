@@ -314,6 +314,24 @@ def large_block_by_the_engine_api(s):
     assert_one_history(s)
 
 
+@scenario(engine_rpc=True)
+def engine_api_mistakes_are_found_at_start(s):
+    """The log and doctor name a wrong secret or URL, and the node remains a failover target."""
+    node = s.others(s.c.wait_sequencer())[0]
+    wrong = s.c.dir / "wrong.hex"
+    wrong.write_text("ab" * 32)
+    for flags, state in (([f"--engine.jwt-secret={wrong}"], "unauthorized"),
+                         ([f"--engine.rpc=http://{node.host}:{node.el_port}"], "wrong_api"),
+                         ([f"--engine.rpc=http://{node.host}:{cl.free_ports(1)[0]}"], "unreachable"), ([], "ok")):
+        node.stop()
+        s.node_flags[node.index] = flags
+        s.start(node)
+        s.wait_ready(node)
+        cl.wait_for(lambda: node.status()["client"]["engine"] == state, 15, f"the Engine API to be {state}")
+        assert ("engine_unusable" in node.ctl("--json", "doctor", code=None)) == (state != "ok")
+    assert "check --engine.jwt-secret" in (node.dir / "op-conductor.log").read_text()
+
+
 @scenario(like="op-node")
 def block_too_large_to_post(s):
     """The same without --engine.rpc. The chain waits, and `doctor` names the block and a command that helps."""

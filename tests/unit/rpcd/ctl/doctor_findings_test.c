@@ -70,6 +70,33 @@ static void expect(const char *json, const char *problems, const char *next)
     expect_part(found, next);
 }
 
+static void a_standby_is_named_when_it_would_help(void **state)
+{
+#define WITH_STANDBY(a, c, reason)                                                                                     \
+    "{" WELL SERVERS(a, SEQUENCING("b", "ready"),                                                                      \
+                     c ",{'id':'d','suffrage':1,'contact_age_ms':1,'record':{'age_ms':1,'ready_reason':'" reason       \
+                       "'}}") "}"
+#define WITNESS(id) VOTER(id, "", "'ready_reason':'witness'")
+    static const char *const rows[][2] = {
+        {WITH_STANDBY(READY("a"), READY("c"), "ready"), ""},
+        {WITH_STANDBY(READY("a"), PAUSED("c"), "ready"), ""},
+        {WITH_STANDBY(READY("a"), SILENT("c"), "el_syncing"), ""},
+        {WITH_STANDBY(WITNESS("a"), SILENT("c"), "witness"), ""},
+        {WITH_STANDBY(READY("a"), SILENT("c"), "witness"), "demote c && conductorctl add-voter d"},
+        {WITH_STANDBY(WITNESS("a"), FAILING("c", "'peers'"), "ready"), "add-voter d && conductorctl demote c"},
+        {WITH_STANDBY(READY("a"), READY("c") "," READY("e"), "ready"), "add-voter d"},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        struct conductor_status *status = ctl_status_take(parse(rows[i][0]));
+        report.count = 0;
+        doctor_check_standby(&report, status);
+        ctl_status_free(status);
+        assert_int_equal(report.count, rows[i][1][0] != '\0');
+        expect_part(report.findings[0].fix, rows[i][1]);
+    }
+}
+
 static void a_halt_is_named_and_nobody_is_blamed(void **state)
 {
     (void)state;
@@ -267,6 +294,7 @@ static void secrets_are_compared(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_standby_is_named_when_it_would_help),
         cmocka_unit_test(a_halt_is_named_and_nobody_is_blamed),
         cmocka_unit_test(a_halt_hides_no_other_fault),
         cmocka_unit_test(drained_members_are_named),
