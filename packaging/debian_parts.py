@@ -7,6 +7,9 @@ import re
 import subprocess
 import urllib.parse
 from collections.abc import Iterable
+from typing import Any
+
+SOURCE_ARCHIVE = "https://snapshot.debian.org/package"  # Debian's mirrors delete a version once it is superseded.
 
 
 def output_of(*command: str | pathlib.Path) -> str:
@@ -38,17 +41,19 @@ def find_packages(files: Iterable[str], arch: str) -> set[str]:
     return packages if any("llhttp" in name for name in packages) else packages | {"node-llhttp"}
 
 
-def describe(package: str) -> dict[str, str]:
+def describe(package: str) -> dict[str, Any]:
     """Its entry in an SBOM."""
-    fields = "${Package} ${Version} ${Architecture} ${source:Package}"
-    name, version, arch, source = output_of("dpkg-query", "-Wf", fields, package).split()
+    fields = "${Package} ${Version} ${Architecture} ${source:Package} ${source:Version}"
+    name, version, arch, source, source_version = output_of("dpkg-query", "-Wf", fields, package).split()
     distro = "debian-" + platform.freedesktop_os_release()["VERSION_ID"]
     where = urllib.parse.urlencode({"arch": arch, "distro": distro, "upstream": source})
-    return {"type": "library", "name": name, "version": version,
+    sources = {"type": "distribution", "comment": f"Debian source package {source}={source_version}",
+               "url": f"{SOURCE_ARCHIVE}/{urllib.parse.quote(source)}/{urllib.parse.quote(source_version)}/"}
+    return {"type": "library", "name": name, "version": version, "externalReferences": [sources],
             "purl": f"pkg:deb/debian/{urllib.parse.quote(name)}@{urllib.parse.quote(version, safe=':~')}?{where}"}
 
 
-def make_sbom(version: str, components: list[dict[str, str]]) -> str:
+def make_sbom(version: str, components: list[dict[str, Any]]) -> str:
     ours = {"type": "application", "name": "op-conductor", "version": version, "licenses": [{"license": {"id": "MIT"}}]}
     return json.dumps({"bomFormat": "CycloneDX", "specVersion": "1.5", "version": 1, "metadata": {"component": ours},
                        "components": components}, indent=2)

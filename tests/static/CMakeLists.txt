@@ -14,6 +14,8 @@ add_test(NAME static.architecture COMMAND python3 ${here}/architecture.py ${CMAK
 add_test(NAME static.generated_docs COMMAND python3 ${CMAKE_SOURCE_DIR}/packaging/generate-docs --check)
 add_test(NAME static.rpc_docs COMMAND python3 ${CMAKE_SOURCE_DIR}/packaging/generate-rpc-docs --check)
 add_test(NAME static.state_diagram COMMAND python3 ${CMAKE_SOURCE_DIR}/packaging/generate-state-diagram --check)
+add_test(NAME static.check_updates COMMAND python3 -B ${here}/check_updates_test.py)
+set_tests_properties(static.check_updates PROPERTIES SKIP_RETURN_CODE 77)
 add_test(NAME static.rpc_docs_test COMMAND python3 -B ${here}/rpc_docs_test.py)
 add_test(NAME static.documents COMMAND python3 ${here}/documents.py)
 add_test(NAME static.runbook_links COMMAND python3 ${here}/runbook_links.py)
