@@ -3,9 +3,12 @@ import shlex
 import subprocess
 
 import keys
+import topology
 from network import L1_ID, L2_ID, REPLICA, SEQUENCERS, SOURCE, port, url
+from settings import find_haproxy
 
 APIS = "eth,net,web3,debug,admin,txpool,miner"
+P2P_SECTION = "[Node.P2P]\n"
 
 
 def member(n):
@@ -55,12 +58,12 @@ class Commands:
 
     # ---- execution clients ----
 
-    def geth(self, name, genesis, rpc, engine, listen, scheme="hash", gcmode="archive"):
+    def geth(self, name, genesis, rpc, engine, listen, scheme="hash", gcmode="archive", config=P2P_SECTION):
         """Prepares its data if there is none."""
         if not (self.dir / "data" / name).exists():
             subprocess.run([self.programs / "op-geth", "init", f"--datadir=data/{name}", f"--state.scheme={scheme}",
                             genesis], cwd=self.dir, capture_output=True, timeout=120, check=True)
-        (self.dir / f"{name}.toml").write_text(f'[Node.P2P]\nListenAddr = "{listen}"\n', encoding="ascii")
+        (self.dir / f"{name}.toml").write_text(f'{config}ListenAddr = "{listen}"\n', encoding="ascii")
         return f"""{self.program("op-geth")} --config={name}.toml --datadir=data/{name} --state.scheme={scheme}
             --gcmode={gcmode} --syncmode=full --cache=128 --nodiscover --bootnodes= --discovery.dns= --nat=none
             --netrestrict=127.0.0.0/8 --ipcdisable --history.logs.disable --http --http.addr=127.0.0.1
@@ -80,10 +83,19 @@ class Commands:
 
     def el(self, n):
         rpc, engine, p2p = port("el", n), port("engine", n), port("el_p2p", n)
+        is_documented = self.s.tx_gossip and n in SEQUENCERS
         if self.s.client == "reth":
-            return self.reth("op-reth", f"el-{n}", rpc, engine, p2p)
-        return self.geth(f"el-{n}", "l2-genesis.json", rpc, engine, f"127.0.0.1:{p2p}", self.s.scheme,
-                         self.s.gcmode) + f" --networkid={L2_ID} {self.client_flags.get(n, '')}"
+            line = self.reth("op-reth", f"el-{n}", rpc, engine, p2p)
+        else:
+            line = self.geth(f"el-{n}", "l2-genesis.json", rpc, engine, f"127.0.0.1:{p2p}", self.s.scheme,
+                             self.s.gcmode, topology.geth_config(n) if is_documented else P2P_SECTION)
+            line += f" --networkid={L2_ID} {self.client_flags.get(n, '')}"
+        flags = topology.client_flags(self.s, n) if is_documented else ()
+        return " ".join([line, *(flag for flag in flags if flag not in line.split())])  # op-reth rejects a repeat
+
+    def haproxy(self, _):
+        (self.dir / "haproxy.cfg").write_text(topology.haproxy_config(), encoding="ascii")
+        return f"{shlex.quote(find_haproxy())} -db -f haproxy.cfg"
 
     # ---- block building ----
 

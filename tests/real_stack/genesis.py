@@ -26,8 +26,8 @@ def fork_times(settings, start):
     return {name: start + int(later[name]) if name in later else 0 for name in OP_FORKS}
 
 
-def chain(start, extra, contract, storage, **config):
-    alloc = {keys.address(key): {"balance": hex(10**30)} for key in (keys.BATCHER, keys.USER, keys.LARGE_USER)}
+def chain(start, extra, contract, storage, users=(), **config):
+    alloc = {keys.address(key): {"balance": hex(10**30)} for key in (keys.BATCHER, keys.USER, keys.LARGE_USER, *users)}
     alloc[contract] = {"balance": "0x0", "code": "0x00", "storage": storage}
     config.update({f"{fork}Block": 0 for fork in OLD_FORKS}, terminalTotalDifficulty=0, shanghaiTime=0, cancunTime=0)
     return {"config": config, "timestamp": hex(start), "extraData": extra, "gasLimit": hex(GAS_LIMIT),
@@ -45,6 +45,7 @@ def write_chains(directory, settings):
     extra = f"0x00{250:08x}{6:08x}" if forks["jovian"] else f"0x01{250:08x}{6:08x}{0:016x}"
     write(directory / "l2-genesis.json",
           chain(start, extra, MESSAGE_PASSER, {word(1): word(1)}, chainId=L2_ID, bedrockBlock=0, optimism=FEES,
+                users=keys.SENDERS if settings.tx_gossip else (),
                 pragueTime=forks["isthmus"], **{f"{fork}Time": t for fork, t in forks.items() if fork != "delta"}))
 
 

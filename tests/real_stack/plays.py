@@ -7,6 +7,7 @@ import failures
 import halts
 import operations
 import recovery
+import transactions
 from faults import ABOVE_CLIENTS
 from reorgs import reorg
 from runbooks import RUNBOOKS
@@ -91,12 +92,25 @@ RUNBOOK_PLAYS = {name: Play(partial(recovery.play, function=book.function, ancho
                             book.function.__doc__, book.settings,
                             lambda settings: is_operated(settings) and not settings.is_kona())
                  for name, book in RUNBOOKS.items()}
-PLAYS = FAULT_PLAYS | OPERATE_PLAYS | RUNBOOK_PLAYS
+# With el_peers=0, only the page's settings connect the execution clients.
+GOSSIP, NO_GOSSIP = ({"tx_gossip": value, "el_peers": 0} for value in ("private", "off"))
+TRANSACTION_PLAYS = {
+    "tx_gossip": Play(partial(transactions.play, send=transactions.through_proxy),
+                      "with HAProxy and gossip, a transfer and a crash lose no transaction", GOSSIP | {"haproxy": 1}),
+    "tx_fan_out": Play(partial(transactions.play, send=transactions.to_all),
+                       "the same without gossip, when each transaction is sent to all sequencers", NO_GOSSIP),
+    "tx_leader_only": Play(partial(transactions.play, send=transactions.through_proxy, loses=True),
+                           "the control: with HAProxy alone, both must lose transactions", NO_GOSSIP | {"haproxy": 1}),
+    "tx_private_pool": Play(transactions.private_pool, "transaction gossip reaches the followers, but no other peer",
+                            GOSSIP | {"replica": 1})}
+PLAYS = FAULT_PLAYS | OPERATE_PLAYS | RUNBOOK_PLAYS | TRANSACTION_PLAYS
+# A runbook may change the membership or the forks, and a transaction play needs unused accounts.
+ON_OWN_STACK = {*RUNBOOK_PLAYS, *TRANSACTION_PLAYS}
 
 # One of each kind. The reorg is last: L1 is deep enough by then, and kona-node may stop for good.
 QUICK = [name for name, play in FAULT_PLAYS.items()
          if not play.settings and name not in ("follower_away", "restart_nodes")] + ["reorg_4"]
-GROUPS = {"all": FAULT_PLAYS, "operate": OPERATE_PLAYS, "runbooks": RUNBOOK_PLAYS,
+GROUPS = {"all": FAULT_PLAYS, "operate": OPERATE_PLAYS, "runbooks": RUNBOOK_PLAYS, "transactions": TRANSACTION_PLAYS,
           "quick": {name: PLAYS[name]._replace(settings={}) for name in QUICK}}
 
 

@@ -39,6 +39,8 @@ class Settings:
     gcmode: str = setting("archive", "or full: op-geth loses its newest state when it is killed")
     scheme: str = setting("hash", "or path: op-geth's --state.scheme")
     el_peers: int = setting(1, "connect the execution clients")
+    tx_gossip: str = setting("", "private: the execution clients peer as in docs/transactions.md; off: without gossip")
+    haproxy: int = setting(0, "the play needs HAProxy")
     unsafe_interval: int = setting(10, "--healthcheck.unsafe-interval")
     node_flags: str = setting("", "more flags of the sequencers' op-nodes")
     con_flags: str = setting("", "more flags of the conductors")
@@ -57,7 +59,7 @@ class Settings:
 
 
 CHOICES = {"conductor": ("ours", "go"), "client": ("geth", "reth"), "node": ("op-node", "kona-node"),
-           "l1_rpc": ("own", "none", "")}
+           "l1_rpc": ("own", "none", ""), "tx_gossip": ("private", "off", "")}
 
 
 def parse(text):
@@ -69,6 +71,10 @@ def parse(text):
     return name, types[name](value)
 
 
+def find_haproxy():
+    return shutil.which("haproxy") or shutil.which("/usr/sbin/haproxy")
+
+
 def what_is_missing(programs, bin_dir, stacks):
     """Returns an error message if a stack with any of these settings cannot start."""
     wanted = sorted({name for chosen in stacks for name in chosen.programs()})
@@ -78,6 +84,8 @@ def what_is_missing(programs, bin_dir, stacks):
         return f"{programs} lacks {', '.join(absent)}. This runner builds none of them"
     if not (bin_dir / "op-conductor").exists():
         return f"{bin_dir} lacks op-conductor: run cmake --preset release && cmake --build --preset release"
+    if any(chosen.haproxy for chosen in stacks) and not find_haproxy():
+        return "haproxy is missing: install Debian's package, or put the program on PATH"
     return None if shutil.which("setpriv") else "setpriv is missing: install util-linux"
 
 
