@@ -14,26 +14,32 @@
 
 /* Leaves room for white space. */
 #define FILE_MAX_BYTES 512
+#define SECRET_DIGITS ((size_t)2 * JWT_SECRET_BYTES)
 
-static int parse_word(const char *text, size_t len, uint8_t ret[JWT_SECRET_BYTES])
-{
-    if (len > 2 && text[0] == '0' && (text[1] | 0x20) == 'x') {
-        text += 2;
-        len -= 2;
-    }
-    return len == (size_t)2 * JWT_SECRET_BYTES ? hex_decode(text, len, ret) : OC_ESYNTAX;
-}
-
+/* Two secrets need no separator. Releases up to 0.2.0 wrote the file without a final newline, so a secret that is
+ * appended to it continues the first line. */
 static int parse(const char *text, size_t len, uint8_t (*ret)[JWT_SECRET_BYTES], int max)
 {
     int count = 0;
-    for (size_t at = 0, end = 0; at < len; at = ++end) {
-        while (end < len && !isspace((unsigned char)text[end]))
-            end++;
-        if (end > at && (count == max || parse_word(text + at, end - at, ret[count++]) < 0))
+    for (size_t at = 0; at < len;) {
+        if (isspace((unsigned char)text[at])) {
+            at++;
+            continue;
+        }
+        if (len - at > 2 && text[at] == '0' && (text[at + 1] | 0x20) == 'x')
+            at += 2;
+        if (count == max || len - at < SECRET_DIGITS || hex_decode(text + at, SECRET_DIGITS, ret[count++]) < 0)
             return OC_ESYNTAX;
+        at += SECRET_DIGITS;
     }
     return count > 0 ? count : OC_ESYNTAX;
+}
+
+static const char *choose_advice(const char *text, size_t len)
+{
+    if (len >= 2 && (memcmp(text, "\xef\xbb", 2) == 0 || memcmp(text, "\xff\xfe", 2) == 0))
+        return "save it as ASCII, without a byte order mark (BOM)";
+    return memchr(text, '#', len) != NULL ? "remove the comment" : "make it with: openssl rand -hex 32";
 }
 
 static int read_secrets(const char *path, uint8_t (*ret)[JWT_SECRET_BYTES], int max, char *error, size_t error_size)
@@ -42,12 +48,13 @@ static int read_secrets(const char *path, uint8_t (*ret)[JWT_SECRET_BYTES], int 
     int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC); /* do not wait for the writer of a pipe */
     ssize_t len = fd < 0 ? -1 : read(fd, text, sizeof text);
     int rc = len < 0 ? -errno : parse(text, (size_t)len, ret, max);
+    const char *advice = len < 0 ? "" : choose_advice(text, (size_t)len);
     fd_close(&fd);
     explicit_bzero(text, sizeof text);
     const char *shown = SHOWN(SECRET_OR_PATH, path);
     if (rc == OC_ESYNTAX)
-        snprintf(error, error_size, "%.300s must contain 64 hex digits%s; make it with: openssl rand -hex 32", shown,
-                 max > 1 ? ", or two such lines" : "");
+        snprintf(error, error_size, "%.300s must contain 64 hex digits%s; %s", shown,
+                 max > 1 ? ", or two such lines" : "", advice);
     else if (rc < 0)
         snprintf(error, error_size, "cannot read %.300s: %s%s", shown, err_text(rc),
                  rc == -EACCES ? "; it must belong to the user of op-conductor" : "");
