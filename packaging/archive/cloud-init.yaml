@@ -1,7 +1,7 @@
 #cloud-config
 # Sets up one member at the first boot. Make the keys once, on your own machine:
 #
-#   bin/conductorctl pki init keys && openssl rand -hex 32 > keys/jwt.hex
+#   umask 077 && bin/conductorctl pki init keys && openssl rand -hex 32 > keys/jwt.hex
 #   bin/conductorctl pki issue seq-1 keys        # for each member
 #
 # Give each machine only its own certificate and key, never ca.key. Programs on a machine can often read its user data,
@@ -17,6 +17,7 @@ write_files:
       KEYS=/root/setup/keys
       NODE_COMMAND=/usr/local/bin/op-node --sequencer.enabled --rpc.enable-admin \
           MORE-FLAGS
+      OP_NODE_P2P_SEQUENCER_KEY=SEQUENCER-KEY
       SET=metrics.enabled=true
   # Each content is the output of: base64 -w0 keys/FILE
   - {path: /root/setup/keys/ca.crt, permissions: "0600", encoding: b64, content: BASE64-OF-ca.crt}

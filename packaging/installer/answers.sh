@@ -2,9 +2,9 @@
 # Takes the answers that are given: flags, a file, an invitation. No message repeats a value that may hold a key.
 
 ID='' CONSENSUS_ADDR='' CONSENSUS_PORT='' RPC_PORT='' NODE_RPC='' EXECUTION_RPC='' NODE_COMMAND='' MIN_PEER_COUNT=''
-MEMBERS='' KEYS='' L1_RPC=''
+MEMBERS='' KEYS='' L1_RPC='' NODE_ENV_FILE=''
 INVITED='' TLS_CA='' TLS_CERT='' TLS_KEY='' RPC_SECRET='' SHA256='' # from an invitation
-mode='' join='' deb='' rpm='' yes=0 upgrade=0 keep=0 wait_s=60 settings=''
+mode='' join='' deb='' rpm='' yes=0 upgrade=0 keep=0 may_restart=1 wait_s=60 settings='' node_variables=''
 NEWLINE='
 '
 
@@ -20,7 +20,71 @@ tidy() {
         { print held $0 gaps; held = gaps = "" }
         END { if (held != "") print held }'
 }
+# logical_lines TITLE: like tidy, but for a file, which may have comments. Prints each line after its number. It agrees
+# with deploying/syntax.py.
+logical_lines() {
+    TITLE=$1 LC_ALL=C awk '
+        function refuse(why) {
+            print "install: error: line " first " of " ENVIRON["TITLE"] " " why | "cat >&2"
+            held = ""
+            exit 1
+        }
+        function strip_comment(line,   i, c, quote, comment) {
+            comment = line ~ /^SET[ \t]*=[ \t]*hook\./ ? "^[ \t]#" : "^[ \t][#;]" # A hook is a shell command.
+            for (i = 1; i <= length(line); i++) {
+                c = substr(line, i, 1)
+                if (substr(line, i, 2) ~ comment) { if (quote == "") return substr(line, 1, i); is_ambiguous = 1 }
+                else if (c == "\\" && quote != "\047") i += substr(line, i + 1, 2) !~ comment
+                else if (c == quote) { quote = ""; is_ambiguous = 0 }
+                else if (quote == "" && c ~ /["\047]/) quote = c
+            }
+            return line
+        }
+        function take(line) {
+            sub(/^[ \t]+/, "", line)
+            is_ambiguous = 0
+            line = strip_comment(line)
+            sub(/[ \t\r]+$/, "", line)
+            held = match(line, /\\+$/) && RLENGTH % 2 ? substr(line, 1, length(line) - 1) : ""
+            if (held != "" || line == "") return
+            if (is_ambiguous) refuse("has a comment inside an unclosed quote: put the comment on its own line")
+            print first, line
+        }
+        NR == 1 { sub(/^\357\273\277/, "") }
+        /^[ \t]*[#;]/ { next }
+        held == "" { first = NR }
+        held != "" && /^[A-Z][A-Z0-9_]*[ \t]*=/ { refuse("continues into line " NR ": remove the last backslash, or indent that line") }
+        { take(held $0) }
+        END { take(held) }'
+}
+# Sets $name and $value. The name is empty unless the line is NAME=VALUE.
+split_entry() {
+    name='' value=${1#*=}
+    case $1 in *=*) name=${1%%=*} ;; esac
+    name=${name%"${name##*[![:blank:]]}"} value=${value#"${value%%[![:blank:]]*}"}
+    case $value in \"*\"*\"|\'*\'*\') ;; \"*\"|\'*\') value=${value#?} value=${value%?} ;; esac
+}
+add_node_variable() { # add_node_variable NAME VALUE
+    case $1=$2 in
+        *_NODE_P2P_SEQUENCER_KEY=?*) printf '%s\n' "$2" | grep -Eqx '(0x)?[0-9a-fA-F]{64}' || die "$1 must be 64 hex digits" ;;
+    esac
+    node_variables=$node_variables$1=$2$NEWLINE
+}
+read_node_env_file() {
+    if [ ! -r "$NODE_ENV_FILE" ] || [ -d "$NODE_ENV_FILE" ]; then die "--node-env-file $(shown "$NODE_ENV_FILE") cannot be read"; fi
+    case $(stat -Lc %A "$NODE_ENV_FILE") in
+        -??????r??) say "warning: every user can read the secrets in $NODE_ENV_FILE: run chmod 600 $NODE_ENV_FILE" ;;
+    esac
+    (umask 077 && logical_lines --node-env-file < "$NODE_ENV_FILE" > "$work/variables")
+    while read -r number line; do
+        split_entry "${line#export }"
+        is_node_variable "$name" ||
+            die "line $number of --node-env-file is not a variable of op-node, such as OP_NODE_P2P_SEQUENCER_KEY=KEY"
+        add_node_variable "$name" "$value"
+    done < "$work/variables"
+}
 add_setting() {
+    ! is_node_variable "${1%%=*}" || die "${1%%=*} is not a flag of op-conductor: put it in the file of --node-env-file (NODE_ENV_FILE)"
     case ${1%%=*} in
         "$1"|''|[!a-z]*|*[!a-z0-9.-]*) die "write --set as FLAG=VALUE, for example --set metrics.enabled=true" ;;
     esac
@@ -35,25 +99,21 @@ set_mode() {
     mode=$1
 }
 read_answers() {
-    tidy > "$work/answers"
-    number=0
-    while IFS= read -r line; do
-        number=$((number + 1))
-        case $line in ''|\#*) continue ;; *=*) ;; *) die "line $number of the answers is not NAME=VALUE" ;; esac
-        name=${line%%=*} value=${line#*=}
-        name=${name%"${name##*[![:blank:]]}"} value=${value#"${value%%[![:blank:]]*}"}
-        case $value in \"*\"*\"|\'*\'*\') ;; \"*\"|\'*\') value=${value#?} value=${value%?} ;; esac
+    (umask 077 && logical_lines 'the answers' > "$work/answers")
+    while read -r number line; do
+        split_entry "$line"
+        if is_node_variable "$name"; then add_node_variable "$name" "$value"; continue; fi
         case $name in
             BOOTSTRAP) case $value in
                 true) set_mode bootstrap ;; false) ;; *) die "the answer BOOTSTRAP=$value must be true or false" ;;
             esac ;;
             JOIN) set_mode join; join=$value ;;
             SET) add_setting "$value" ;;
-            INVITED|TLS_CA|TLS_CERT|TLS_KEY|RPC_SECRET|SHA256|MEMBERS|KEYS|ID|CONSENSUS_ADDR|CONSENSUS_PORT|RPC_PORT|NODE_RPC|EXECUTION_RPC|NODE_COMMAND|L1_RPC|MIN_PEER_COUNT)
+            INVITED|TLS_CA|TLS_CERT|TLS_KEY|RPC_SECRET|SHA256|MEMBERS|KEYS|ID|CONSENSUS_ADDR|CONSENSUS_PORT|RPC_PORT|NODE_RPC|EXECUTION_RPC|NODE_COMMAND|NODE_ENV_FILE|L1_RPC|MIN_PEER_COUNT)
                 # A flag on the command line wins, wherever it stands.
                 eval "[ -n \"\$$name\" ] || $name=\$value" ;;
             export\ *) die "line $number of the answers begins with \"export\": remove this word" ;;
-            *[!A-Z_]*) die "line $number of the answers is not NAME=VALUE. Does the line before it lack a backslash?" ;;
+            ''|*[!A-Z_]*) die "line $number of the answers is not NAME=VALUE. Does the line before it lack a backslash?" ;;
             *) die "unknown name '$name' in line $number of the answers (see --help)" ;;
         esac
     done < "$work/answers"
@@ -74,6 +134,21 @@ END
 }
 
 need() { case ${2---} in --*) die "$1 needs a value (see --help)" ;; esac; }
+agree() { # agree OPTION VALUE FLAG
+    [ -z "$2" ] || ! is_given "$3" || [ "$(wanted "$3")" = "$2" ] || die "--$1 contradicts --set $3: remove one of them"
+}
+check_options_agree() {
+    agree id "$ID" raft.server.id
+    agree consensus-addr "$CONSENSUS_ADDR" consensus.addr
+    agree consensus-port "$CONSENSUS_PORT" consensus.port
+    agree rpc-port "$RPC_PORT" rpc.port
+    agree node-rpc "$NODE_RPC" node.rpc
+    agree execution-rpc "$EXECUTION_RPC" execution.rpc
+    agree node-command "$NODE_COMMAND" node.command
+    agree l1-rpc "$L1_RPC" l1.rpc
+    agree min-peer-count "$MIN_PEER_COUNT" healthcheck.min-peer-count
+    [ $may_restart -eq 1 ] || [ "$upgrade$deb$rpm" = 0 ] || die "--no-restart cannot be combined with --upgrade, --deb or --rpm"
+}
 read_arguments() {
     answers=''
     while [ $# -gt 0 ]; do
@@ -90,6 +165,7 @@ read_arguments() {
             --node-rpc) need "$@"; NODE_RPC=$2; shift ;;
             --execution-rpc) need "$@"; EXECUTION_RPC=$2; shift ;;
             --node-command) need "$@"; NODE_COMMAND=$(printf '%s\n' "$2" | tidy); shift ;;
+            --node-env-file) need "$@"; NODE_ENV_FILE=$2; shift ;;
             --l1-rpc) need "$@"; L1_RPC=$2; shift ;;
             --min-peer-count) need "$@"; MIN_PEER_COUNT=$2; shift ;;
             --set) need "$@"; add_setting "$2"; shift ;;
@@ -99,6 +175,7 @@ read_arguments() {
             --upgrade) upgrade=1 ;;
             --wait) need "$@"; wait_s=$2; shift ;;
             --keep) keep=1 ;;
+            --no-restart) may_restart=0 ;;
             --dry-run) ;; # known already
             --yes) yes=1 ;;
             -*=*) die "unknown option '${1%%=*}=...'. A value follows its option after a space (see --help)" ;;
@@ -107,10 +184,12 @@ read_arguments() {
         esac
         shift
     done
+    check_options_agree
     if [ -n "$answers" ]; then
         if [ ! -r "$answers" ] || [ -d "$answers" ]; then die "--answers $answers cannot be read"; fi
         read_answers < "$answers"
     fi
+    [ -z "$NODE_ENV_FILE" ] || read_node_env_file
     [ -z "$MEMBERS" ] || set_mode members
     [ -z "$KEYS" ] || [ -n "$MEMBERS" ] || die "--keys needs --members"
     if [ "$join" = - ]; then

@@ -14,13 +14,14 @@ draft_file() {
 }
 set_option() {
     # If it is set already, its line may be written in another way, or go on in the next one.
-    [ "$(with_entry "$draft_env" "$1" 'if (from) print "=" found')" != "=$2" ] || return 0
-    write_entry "$draft_env" "$1" "$2"
+    [ "$(find_entry "$draft_env" "$1")" != "=$2" ] || return 0
+    if [ -z "$2" ] && is_node_variable "$1"; then delete_entry "$draft_env" "$1"; else write_entry "$draft_env" "$1" "$2"; fi
     case " $set_names " in *" $1 "*) ;; *) set_names="$set_names $1" ;; esac
 }
 set_default() { [ -n "$(read_entry "$draft_env" "$1")" ] || set_option "$1" "$2"; }
 draft_settings() {
     mkdir -p "$draft/tls"
+    (umask 077 && touch "$draft_env" "$draft/checked.env")
     find_template
     if [ -r "$env_file" ]; then cat "$env_file"; else cat "$template"; fi > "$draft_env"
     set_option RAFT_SERVER_ID "$ID"
@@ -41,7 +42,7 @@ draft_settings() {
         set_option CONSENSUS_ADVERTISED "$entry"
     fi
     draft_keys
-    rest=$settings
+    rest=$settings$node_variables
     while [ -n "$rest" ]; do
         line=${rest%%"$NEWLINE"*} rest=${rest#*"$NEWLINE"}
         set_option "$(env_name "${line%%=*}")" "${line#*=}"
@@ -63,7 +64,7 @@ check_draft() {
     # As the service has it.
     path=$(with_entry "$draft_env" '' 'print values["PATH"]')
     set -- "PATH=${path:-/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin}"
-    [ -n "$(with_entry "$draft_env" RAFT_STORAGE_DIR 'if (from) print "set"')" ] || set -- "$@" OP_CONDUCTOR_RAFT_STORAGE_DIR=$state_dir
+    [ -n "$(find_entry "$draft_env" RAFT_STORAGE_DIR)" ] || set -- "$@" OP_CONDUCTOR_RAFT_STORAGE_DIR=$state_dir
     is_valid=0
     said=$({ cd $state_dir 2> /dev/null || cd /; } && env -i "$@" "$tools/op-conductor" --check --config "$draft/checked.env" 2>&1) && is_valid=1
     # Its warnings count, too. The installer has its own words about L1.
@@ -92,7 +93,10 @@ shown() {
 }
 show_draft() {
     for name in $set_names; do
-        printf 'would set: OP_CONDUCTOR_%s=%s\n' "$name" "$(shown "$(read_entry "$draft_env" "$name")")"
+        value=$(find_entry "$draft_env" "$name")
+        [ "$value" != "$(find_entry "$env_file" "$name")" ] || continue # A later setting has restored the value.
+        if is_node_variable "$name"; then value=${value:+(hidden)}; else value=$(shown "${value#=}"); fi
+        printf 'would set: %s=%s\n' "$(whole_name "$name")" "$value"
     done
     for name in $drafted; do
         [ "$name" = op-conductor.env ] || is_same_file "$draft/$name" "$etc/$name" || printf 'would write: %s\n' "$etc/$name"
@@ -105,7 +109,7 @@ apply_draft() {
     applied=''
     for name in $drafted; do
         ! is_same_file "$draft/$name" "$etc/$name" || continue
-        [ ! -e "$etc/$name" ] || cat "$etc/$name" > "$work/before/$name"
+        [ ! -e "$etc/$name" ] || (umask 077 && cat "$etc/$name" > "$work/before/$name")
         case $name in tls/*) install -d -m 755 "$etc/tls" ;; *) changed=1 ;; esac # it watches its certificates
         put_file "$draft/$name" "$etc/$name" || { take_draft_back; die "cannot write $etc/$name. Nothing was changed"; }
         applied="$name $applied"

@@ -2,11 +2,15 @@
 # Reads and edits the service's environment file, for all scripts. It agrees with shared/config/env_file.c, which they
 # cannot use: they also run where no release is installed, or only an earlier one.
 
+is_node_variable() { case $1 in *[!A-Z0-9_]*) false ;; OP_NODE_?*|KONA_NODE_?*|BASE_NODE_?*) ;; *) false ;; esac; }
+# Below, a NAME is a variable of op-node, or one of the conductor without its prefix.
+whole_name() { if is_node_variable "$1"; then echo "$1"; else echo "OP_CONDUCTOR_$1"; fi; }
+
 # with_entry FILE NAME ACTION: the action, in awk, has the file as `text`, and NAME's last value as `found`. Its entry
 # stands from `from` to before `to`; `from` is 0 if there is none. `values` has all entries by their whole names.
 # `problem` names the first line that systemd skips or refuses.
 with_entry() {
-    NAME=OP_CONDUCTOR_$2 LC_ALL=C awk '
+    NAME=$(whole_name "$2") LC_ALL=C awk '
         function at(set) { return i <= n && index(set, substr(text, i, 1)) }
         function is_over() { return i > n || at("\r\n") }
         function take() { return substr(text, i++, 1) }
@@ -56,6 +60,7 @@ with_entry() {
         }' "$1"
 }
 read_entry() { [ ! -r "$1" ] || with_entry "$1" "$2" 'print found'; } # read_entry FILE NAME
+find_entry() { [ ! -r "$1" ] || with_entry "$1" "$2" 'if (from) print "=" found'; } # Prints =VALUE, or nothing if unset.
 # Writes a value so that systemd reads it back.
 quoted() {
     case $1 in
@@ -72,6 +77,14 @@ write_entry() {
         printf "%s", from ? substr(text, 1, from - 1) line substr(text, to) : text line "\n"') || return
     printf '%s\n' "$edited" > "$1"
 }
+delete_entry() { # delete_entry FILE NAME
+    while [ -n "$(find_entry "$1" "$2")" ]; do
+        edited=$(with_entry "$1" "$2" 'printf "%s", substr(text, 1, from - 1) substr(text, to + 1)') || return
+        printf '%s\n' "$edited" > "$1" || return
+    done
+}
+# Without a final newline, a line that someone appends would become part of the last one.
+end_last_line() { [ ! -f "$1" ] || [ -z "$(tail -c 1 "$1")" ] || echo >> "$1"; }
 
 # The service of the first release may not change users, not even to its own, and ends if node.user is set.
 ASIDE=' # set aside by the package'

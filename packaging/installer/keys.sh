@@ -8,6 +8,8 @@ check_keys() {
     [ -n "$KEYS$(configured RAFT_SERVER_ID)" ] || is_given consensus.tls.ca ||
         die "--members needs --keys DIR, or --set consensus.tls.ca= for a cluster without TLS and tokens"
     [ -n "$KEYS" ] || return 0
+    ! is_given consensus.tls.ca || [ -n "$(wanted consensus.tls.ca)" ] || is_given consensus.tls.cert ||
+        die "--keys enables mTLS, but --set consensus.tls.ca= disables it: remove one of them"
     if [ ! -e "$KEYS" ]; then
         # A member needs none of it, and new keys would lock it out.
         [ $is_new -eq 1 ] && [ -z "$(configured CONSENSUS_TLS_CA)" ] && return
@@ -28,7 +30,8 @@ pki() { # pki init DIR, or pki issue NAME DIR
     [ $dry -eq 1 ] || die "no conductorctl runs here to make the keys: install the package first, then run op-conductor-install"
     if [ "$1" = init ]; then mkdir -p "$2" && touch "$2/ca.crt" "$2/ca.key"; else touch "$3/$2.crt" "$3/$2.key"; fi
 }
-new_secret() { od -An -v -tx1 -N32 /dev/urandom | tr -d ' \n'; }
+new_secret() { od -An -v -tx1 -N32 /dev/urandom | tr -d ' \n' && echo; }
+is_same_secret() { [ "$(tr -d '[:space:]' < "$1")" = "$(tr -d '[:space:]' < "$2")" ]; }
 use_certificate() { # use_certificate DIR
     for file in "$ID.crt" "$ID.key" ca.crt; do draft_file "tls/$file" "$1/$file"; done
     set_option CONSENSUS_TLS_CA "$etc/tls/ca.crt"
@@ -43,6 +46,7 @@ issue_certificate() { # issue_certificate DIR, which has the CA
 }
 use_secret() {
     draft_file jwt.hex "$1"
+    end_last_line "$draft/jwt.hex"
     set_option RPC_JWT_SECRET "$etc/jwt.hex"
 }
 
@@ -89,7 +93,7 @@ take_keys() {
     if has_own_certificate; then use_certificate "$keys"; else issue_certificate "$keys"; fi
     if [ ! -r "$own_secret" ]; then
         use_secret "$keys/jwt.hex"
-    elif ! is_same_file "$keys/jwt.hex" "$own_secret"; then
+    elif ! is_same_secret "$keys/jwt.hex" "$own_secret"; then
         say "this node keeps its secret, which is not that of $KEYS. For new machines, copy $own_secret to $KEYS/jwt.hex"
     fi
 }

@@ -30,7 +30,8 @@ node_has_l1() {
     [ -n "$NODE_COMMAND" ] || return 1
     case " $NODE_COMMAND" in
         *[[:space:]]--l1[\ =]*|*[[:space:]]-l1[\ =]*) printf ' %s' "$NODE_COMMAND" | grep -Eq "(^|[[:blank:]])--?l1[ =]+[\"']?https?://" ;;
-        *) [ -r "$env_file" ] && with_entry "$env_file" '' 'exit values["OP_NODE_L1_ETH_RPC"] !~ /^https?:\/\//' ;;
+        *) { configured OP_NODE_L1_ETH_RPC; printf '%s' "$node_variables" | sed -n 's/^OP_NODE_L1_ETH_RPC=//p'; } |
+            tail -n 1 | grep -Eq '^https?://' ;;
     esac
 }
 lacks_l1() { [ -z "$L1_RPC$(configured L1_RPC)" ] && ! is_given l1.rpc && ! node_has_l1; }
@@ -59,8 +60,9 @@ ask_identity() {
     [ "$mode" != bootstrap ] || [ $is_new -eq 1 ] || [ -n "$(configured RAFT_SERVER_ID)" ] ||
         die "$storage is the storage of a member: use --join with an invitation. If its cluster is gone, delete it first"
 }
+listed_address() { printf '%s\n' "$1" | tr ', ' '[\n*]' | NAME=$ID awk -F= '$1 == ENVIRON["NAME"] { print $2; exit }'; }
 find_own_entry() {
-    entry=$(printf '%s\n' "$MEMBERS" | tr ', ' '[\n*]' | NAME=$ID awk -F= '$1 == ENVIRON["NAME"] { print $2; exit }')
+    entry=$(listed_address "$MEMBERS")
     case $entry in
         \[*\]:*) everywhere=:: ;;
         ?*:?*) everywhere=0.0.0.0 ;;
@@ -69,10 +71,20 @@ find_own_entry() {
     # The listed address may be a translated one, or a name that /etc/hosts maps to loopback.
     CONSENSUS_ADDR=${CONSENSUS_ADDR:-$everywhere} CONSENSUS_PORT=${CONSENSUS_PORT:-${entry##*:}}
 }
+# systemd takes a trailing comment as part of the value. op-conductor --check reports that, but it does not know op-node's
+# key, and the other values would mislead the installer before the check runs.
+check_comments() {
+    [ -r "$env_file" ] || return 0
+    name=$(with_entry "$env_file" '' 'for (key in values)
+        if (key ~ /^OP_CONDUCTOR_(RAFT_SERVER_ID|RAFT_STORAGE_DIR|CONSENSUS_ADDR|.*_PORT|.*_COUNT)$|_SEQUENCER_KEY$/ &&
+            values[key] ~ /[ \t][#;]/) { print key; exit }')
+    [ -z "$name" ] || die "$name in $env_file has a comment, which counts as part of the value: put it on its own line"
+}
 ask_questions() {
     # A line that is not read would make a member look like a new machine.
     problem=$([ ! -r "$env_file" ] || with_entry "$env_file" '' 'print problem')
     [ -z "$problem" ] || die "$problem. Nothing was changed"
+    check_comments
     ask_identity
     if [ "$mode" = members ]; then
         find_own_entry
@@ -118,6 +130,12 @@ check_answers() {
     case $MIN_PEER_COUNT in *[!0-9]*) die "--min-peer-count $MIN_PEER_COUNT is not a number" ;; esac
     case $NODE_COMMAND in
         /home/*|/root/*|/tmp/*) die "--node-command: the service cannot read /home, /root and /tmp; install op-node in /usr/local/bin" ;;
+    esac
+    if [ -z "$NODE_COMMAND" ] && printf '%s' "$node_variables" | grep -q '=.'; then
+        die "op-node's variables need a managed op-node: give --node-command (NODE_COMMAND), or leave them out"
+    fi
+    case $NODE_COMMAND in
+        *-p2p.sequencer.key[\ =]*) say "warning: every user can read --p2p.sequencer.key on op-node's command line. Remove it, and put OP_NODE_P2P_SEQUENCER_KEY in the file of --node-env-file (NODE_ENV_FILE)" ;;
     esac
     case $join in
         ''|https://*|http://*:*) ;;

@@ -4,6 +4,7 @@
 was_active=0 pid_before='' began=''
 # How far a node is up: 0 not at all, 1 op-node answers, 2 it does its part in a cluster.
 grade_before=0
+NEEDS_RESTART=75
 
 ctl() { OP_CONDUCTOR_RPC_JWT_SECRET=$(configured RPC_JWT_SECRET) CONDUCTORCTL_RPC='' /usr/bin/conductorctl "$@"; }
 text_of() { printf '%s\n' "$status" | sed -n 's/^[[:space:]]*"'"$1"'":[[:space:]]*"\{0,1\}\([^",]*\).*/\1/p' | head -n 1; }
@@ -29,7 +30,15 @@ look_at_service() {
     is_active || return 0
     look
     was_active=1 pid_before=$(main_pid) grade_before=$grade level_before=$(level)
+    # The running conductor has kept its old certificates, but a restart would load the rejected ones.
+    if [ $keep -eq 0 ] && has_refused_certificates && ! changes_certificates; then
+        show_refusal
+        die "the conductor has rejected its certificate files, so a restart could cut $ID off: fix them first, or give --keep"
+    fi
 }
+has_refused_certificates() { [ "$(text_of certificates_refused)" = true ]; }
+changes_certificates() { case $drafted$set_names in *tls/*|*_TLS_*) ;; *) false ;; esac; }
+show_refusal() { journalctl -q -u op-conductor -n 2000 -o cat | grep 'stay in use' | tail -n 1 >&2 || true; }
 set_deadline() { deadline=$(($(date +%s) + wait_s)); }
 time_left() { [ "$(date +%s)" -lt "$deadline" ]; }
 
@@ -93,12 +102,28 @@ needs_restart() {
         1*'"needs_restart":[],"notes":[]'*) say "the changed configuration is in effect, without a restart" && false ;;
     esac
 }
+# A reload returns before the workers have tried the new settings, so the node still looks as healthy as before.
+await_reload() {
+    [ -n "$applied" ] || return 0
+    case $set_names in *HEALTHCHECK_*) sleep 1 "$(configured HEALTHCHECK_INTERVAL)" ;; esac
+    changes_certificates || return 0
+    sleep 2
+    look
+    ! has_refused_certificates || { show_refusal; fail "the conductor has rejected the new certificates"; }
+}
 bring_into_effect() {
     if [ $was_active -eq 0 ]; then
         restart
     elif [ $replaced -eq 1 ] && [ "$(main_pid)" != "$pid_before" ]; then
         is_active # postinst has restarted it
-    elif needs_restart; then
+    elif ! needs_restart; then
+        await_reload
+    elif [ $may_restart -eq 0 ]; then
+        take_draft_back
+        ctl reload > /dev/null 2>&1 || true
+        complain "the configuration needs a restart, which --no-restart forbids. The earlier settings stay"
+        exit $NEEDS_RESTART
+    else
         say "restarting with the changed configuration (the conductor hands leadership over first)"
         restart
     fi
@@ -125,17 +150,34 @@ leader_rpc() {
     url=http://${address%:*}:${1##*:}
     [ "$(ctl --rpc "$url" call conductor_leader '[]' 2> /dev/null)" = true ] && printf '%s' "$url"
 }
-own_host() { case $CONSENSUS_ADDR in *:*) echo "[$CONSENSUS_ADDR]" ;; *) echo "$CONSENSUS_ADDR" ;; esac; }
+# HOST:PORT at which the others reach this node, chosen as the conductor does. The listen address may be a wildcard.
+own_address() {
+    advertised=$(read_entry "$draft_env" CONSENSUS_ADVERTISED)
+    [ -n "$advertised" ] || advertised=$(listed_address "$(read_entry "$draft_env" RAFT_INITIAL_MEMBERS)")
+    case $CONSENSUS_ADDR in *:*) listen=[$CONSENSUS_ADDR] ;; *) listen=$CONSENSUS_ADDR ;; esac
+    echo "${advertised:-$listen:$CONSENSUS_PORT}"
+}
+own_host() { own_address | sed 's/:[0-9]*$//'; }
+# Whether this node's own log has it as a member at its address. has_seat 1: as a non-voter.
+has_seat() {
+    look
+    [ $is_new -eq 0 ] && [ "$reason" != not_a_member ] &&
+        ctl members --json 2> /dev/null | tr -d ' \t\n' | grep -qF "\"id\":\"$ID\",\"addr\":\"$(own_address)\",\"suffrage\":$1"
+}
 join_cluster() {
     shown=$(printf '%s' "$join" | sed 's|//.*@|//|')
-    if [ $dry -eq 1 ]; then run conductorctl --rpc "$shown" add-voter "$ID" "$(own_host):$CONSENSUS_PORT"; return; fi
+    if [ $dry -eq 1 ]; then run conductorctl --rpc "$shown" add-voter "$ID" "$(own_address)"; return; fi
+    # An invitation also renews a certificate. That must neither promote a standby nor depend on the leader's RPC port.
+    if has_seat '' && [ -n "$(text_of id)" ]; then say "$ID is a member already"; return; fi
+    role=voter
+    ! has_seat 1 || role=nonvoter
     say "$ID joins the cluster and catches up"
     until leader=$(leader_rpc "$join") && [ -n "$leader" ] &&
-        message=$(ctl --rpc "$leader" add-voter "$ID" "$(own_host):$CONSENSUS_PORT" 2>&1); do
+        message=$(ctl --rpc "$leader" "add-$role" "$ID" "$(own_address)" 2>&1); do
         time_left || give_up "$shown: ${message:-no leader was found there. Is this the RPC of a member, is its port open, and does the cluster need an invitation (see --help)?}"
         sleep 0.5
     done
-    say "$ID is now a voter; the leader is $(ctl --rpc "$leader" leader 2> /dev/null | sed -n 's/ .*//p')"
+    say "$ID is now a $role; the leader is $(ctl --rpc "$leader" leader 2> /dev/null | sed -n 's/ .*//p')"
 }
 
 is_listed() { [ "$mode" = members ] || [ -n "$(configured RAFT_INITIAL_MEMBERS)" ]; }
@@ -195,7 +237,7 @@ name_next_steps() {
     say "on the next machine, which must reach TCP ports $CONSENSUS_PORT and $RPC_PORT here, run:"
     if [ -n "$(configured CONSENSUS_TLS_CA)" ]; then
         first=${shown:-} first=${first#http://} first=${first%:*} first=${first#\[} first=${first%\]} # where the invitation came from
-        [ ! -e "$etc/tls/ca.key" ] || first=$CONSENSUS_ADDR
+        [ ! -e "$etc/tls/ca.key" ] || first=$(own_host | tr -d '[]')
         say "    ssh ${first:-FIRST-NODE} sudo conductorctl invite \$(hostname) | sudo $0 --join -$with_package"
     else
         say "    sudo $0 --join $(own_host):$RPC_PORT$with_package"

@@ -64,13 +64,14 @@ def keys_stay(keys):
     assert not keys.exists()
     install(*readme)
     assert not list(ETC.rglob("ca.key")) and {path.stat().st_mode & 0o777 for path in files()} == {0o600}
+    assert SECRET.read_text() == (keys / "jwt.hex").read_text() and SECRET.read_text().endswith("\n")
     shutil.rmtree(keys)
     other = keys.with_name("other")
     subprocess.run(["conductorctl", "pki", "init", other], check=True, stdout=subprocess.DEVNULL, timeout=60)
     (other / "jwt.hex").write_text("1" * 64)
     other.rename(keys)
     install(*readme)
-    assert SECRET.read_text() == "1" * 64, "a node that was given wrong keys does not take the right ones"
+    assert SECRET.read_text() == "1" * 64 + "\n", "a node that was given wrong keys does not take the right ones"
     STORAGE.mkdir(parents=True)
     SECRET.write_text("2" * 64)
     install(*readme)
@@ -94,6 +95,8 @@ def mistakes():
     refused("quotes", "--node-command", "true", KEY)
     refused("unknown option", "--node-command", "true", f"--p2p.sequencer.key={KEY}")
     refused("consensus.tls", "--set", f"consensus.tls.key={ETC}/tls/ca.crt")
+    refused("--rpc-port contradicts --set rpc.port", "--rpc-port", "1", "--set", "rpc.port=2")
+    refused("witness runs no op-node", "--node-command", "true", "--set", "raft.witness=true")
     said = install("--dry-run", "--node-command", f"true --key={KEY}", "--node-rpc", f"http://127.0.0.1:1/{KEY}",
                    "--execution-rpc", "http://a:b@el", "--set", "hook.leader-change=curl -u a:b pager")
     assert said.count("=(hidden)") == 4, said
@@ -107,7 +110,8 @@ def forms(scratch):
         before = files()
         install()
         assert files() == before, f"{form!r} was misread"
-    for text, cause in ((good.replace("\nOP_", "\nexport OP_"), '"export"'), ("\ufeff" + good, "BOM")):
+    for text, cause in ((good.replace("\nOP_", "\nexport OP_"), '"export"'), ("\ufeff" + good, "BOM"),
+                        (good.replace("RPC_PORT=8547", "RPC_PORT=8547 # default"), "has a comment")):
         FILE.write_text(text)
         refused(cause)
     FILE.write_text(good)
@@ -122,6 +126,34 @@ def forms(scratch):
     refused("line 2 of the answers", "--answers", answers)
 
 
+def node_variables(file):
+    for text, words in ((KEY, "line 1 of --node-env-file"), (f"OP_NODE_P2P_SEQUENCER_KEY={KEY}0", "64 hex digits")):
+        file.write_text(text)
+        refused(words, "--node-env-file", file)
+    refused("cannot be read", "--node-env-file", KEY)
+    file.write_text(f"export OP_NODE_P2P_SEQUENCER_KEY={KEY} # vault\r\nOP_NODE_X='a #b'")
+    refused("need a managed op-node", "--node-env-file", file, "--set", "node.command=")
+    said = install("--dry-run", "--node-env-file", file)
+    assert "OP_NODE_X=(hidden)" in said and "chmod 600" in said, said
+    install("--node-env-file", file)
+    assert FILE.read_text().endswith(f'\nOP_NODE_P2P_SEQUENCER_KEY={KEY}\nOP_NODE_X="a #b"\n')
+    file.write_text("OP_NODE_P2P_SEQUENCER_KEY=")
+    install("--answers", file)
+    assert "SEQUENCER_KEY=" not in FILE.read_text() and "\nOP_NODE_X=" in FILE.read_text()
+    assert "would set" not in install("--dry-run", "--answers", file, "--set", "rpc.port=1", "--set", "rpc.port=8547")
+
+
+def appended_secrets():
+    def token(text):
+        SECRET.write_text(text)
+        return subprocess.run(["conductorctl", "token", "read"], stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+                              text=True, timeout=60).stdout
+
+    for text, words in ((KEY + " # old", "comment"), ("\ufeff" + KEY, "BOM"), (KEY + "1", "64 hex"), (3 * KEY, "two")):
+        assert words in token(text), words
+    assert token(KEY) == token(KEY + "1" * 64) == token(f"{KEY}0x{'1' * 64}\n") != token("1" * 64)
+
+
 def main(bin_dir, scratch=None):
     if scratch is None:
         with tempfile.TemporaryDirectory() as scratch:
@@ -134,6 +166,9 @@ def main(bin_dir, scratch=None):
     keys_stay(pathlib.Path(scratch, "keys"))
     mistakes()
     forms(pathlib.Path(scratch))
+    node_variables(pathlib.Path(scratch, "op-node.env"))
+    appended_secrets()
+    assert "add-voter a 127.0.0.1:50050" in install("--dry-run", "--join", "127.0.0.1"), "not the advertised address"
     return 0
 
 

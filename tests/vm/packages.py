@@ -41,7 +41,7 @@ def boot_with_cloud_init(c, vm, top, archive, members):
     text = (top / "cloud-init.yaml").read_text().replace("seq-1", vm.name)
     text = re.sub(r"BASE64-OF-([\w.]+)", lambda m: base64.b64encode((top / "keys" / m[1]).read_bytes()).decode(), text)
     text = re.sub(r"MEMBERS=.*", f"MEMBERS={members}", text).replace("/op-node ", "/op-node-sim ")
-    text = text.replace("MORE-FLAGS", c.node_command(vm).split(" ", 1)[1])
+    text = text.replace("MORE-FLAGS", c.node_command(vm).split(" ", 1)[1]).replace("SEQUENCER-KEY", "5e" * 32)
     seed = vm.root / "var/lib/cloud/seed/nocloud"
     seed.mkdir(parents=True)
     (seed / "user-data").write_text(text)
