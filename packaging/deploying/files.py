@@ -2,6 +2,7 @@
 from __future__ import annotations
 
 import hashlib
+import os
 import pathlib
 import platform
 import re
@@ -11,8 +12,9 @@ import subprocess
 import sys
 import tempfile
 
-from deploying.hosts import Failure, Host
+from deploying.hosts import Host
 from deploying.ssh import CALL_TIMEOUT_S
+from deploying.syntax import Failure
 
 HERE = pathlib.Path(__file__).resolve().parents[1]
 MACHINE_FILE = "files/usr/share/op-conductor/installer/machine"
@@ -47,6 +49,10 @@ class Release:
                           "after the list of hosts")
         return self.archives[machine]
 
+    def has_old_installer(self, host: Host) -> bool:
+        """A rollback may use the installer of 0.2.0, which knows neither --no-restart nor op-node's variables."""
+        return b"--no-restart" not in (self.archive_for(host) / "install").read_bytes()
+
     def package_for(self, host: Host) -> pathlib.Path | None:
         """Only for a host that has a package of this kind. The archive can replace a .deb, but no .rpm."""
         machine, owner = host.facts["machine"], host.facts.get("owner")
@@ -69,6 +75,13 @@ class Release:
             raise Failure(done.stderr.strip())
 
 
+def end_last_line(path: pathlib.Path) -> None:
+    """Releases up to 0.2.0 wrote jwt.hex without a final newline, so an appended secret would share its line."""
+    if os.access(path, os.R_OK | os.W_OK) and not path.read_bytes().endswith(b"\n"):
+        with path.open("ab") as file:
+            file.write(b"\n")
+
+
 def prepare_keys(keys: pathlib.Path, hosts: list[Host], release: Release, scratch: pathlib.Path) -> pathlib.Path:
     """Returns a copy of the directory, with a certificate for each new host."""
     copy = scratch / "keys"
@@ -81,11 +94,11 @@ def prepare_keys(keys: pathlib.Path, hosts: list[Host], release: Release, scratc
     else:
         release.pki("init", copy)
         (copy / "jwt.hex").touch(0o600)
-        (copy / "jwt.hex").write_text(secrets.token_hex(32), encoding="ascii")
+        (copy / "jwt.hex").write_text(secrets.token_hex(32) + "\n", encoding="ascii")
     for name, place in (("ca.crt", "tls/ca.crt"), ("jwt.hex", "jwt.hex")):
         if not (copy / name).is_file():
             raise Failure(f"{keys} has no {name}")
-        digest = hashlib.sha256((copy / name).read_bytes()).hexdigest()
+        digest = hashlib.sha256(b"".join((copy / name).read_bytes().split())).hexdigest()
         if old and all(host.facts.get(name) != digest for host in old) and (name in old[0].facts or name == "ca.crt"):
             raise Failure(f"{keys / name} is not what the members have: copy /etc/op-conductor/{place} "
                           f"of {old[0].name} there")

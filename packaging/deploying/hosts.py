@@ -3,25 +3,41 @@ from __future__ import annotations
 
 import dataclasses
 import json
+import os
 import pathlib
 import re
 from typing import Any
 
-ANSWERS = {"NODE_COMMAND", "NODE_RPC", "EXECUTION_RPC", "L1_RPC", "RPC_PORT", "CONSENSUS_ADDR", "MIN_PEER_COUNT"}
+from deploying.syntax import Failure, read_lines, split_entry
+
+# The installer's answers, and the flag that each of them sets.
+ANSWERS = {"NODE_COMMAND": "node.command", "NODE_RPC": "node.rpc", "EXECUTION_RPC": "execution.rpc", "L1_RPC": "l1.rpc",
+           "RPC_PORT": "rpc.port", "CONSENSUS_ADDR": "consensus.addr", "MIN_PEER_COUNT": "healthcheck.min-peer-count"}
+NODE_PREFIXES = ("OP_NODE_", "KONA_NODE_", "BASE_NODE_")
+ROLES = ("sequencer", "witness", "standby")
+TRUE = ("1", "t", "true")
 DEFAULT_PORT = 50050
 
 
-class Failure(Exception):
-    pass
-
-
-@dataclasses.dataclass
+@dataclasses.dataclass(eq=False)
 class Host:
     name: str
     values: dict[str, str] = dataclasses.field(default_factory=dict)
     settings: list[str] = dataclasses.field(default_factory=list)
     facts: dict[str, str] = dataclasses.field(default_factory=dict)
-    will_change: bool = True
+    variables: dict[str, str] = dataclasses.field(default_factory=dict, repr=False)  # of a managed op-node
+    env_files: list[pathlib.Path] = dataclasses.field(default_factory=list)
+    ssh_error: str = ""  # If set, the host has no facts, and is skipped for the rest of the run.
+    changes: set[str] = dataclasses.field(default_factory=set)  # the variables that the installer would set
+    needs_restart: bool = True
+
+    def setting(self, flag: str) -> str | None:
+        return next((text[len(flag) + 1:] for text in reversed(self.settings) if text.startswith(f"{flag}=")), None)
+
+    @property
+    def role(self) -> str:
+        is_witness = (self.setting("raft.witness") or "").lower() in TRUE
+        return self.values.get("ROLE", "witness" if is_witness else "sequencer")
 
     @property
     def address(self) -> str:
@@ -35,31 +51,48 @@ class Host:
         return dict(json.loads(self.facts.get(fact) or "{}"))
 
     @property
+    def status(self) -> dict[str, Any]:
+        return self.json("status")
+
+    @property
+    def reloadable(self) -> set[str]:
+        return {setting["name"] for setting in self.json("settings").get("settings", []) if setting["reloads"]}
+
+    @property
     def leader(self) -> str:
-        return str((self.json("status").get("leader") or {}).get("id") or "")
+        return str((self.status.get("leader") or {}).get("id") or "")
 
     @property
     def reason(self) -> str:
-        if not self.json("status"):
+        if not self.status:
             return "its conductor does not answer"
-        return str(self.json("status")["ready_reason"]) if self.leader else "it knows no leader"
+        return str(self.status["ready_reason"]) if self.leader else "it knows no leader"
 
     @property
     def is_new(self) -> bool:
         """It gets the list and keys. So does a member that has lost its configuration."""
-        return not self.facts.get("name") or "storage" not in self.facts
+        return not self.ssh_error and (not self.facts.get("name") or "storage" not in self.facts)
+
+    @property
+    def has_cluster(self) -> bool:
+        return not self.is_new and bool(self.leader or self.cluster_id or "joined" in self.facts)
+
+    @property
+    def needs_list(self) -> bool:
+        """An earlier run may have set it up with a wrong address, or may have been interrupted before it joined."""
+        return self.is_new or (bool(self.facts.get("list")) and not self.has_cluster)
 
     @property
     def cluster_id(self) -> str:
-        return str(self.json("status").get("cluster_id") or "")
+        return str(self.status.get("cluster_id") or "")
 
     @property
     def sequences(self) -> bool:
-        return bool(self.json("status").get("sequencer_active"))
+        return bool(self.status.get("sequencer_active"))
 
     @property
     def head(self) -> int:
-        return int((self.json("status").get("unsafe_head") or {}).get("number", 0))
+        return int((self.status.get("unsafe_head") or {}).get("number", 0))
 
     @property
     def is_well(self) -> bool:
@@ -70,56 +103,88 @@ class Host:
         return "consensus.tls.ca=" not in self.settings
 
 
-def logical_lines(text: str) -> list[tuple[int, str]]:
-    """Without comments. A line that ends in a backslash goes on in the next."""
-    lines, held, first = [], "", 0
-    for number, line in enumerate([*text.splitlines(), ""], 1):
-        line = line.rstrip() if held else line.strip()
-        first = first if held else number
-        if not held and line[:1] in ("", "#", ";"):
-            continue
-        if line.endswith("\\"):
-            held += line[:-1]
+def read_sections(path: pathlib.Path) -> list[Host]:
+    """The first section has no name, and applies to all hosts."""
+    sections = [Host("")]
+    for where, line in read_lines(path):
+        section = sections[-1]
+        name, value = split_entry(line)
+        known = {*ANSWERS, "NODE_ENV_FILE", *(("ADDRESS", "SSH", "ROLE") if section.name else ("KEYS", "SSH_OPTIONS"))}
+        if heading := re.fullmatch(r"\[\s*([^\s@/=,\]]+)\s*\]([#;].*)?", line):
+            if any(other.name == heading[1] for other in sections):
+                raise Failure(f"{where}: {heading[1]} is listed twice")
+            sections.append(Host(heading[1]))
+        elif not name:
+            raise Failure(f"{where} is neither [NAME] nor NAME=VALUE with an upper-case NAME. "
+                          "Does the line before it lack a backslash?")
+        elif name == "SET":
+            section.settings.append(value)
+        elif name in section.values or name in section.variables:
+            raise Failure(f"{where}: {name} is given twice")
+        elif name.startswith(NODE_PREFIXES):
+            section.variables[name] = value
+        elif name not in known:
+            raise Failure(f"{where}: {name} is unknown in this place (see cluster.ini of the archive)")
+        elif name == "NODE_ENV_FILE" and re.search(r"[0-9a-fA-F]{56}", value):
+            raise Failure(f"{where}: NODE_ENV_FILE takes the name of a file, not the key itself")
         else:
-            lines.append((first, held + line))
-            held = ""
-    return lines
+            section.values[name] = value
+            if name == "NODE_ENV_FILE" and value:
+                section.env_files.append(path.parent / os.path.expanduser(value))
+    return sections
+
+
+def check_contradictions(host: Host, common: Host, own: Host) -> None:
+    if host.role not in ROLES:
+        raise Failure(f"the ROLE of {host.name} must be one of: {', '.join(ROLES)}")
+    witness = host.setting("raft.witness")
+    if witness is not None and (witness.lower() in TRUE) != (host.role == "witness"):
+        raise Failure(f"{host.name}: ROLE={host.role} contradicts SET=raft.witness: remove one of them")
+    if host.role == "witness" and (own.values.get("NODE_COMMAND") or own.env_files or any(own.variables.values())):
+        raise Failure(f"{host.name} is a witness, which runs no op-node: remove NODE_COMMAND, NODE_ENV_FILE and "
+                      "op-node's variables from its section")
+    if host.setting("raft.server.id") not in (None, host.name):
+        raise Failure(f"SET=raft.server.id contradicts [{host.name}], which names the member: remove that SET line")
+    for name, flag in ANSWERS.items():
+        for value, setting in ((common.values.get(name), common.setting(flag)),
+                               (own.values.get(name), host.setting(flag))):
+            if value and setting not in (None, value):
+                raise Failure(f"{host.name}: {name} contradicts SET={flag}: remove one of them")
 
 
 def read_hosts(path: pathlib.Path) -> list[Host]:
-    """No message repeats a line: it may hold a key."""
-    try:
-        text = path.read_text(encoding="utf-8-sig")
-    except UnicodeError:
-        raise Failure(f"{path} is not UTF-8") from None
-    common = section = Host("")
-    hosts: list[Host] = []
-    own: set[str] = set()
-    for number, line in logical_lines(text):
-        where = f"line {number} of {path}"
-        name, has_value, value = (part.strip() for part in line.partition("="))
-        value = value[1:-1] if re.fullmatch(r""""[^"]*"|'[^']*'""", value) else value
-        if heading := re.fullmatch(r"\[\s*([^\s@/=,\]]+)\s*\]", line):
-            if any(host.name == heading[1] for host in hosts):
-                raise Failure(f"{where}: {heading[1]} is listed twice")
-            section, own = Host(heading[1], dict(common.values), list(common.settings)), set()
-            hosts.append(section)
-        elif not has_value or not re.fullmatch(r"[A-Z0-9_]{1,40}", name):
-            raise Failure(f"{where} is neither [NAME] nor NAME=VALUE. Does the line before it lack a backslash?")
-        elif name == "SET":
-            section.settings.append(value)
-        elif name not in ANSWERS | ({"KEYS", "SSH_OPTIONS"} if section is common else {"ADDRESS", "SSH"}):
-            raise Failure(f"{where}: {name} is unknown in this place (see cluster.ini of the archive)")
-        elif name in own:
-            raise Failure(f"{where}: {name} is given twice")
-        else:
-            section.values[name] = value
-            own.add(name)
-    if not hosts:
+    common, *sections = read_sections(path)
+    if not sections:
         raise Failure(f"{path} lists no host: begin each with a line [NAME]")
-    for host in hosts:
+    hosts: list[Host] = []
+    for own in sections:
+        host = Host(own.name, {**common.values, **own.values}, common.settings + own.settings,
+                    variables={**common.variables, **own.variables})
+        if host.values.get("NODE_ENV_FILE"):
+            host.env_files = common.env_files + own.env_files
         if not re.fullmatch(r"[\w.:\[\]][\w.:\[\]-]*", host.values.get("ADDRESS", "")):
-            raise Failure(f"{host.name} needs a line ADDRESS=HOST or ADDRESS=HOST:PORT in {path}")
-        if sum(other.address == host.address for other in hosts) > 1:
+            raise Failure(f"{host.name} needs a line ADDRESS=HOST or ADDRESS=HOST:PORT in {path}. "
+                          "A comment needs a space before its #")
+        if any(other.address == host.address for other in hosts):
             raise Failure(f"two hosts have the address {host.address}")
+        check_contradictions(host, common, own)
+        if host.role == "witness":
+            host.values.pop("NODE_COMMAND", None)
+        if host.values.get("ROLE") == "witness":
+            host.settings += ["raft.witness=true", "node.command="]
+        hosts.append(host)
     return hosts
+
+
+def read_env_files(host: Host) -> None:
+    listed = set(host.variables)
+    for path in host.env_files:
+        for where, line in read_lines(path):
+            name, value = split_entry(re.sub(r"^export\s+", "", line))
+            if not name.startswith(NODE_PREFIXES):
+                raise Failure(f"{where} is not a variable of op-node, such as OP_NODE_P2P_SEQUENCER_KEY=KEY")
+            if name in listed:
+                raise Failure(f"{where}: {name} is also in the list of hosts: remove one of them")
+            host.variables[name] = value
+    if host.role == "witness":  # An empty value deletes the variable, which a former sequencer still has.
+        host.variables = dict.fromkeys(host.variables, "")

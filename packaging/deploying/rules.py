@@ -1,53 +1,173 @@
-"""Which host comes next, and what forbids that. Pure."""
+"""Decides which host to change next, and what forbids a change. These functions do no I/O.
+
+Voters are counted in the live membership, never in cluster.ini: the leader may have swapped a voter and a standby.
+"""
 from __future__ import annotations
 
-from typing import Any
+import dataclasses
 
 from deploying.hosts import Host
 
 VOTER = 0
+CONTACT_MS = 2000  # Defines "reachable" for releases whose status lacks that field.
 
 
-def find_leader(hosts: list[Host]) -> Host | None:
-    return next((host for host in hosts if host.leader == host.name), None)
+@dataclasses.dataclass
+class Member:
+    address: str
+    is_voter: bool
+    is_alive: bool
+    sequences: bool
 
 
-def servers(leader: Host | None) -> dict[str, dict[str, Any]]:
-    return {server["id"]: server for server in leader.json("members").get("servers", [])} if leader else {}
+def find_observer(hosts: list[Host]) -> Host | None:
+    """Returns the host with the best view of the cluster: the leader, or a follower if ssh cannot reach the leader."""
+    informed = [host for host in hosts if host.leader]
+    informed.sort(key=lambda host: (host.status.get("term", 0), host.leader == host.name))
+    return informed[-1] if informed else None
 
 
-def choose_next(left: list[Host]) -> Host:
-    """First those that the cluster does without already."""
-    return min(left, key=lambda host: (host.is_well, host.leader == host.name))
+def find_members(hosts: list[Host]) -> dict[str, Member]:
+    """Empty if there is no leader."""
+    observer = find_observer(hosts)
+    if observer is None:
+        return {}
+    members = {}
+    for server in observer.status["servers"]:
+        age_ms = server.get("contact_age_ms")
+        is_heard = server.get("connected", True) and age_ms is not None and age_ms < CONTACT_MS
+        is_alive = server["id"] == observer.name or server.get("reachable", is_heard)
+        members[server["id"]] = Member(server["addr"], server["suffrage"] == VOTER, is_alive,
+                                       is_alive and bool((server.get("record") or {}).get("sequencing")))
+    return members
 
 
-def obstacle_to_restart(host: Host, hosts: list[Host]) -> str:
-    """A host that knows no leader adds nothing to the majority."""
-    if not host.leader or not host.will_change:
+def is_sequencing(hosts: list[Host]) -> bool:
+    return any(host.sequences for host in hosts) or any(member.sequences for member in find_members(hosts).values())
+
+
+def find_unlisted(hosts: list[Host], is_alive: bool) -> list[str]:
+    return sorted(name for name, member in find_members(hosts).items()
+                  if member.is_alive == is_alive and all(host.name != name for host in hosts))
+
+
+def obstacle_to_start(hosts: list[Host]) -> str:
+    """Tells a dead or replaced machine from a mistake in the list."""
+    members, has_cluster = find_members(hosts), any(host.has_cluster for host in hosts)
+    for host in hosts:
+        member = members.get(host.name)
+        is_in_place = member is not None and member.address == host.address
+        if host.ssh_error and not has_cluster:
+            return (f"{host.name} is unreachable, and no other host is in a cluster. Creating one needs every host, "
+                    f"because {host.name} might belong to an existing cluster. {host.ssh_error}")
+        if host.ssh_error and members and not is_in_place:
+            return (f"{host.name} is unreachable, and the cluster has no such member at {host.address}: "
+                    f"check its ADDRESS and SSH. {host.ssh_error}")
+        is_other_machine = not host.leader and (not is_in_place or (host.is_new and not host.status))
+        if member and member.is_alive and is_other_machine and not host.ssh_error:
+            return (f"{host.name} is running at {member.address}, but the list names another machine: check its "
+                    "ADDRESS and SSH. To replace a running member, stop its conductor first")
+    if not has_cluster and all(host.is_new for host in hosts) and all(host.role != "sequencer" for host in hosts):
+        return "every host is a witness or a standby: a new cluster needs a host with ROLE=sequencer"
+    dead = find_unlisted(hosts, is_alive=False)
+    if 0 < sum(host.name not in members for host in hosts) < len(dead):
+        return (f"{' and '.join(dead)} are unreachable and not in the list, but there are fewer new hosts: "
+                "list the members that stay")
+    return ""
+
+
+# ---- membership ----
+
+def first_list(host: Host, hosts: list[Host]) -> str:
+    """The --raft.initial-members of a host. Others do not list a standby, because they would add it as a voter.
+
+    Beside an existing cluster, the list has no other new host: together they could form a second cluster.
+    """
+    members = find_members(hosts)
+    others = [other for other in hosts if other.has_cluster] or hosts
+    others = [other for other in others if other.role != "standby"] or others
+    addresses = {other.name: members[other.name].address if other.leader and other.name in members else other.address
+                 for other in hosts if other is host or other in others}
+    return ",".join(f"{name}={address}" for name, address in addresses.items())
+
+
+def has_stale_list(host: Host, hosts: list[Host]) -> bool:
+    """Whether its --raft.initial-members has the old address of a replaced member.
+
+    If the old machine returned while the new one restarts, this host as the leader would give it the seat back.
+    """
+    if host.facts.get("optional") or host.setting("raft.initial-members") is not None:
+        return False  # The operator maintains these lists.
+    members = find_members(hosts)
+    entries = (entry.partition("=") for entry in host.facts.get("list", "").replace(",", " ").split())
+    return any(name in members and members[name].is_alive and members[name].address != address
+               for name, _, address in entries)
+
+
+def find_joiners(hosts: list[Host]) -> list[Host]:
+    """Returns the running hosts that the leader has to add, standbys last."""
+    members = find_members(hosts)
+    return sorted((host for host in hosts if members and host.status and
+                   (host.name not in members or not (members[host.name].is_alive or host.cluster_id))),
+                  key=lambda host: host.role == "standby")
+
+
+def find_predecessor(host: Host, hosts: list[Host]) -> str:
+    """Returns the dead member that a host with a new name replaces, or ""."""
+    members = find_members(hosts)
+    return min([] if host.name in members else find_unlisted(hosts, is_alive=False), default="",
+               key=lambda name: (members[name].address != host.address, not members[name].is_voter))
+
+
+def joins_as_voter(host: Host, hosts: list[Host]) -> bool:
+    """The list sets only the number of voters. If a standby has taken a seat, the new host becomes the standby."""
+    members = find_members(hosts)
+    seated = [other for other in hosts if other.name in members and
+              (members[other.name].is_voter or other.status.get("outside_reason") == "catching_up")]
+    return host in seated or len(seated) < sum(other.role != "standby" for other in hosts)
+
+
+# ---- restarts ----
+
+def choose_next(left: list[Host], hosts: list[Host]) -> Host:
+    """First those that the cluster does without already, and the leader last."""
+    voters = [name for name, member in find_members(hosts).items() if member.is_voter]
+    return min(left, key=lambda host: (host.is_well, host.leader == host.name, host.name in voters))
+
+
+def find_successors(host: Host, hosts: list[Host]) -> list[str]:
+    voters = [name for name, member in find_members(hosts).items() if member.is_voter]
+    return [other.name for other in hosts if other is not host and other.reason == "ready" and other.name in voters]
+
+
+def obstacle_to_restart(host: Host, hosts: list[Host], had_leader: bool) -> str:
+    members = find_members(hosts)
+    if not members:  # If there has been no leader all along, the new settings may be the cure.
+        return "there is no leader" if had_leader else ""
+    if host.name not in members or not (host.leader or members[host.name].is_alive):
         return ""
-    leader = find_leader(hosts)
-    members = servers(leader)
-    voters = {name for name, server in members.items() if server["suffrage"] == VOTER}
-    others = [other for other in hosts if other is not host and other.name in members]
-    if leader is None:
-        return f"the leader, {host.leader}, is not in the list"
-    if unlisted := set(members) - {other.name for other in hosts}:
-        return f"the member {min(unlisted)} is not in the list, so nothing is known of it"
-    for other in others:
+    if unlisted := find_unlisted(hosts, is_alive=True):
+        return f"the member {unlisted[0]} is not in the list"
+    for other in hosts:
+        if other is host or other.name not in members or other.ssh_error or not host.leader:
+            continue
         # If this host is unwell too, the new settings may be the cure for both. Then only the vote counts.
         if not (other.is_well if host.is_well else other.leader):
             return f"{other.name} is not ready: {other.reason}"
-    if leader.sequences and 2 * len(voters - {host.name}) <= len(voters):
-        return "the other voters are no majority"
-    if host.sequences and all(other.reason != "ready" or other.name not in voters for other in others):
+    voters = {name for name, member in members.items() if member.is_voter}
+    dead = {name for name in voters if not members[name].is_alive}
+    if (dead or is_sequencing(hosts)) and 2 * len(voters - dead - {host.name}) <= len(voters):
+        return "the other voters are no majority" + (f" without {' and '.join(sorted(dead))}" if dead else "")
+    if host.sequences and not find_successors(host, hosts):
         return "no other member can take over"
     return ""
 
 
 def obstacle_to_finish(hosts: list[Host], must_sequence: bool) -> str:
-    for host in hosts:
-        if not host.leader:
-            return f"{host.name}: {host.json('status').get('outside') or host.reason}"
-        if host.cluster_id != hosts[0].cluster_id:
-            return f"{host.name} and {hosts[0].name} are in different clusters"
-    return "nobody sequences" if must_sequence and not any(host.sequences for host in hosts) else ""
+    reached = [host for host in hosts if not host.ssh_error]
+    for host in reached:
+        if not host.leader or host.status.get("outside"):
+            return f"{host.name}: {host.status.get('outside') or host.reason}"
+        if host.cluster_id != reached[0].cluster_id:
+            return f"{host.name} and {reached[0].name} are in different clusters"
+    return "nobody sequences" if must_sequence and not is_sequencing(hosts) else ""

@@ -4,9 +4,11 @@ from __future__ import annotations
 import shlex
 import subprocess
 
-from deploying.hosts import Failure, Host
+from deploying.hosts import Host
+from deploying.syntax import Failure
 
 CALL_TIMEOUT_S = 60
+SSH_FAILED = 255
 SURVEY = """
 echo "machine=$(uname -m)"
 echo "identity=$(uname -n) $(cat /proc/sys/kernel/random/boot_id)"
@@ -18,15 +20,23 @@ echo "identity=$(uname -n) $(cat /proc/sys/kernel/random/boot_id)"
 ! grep -qsx User=op-conductor /usr/lib/systemd/system/op-conductor.service || echo first_release=yes
 setting() { read_entry /etc/op-conductor/op-conductor.env "$1"; }
 echo "name=$(setting RAFT_SERVER_ID)"
+echo "list=$(setting RAFT_INITIAL_MEMBERS | tr '\\n' ' ')"
+echo "optional=$(setting RAFT_OPTIONAL_MEMBERS | tr '\\n' ' ')"
 storage=$(setting RAFT_STORAGE_DIR)
 [ ! -e "${storage:-/var/lib/op-conductor}/$1" ] || echo storage=yes
 [ ! -e "${storage:-/var/lib/op-conductor}/$1.joined" ] || echo joined=yes
-tell() { [ ! -f "$2" ] || echo "$1=$(sha256sum < "$2" | cut -c -64)"; }
+tell() { [ ! -f "$2" ] || echo "$1=$(tr -d '[:space:]' < "$2" | sha256sum | cut -c -64)"; }
 tell ca.crt "$(setting CONSENSUS_TLS_CA)"
 tell jwt.hex "$(setting RPC_JWT_SECRET)"
 echo "status=$(/usr/bin/conductorctl status --json 2> /dev/null | tr -d '\\n')"
-echo "members=$(/usr/bin/conductorctl members --json 2> /dev/null | tr -d '\\n')"
+echo "settings=$(/usr/bin/conductorctl call conductor_settings 2> /dev/null | tr -d '\\n')"
 """
+
+
+class RemoteFailure(Failure):
+    def __init__(self, host: Host, code: int, said: str) -> None:
+        super().__init__(f"{host.name} failed:\n" + "\n".join(f"    {line}" for line in said.splitlines()[-20:]))
+        self.code, self.said = code, said
 
 
 def remote(host: Host, script: str, *words: str, data: bytes = b"", timeout_s: int = CALL_TIMEOUT_S) -> str:
@@ -42,17 +52,21 @@ def remote(host: Host, script: str, *words: str, data: bytes = b"", timeout_s: i
     try:
         done = subprocess.run(ssh, input=data, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=timeout_s)
     except subprocess.TimeoutExpired:
-        raise Failure(f"{host.name} did not finish within {timeout_s} s") from None
+        raise RemoteFailure(host, SSH_FAILED, f"ssh did not finish within {timeout_s} s") from None
     said = done.stdout.decode(errors="replace").strip()
     if done.returncode != 0:
-        raise Failure(f"{host.name} failed:\n" + "\n".join(f"    {line}" for line in said.splitlines()[-12:]))
+        raise RemoteFailure(host, done.returncode, said)
     return said
 
 
-def survey(hosts: list[Host], reader: str) -> None:
-    for host in hosts:
-        lines = remote(host, 'exec sh -s "$1"', host.name, data=(reader + SURVEY).encode()).splitlines()
-        host.facts = {name: value for name, _, value in (line.partition("=") for line in lines)}
+def survey(host: Host, reader: str) -> None:
+    try:
+        said = remote(host, 'exec sh -s "$1"', host.name, data=(reader + SURVEY).encode())
+    except RemoteFailure as e:
+        if e.code != SSH_FAILED:
+            raise
+        said, host.ssh_error = "", " ".join(e.said.splitlines()[-2:]) or "ssh failed"
+    host.facts = {name: value.strip() for name, _, value in (line.partition("=") for line in said.splitlines())}
 
 
 def check_host(host: Host, hosts: list[Host]) -> None:
@@ -65,6 +79,9 @@ def check_host(host: Host, hosts: list[Host]) -> None:
     for other in hosts:
         if host.cluster_id and other.cluster_id and host.cluster_id != other.cluster_id:
             raise Failure(f"{host.name} and {other.name} are in different clusters: run conductorctl doctor there")
+        if host.is_new and other.is_new and other.has_keys and not host.has_keys:
+            raise Failure(f"SET=consensus.tls.ca= disables mTLS on {host.name}, but {other.name} would require it: "
+                          "set it for all hosts or for none")
     for need in ("systemd", "tar"):
         if need not in host.facts:
             raise Failure(f"{host.name} has no {need}")

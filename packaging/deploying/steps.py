@@ -4,23 +4,28 @@ from __future__ import annotations
 import dataclasses
 import io
 import pathlib
+import re
 import tarfile
 import time
 from typing import Callable
 
+from deploying import rules
 from deploying.files import Release
-from deploying.hosts import ANSWERS, Failure, Host
-from deploying.rules import choose_next, find_leader, obstacle_to_finish, obstacle_to_restart, servers
-from deploying.ssh import remote, survey
+from deploying.hosts import ANSWERS, Host
+from deploying.ssh import RemoteFailure, check_host, remote, survey
+from deploying.syntax import Failure, join_entry
 
 OF_ARCHIVE = ("install", "bin", "libexec", "files")  # not all of its directory: the CA's key may lie there
 INSTALL_TIMEOUT_S = 900  # and the waits
+SETTLE_S = 10  # Enough for an election, and for the members to notice that one of them has died or returned.
+NEEDS_RESTART = 75  # the exit code of install --no-restart
+NO_SUCH_VERSION = str(2 ** 52)
 # Many machines run no programs in /tmp.
 INSTALL = """
 place=$(mktemp -d /var/lib/op-conductor-deploy.XXXXXX) || exit
 trap 'rm -rf "$place"' EXIT
 trap '' HUP PIPE
-cd "$place" && tar -xzo -m -f - && ./install --yes --upgrade --answers answers "$@"
+cd "$place" && tar -xzo -m -f - && ./install --yes --answers answers "$@"
 """
 
 
@@ -35,116 +40,247 @@ class Job:
     keys: pathlib.Path | None
     wait_s: int
     force: bool
-    members: list[Host] = dataclasses.field(default_factory=list)  # of a cluster that was there before
+    had_leader: bool = False
 
-    def list_for(self, host: Host) -> list[Host]:
-        """Beside a cluster, a new host's list has no other new host: together they could form a second one."""
-        return [other for other in self.hosts if not self.members or other is host or other in self.members]
+    @property
+    def reached(self) -> list[Host]:
+        return [host for host in self.hosts if not host.ssh_error]
 
     def survey(self) -> None:
-        survey(self.hosts, self.release.reader)
+        for host in self.reached:
+            survey(host, self.release.reader)
+            if host.ssh_error:
+                say(f"{host.name}: is unreachable. {host.ssh_error}")
+        self.had_leader |= any(host.leader for host in self.hosts)
 
-    def install(self, host: Host, *flags: str) -> str:
-        answers = [f"ID={host.name}", *(f"{name}={value}" for name, value in host.values.items() if name in ANSWERS),
-                   *(f"SET={setting}" for setting in host.settings)]
+    def install(self, host: Host, *flags: str, reload_only: bool = False) -> str:
+        answers = [*((name, value) for name, value in host.values.items() if name in ANSWERS),
+                   *(("SET", setting) for setting in host.settings)]
         files = {name: self.release.archive_for(host) / name for name in OF_ARCHIVE}
-        if host.is_new:  # a member keeps its list and its keys
-            answers.append("MEMBERS=" + ",".join(f"{other.name}={other.address}" for other in self.list_for(host)))
-        if host.is_new and host.has_keys and self.keys:
-            answers.append("KEYS=keys")
+        if reload_only:
+            answers = [(name, value) for name, value in answers
+                       if ANSWERS.get(name, value.partition("=")[0]) in host.reloadable]
+            flags += ("--no-restart",)
+        else:
+            answers += host.variables.items()
+            flags += ("--upgrade",)
+            if host.needs_list:
+                answers.append(("MEMBERS", rules.first_list(host, self.hosts)))
+            elif rules.has_stale_list(host, self.hosts):
+                answers.append(("SET", f"raft.initial-members={rules.first_list(host, self.hosts)}"))
+        if host.is_new and host.has_keys and self.keys:  # a member keeps its keys
+            answers.append(("KEYS", "keys"))
             own = ("ca.crt", "jwt.hex", f"{host.name}.crt", f"{host.name}.key")
             files.update({f"keys/{name}": self.keys / name for name in own})
-        if package := self.release.package_for(host):
+        if not reload_only and (package := self.release.package_for(host)):
             files[f"package{package.suffix}"] = package.resolve()
             flags += (f"--{package.suffix[1:]}", f"package{package.suffix}")
         data = io.BytesIO()
         with tarfile.open(fileobj=data, mode="w:gz", compresslevel=1) as tar:
             for name, path in files.items():
                 tar.add(path, name)
-            text = "\n".join([*answers, ""]).encode()
+            text = "".join(f"{join_entry(*answer)}\n" for answer in [("ID", host.name), *answers]).encode()
             entry = tarfile.TarInfo("answers")
             entry.size, entry.mode = len(text), 0o600
             tar.addfile(entry, io.BytesIO(text))
         return remote(host, INSTALL, "--wait", str(self.wait_s), *flags, data=data.getvalue(),
                       timeout_s=INSTALL_TIMEOUT_S + 2 * self.wait_s)
 
-    def change(self, host: Host) -> None:
-        say(f"{host.name}: {'setting up' if host.is_new else 'upgrading' if host.will_change else 'is up to date'}")
-        for line in self.install(host).splitlines():
+    def plan(self, host: Host) -> str:
+        """Validates the host's settings, and notes what would change. Returns the installer's output."""
+        if host.variables and self.release.has_old_installer(host):
+            raise Failure("that release cannot set op-node's variables: comment them out, and NODE_ENV_FILE too. "
+                          "The hosts keep the variables that they have")
+        said = self.install(host, "--dry-run")
+        if "/ca.key\n" in said:
+            raise Failure(f"{host.name} would make a CA of its own: to turn on TLS, follow docs/access.md")
+        host.changes = set(re.findall(r"^would set: (\w+)", said, re.M))
+        host.needs_restart = bool(re.search(r"would (write|install)", said) or host.changes - reloadable_variables(host)
+                                  or self.release.has_old_installer(host))
+        return said
+
+    def change(self, host: Host, what: str, reload_only: bool = False) -> None:
+        say(f"{host.name}: {what}")
+        for line in self.install(host, reload_only=reload_only).splitlines():
             print(f"    {line}", flush=True)
 
-    def wait_for(self, find_obstacle: Callable[[], str]) -> str:
+    def wait_for(self, find_obstacle: Callable[[], str], is_brief: bool = False) -> str:
         """Returns what is still in the way at the deadline, or ""."""
-        deadline = time.monotonic() + self.wait_s
+        deadline = time.monotonic() + (min(self.wait_s, SETTLE_S) if is_brief else self.wait_s)
         while True:
+            is_last = time.monotonic() > deadline
             self.survey()
             obstacle = find_obstacle()
-            if not obstacle or time.monotonic() > deadline:
+            if not obstacle or is_last:
                 return obstacle
             time.sleep(0.5)
 
 
-def hand_over(job: Job, host: Host) -> str:
-    """A follower can be ready and yet unable to commit. Only its blocks show that the last old host may go."""
-    say(f"{host.name}: hands leadership over")
-    remote(host, "/usr/bin/conductorctl transfer")
-    first_heads: dict[str, int] = {}
+def reloadable_variables(host: Host) -> set[str]:
+    return {"OP_CONDUCTOR_" + re.sub(r"[.-]", "_", flag).upper() for flag in host.reloadable}
 
+
+def conductorctl(host: Host, *words: str) -> str:
+    """Returns the error, or ""."""
+    try:
+        remote(host, '/usr/bin/conductorctl "$@"', *words)
+    except RemoteFailure as e:
+        return e.said or str(e)
+    return ""
+
+
+def look_at_cluster(job: Job) -> None:
     def find_obstacle() -> str:
-        leader = find_leader(job.hosts)
-        if leader and leader is not host and leader.head >= first_heads.setdefault(leader.name, leader.head) + 2:
-            return ""
-        return "no other member has built blocks as the leader. Their new settings may be wrong"
+        for host in job.reached:
+            check_host(host, job.reached)
+        is_electing = any(host.cluster_id for host in job.hosts) and not rules.find_observer(job.hosts)
+        return "there is no leader" if is_electing else rules.obstacle_to_start(job.hosts)
 
-    return job.wait_for(find_obstacle)
+    job.wait_for(find_obstacle, is_brief=True)
+    if obstacle := rules.obstacle_to_start(job.hosts):
+        raise Failure(obstacle)
 
 
-def change_members(job: Job, left: list[Host]) -> None:
-    while left:
-        obstacle = job.wait_for(lambda: "" if job.force else obstacle_to_restart(choose_next(left), job.hosts))
-        host = choose_next(left)
-        if not obstacle and not job.force and host.will_change and host.sequences:
-            obstacle = hand_over(job, host)
-        if obstacle:
-            raise Failure(f"a restart of {host.name} could stop the chain: {obstacle}. Not changed yet: "
-                          f"{', '.join(other.name for other in left)}. Fix that and run this again, or give --force")
-        job.change(host)
-        left.remove(host)
+# ---- membership ----
+
+def change_membership(hosts: list[Host]) -> str:
+    """Makes at most one change, chosen from the current state alone, so that a rerun completes an interrupted run.
+
+    Returns what is left to do, or "". The version makes the leader reject a change that is based on an old membership.
+    """
+    observer = rules.find_observer(hosts)
+    if observer is None:
+        return "there is no leader. If a quorum is lost for good, follow docs/emergencies.md#permanent-quorum-loss"
+    joiners = rules.find_joiners(hosts)
+    if not joiners:
+        return ""
+    host, version = joiners[0], str(observer.status["membership_version"])
+    if dead := rules.find_predecessor(host, hosts):
+        # Removing first keeps the quorum from growing while a voter is dead. But the replacement must be able to join.
+        # The leader dials it and checks its identity before it compares versions, and that error text is Go's.
+        error = conductorctl(observer, "add-nonvoter", host.name, host.address, NO_SUCH_VERSION)
+        if "configuration changed since" in error:
+            error = conductorctl(observer, "--yes", "remove", dead, version)
+        done = f"{dead}: was removed, because {host.name} replaces it"
+    else:
+        is_voter = rules.joins_as_voter(host, hosts)
+        error = conductorctl(observer, "add-voter" if is_voter else "add-nonvoter", host.name, host.address, version)
+        done = f"{host.name}: has joined as a {'voter' if is_voter else 'standby'}"
+    if not error:
+        say(done)
+    return f"{host.name} has not joined at {host.address}: {error or 'the time is up. Run this again'}"
 
 
 def add_members(job: Job) -> None:
-    """Those who found a cluster are members by themselves, and so is a host that replaces one."""
-    job.wait_for(lambda: "" if find_leader(job.hosts) else "no leader")
-    leader = find_leader(job.hosts)
-    for host in job.hosts:
-        if leader and host.name not in servers(leader) and host.json("status"):
-            say(f"{host.name}: joins as a voter")
-            remote(leader, '/usr/bin/conductorctl add-voter "$@"', host.name, host.address)
+    if obstacle := job.wait_for(lambda: change_membership(job.hosts)):
+        raise Failure(obstacle)
+
+
+# ---- updates ----
+
+def hand_over(job: Job, host: Host) -> str:
+    """A follower can be ready and yet unable to commit. Only its blocks show that the last old host may go."""
+    say(f"{host.name}: hands leadership over")
+    # Left to itself, the leader might choose a member that ssh cannot reach, which still has the old settings.
+    target = rules.find_successors(host, job.hosts)[:1] if job.reached != job.hosts else []
+    first_heads: dict[str, int] = {}
+
+    def find_obstacle() -> str:
+        leader = next((other for other in job.hosts if other.leader == other.name and other is not host), None)
+        if leader and leader.head >= first_heads.setdefault(leader.name, leader.head) + 2:
+            return rules.obstacle_to_restart(host, job.hosts, job.had_leader)
+        return "no other member has built blocks as the leader. Their new settings may be wrong"
+
+    return conductorctl(host, "transfer", *target) or job.wait_for(find_obstacle)
+
+
+def reload(job: Job, host: Host) -> None:
+    """Only the running conductor knows for certain whether a reload is enough: someone may have edited its file."""
+    try:
+        job.change(host, "reloading" if host.changes else "is up to date", reload_only=True)
+    except RemoteFailure as e:
+        if e.code != NEEDS_RESTART:
+            raise
+        say(f"{host.name}: needs a restart for its configuration to take effect")
+        host.needs_restart = True
+
+
+def update_members(job: Job, left: list[Host]) -> str:
+    """Updates these hosts, and any with a stale list. Returns why some still need a restart, or ""."""
+    def find_obstacle() -> str:
+        host = rules.choose_next(left, job.hosts)
+        is_free = job.force or host.ssh_error or not host.needs_restart
+        return "" if is_free else rules.obstacle_to_restart(host, job.hosts, job.had_leader)
+
+    for host in job.reached:
+        if rules.has_stale_list(host, job.hosts):
+            job.plan(host)
+            left = left if host in left else [*left, host]
+    while left:
+        # Waiting helps a member that is starting, but not a machine that is dead.
+        is_brief = job.reached != job.hosts and all(host.is_well for host in job.reached)
+        obstacle = job.wait_for(find_obstacle, is_brief)
+        host = rules.choose_next(left, job.hosts)
+        if obstacle:
+            for other in sorted(left, key=lambda other: other.leader == other.name):
+                if other.changes & reloadable_variables(other) and not job.release.has_old_installer(other):
+                    reload(job, other)
+        elif host.needs_restart and host.sequences and not job.force:
+            obstacle = hand_over(job, host)
+        if obstacle:
+            return (f"a restart of {host.name} could stop the chain: {obstacle}. Not restarted yet: "
+                    f"{', '.join(other.name for other in left if other.needs_restart)}. Fix that and run this again")
+        if host.needs_restart and not host.ssh_error:
+            job.change(host, "upgrading")
+        elif not host.ssh_error:
+            reload(job, host)
+            if host.needs_restart:
+                continue
+        left.remove(host)
+    return ""
 
 
 def carry_out(job: Job) -> None:
-    was_sequencing = any(host.sequences for host in job.hosts)
-    members = [host for host in job.hosts if not host.is_new]
-    for host in job.hosts:
-        if host.is_new:
-            job.change(host)
-    if job.members and find_leader(members):  # first, so that a lone member has others to hand over to
+    was_sequencing = rules.is_sequencing(job.hosts)
+    # Only a host that has no storage, or that says so itself, is certain to be outside the quorum.
+    new = [host for host in job.reached if host.needs_list and not host.leader and (host.is_new or host.status)]
+    for host in new:
+        job.change(host, "setting up")
+    if job.had_leader:  # first, so that the restarts can count on the new members
         add_members(job)
-    change_members(job, members)
-    if job.members:
+    problem = update_members(job, [host for host in job.reached if host not in new])
+    if not problem:  # The updates may have brought back the leader, or a new host that did not start before.
         add_members(job)
-    if obstacle := job.wait_for(lambda: obstacle_to_finish(job.hosts, was_sequencing)):
-        raise Failure(f"all hosts are set up, but the cluster does not work. {obstacle}")
-    for host in job.hosts:
-        say(f"{host.name}: {host.json('status')['version']}, {host.reason}{', leads' * (host.leader == host.name)}")
-        address = servers(find_leader(job.hosts)).get(host.name, {}).get("addr", host.address)
-        if address != host.address:
-            say(f"{host.name}: keeps its address in the cluster, {address} (to change it: docs/migrate.md)")
-    explain_halt_or_pause(job.hosts)
+        problem = update_members(job, [])
+    if not problem:
+        if obstacle := job.wait_for(lambda: rules.obstacle_to_finish(job.hosts, was_sequencing)):
+            raise Failure(f"the hosts are set up, but the cluster does not work. {obstacle}")
+        describe_members(job.hosts)
+        explain_halt_or_pause(job.reached)
+    skipped = [f"{host.name} is unreachable and was skipped. Run this again when it is back, or replace it "
+               "(docs/everyday.md#replace-a-node)" for host in job.hosts if host.ssh_error]
+    if problem or skipped:
+        raise Failure(".\n".join(filter(None, [problem, *skipped])))
+
+
+def describe_members(hosts: list[Host]) -> None:
+    members = rules.find_members(hosts)
+    for host in hosts:
+        if host.ssh_error or not (member := members.get(host.name)):
+            continue
+        say(f"{host.name}: {host.status['version']}, {host.reason}{', standby' * (not member.is_voter)}"
+            f"{', leads' * (host.leader == host.name)}")
+        if member.address != host.address:
+            say(f"{host.name}: keeps its address in the cluster, {member.address} (to change it: docs/migrate.md)")
+        if member.is_voter == (host.role == "standby"):
+            role, command = ("voter", "demote") if member.is_voter else ("standby", "add-voter")
+            say(f"{host.name}: stays a {role}, unlike in the list (to change it: conductorctl {command} {host.name})")
+    for name in sorted(set(members) - {host.name for host in hosts}):
+        say(f"{name}: is a member, but not in the list (to remove it: conductorctl remove {name})")
 
 
 def explain_halt_or_pause(hosts: list[Host]) -> None:
-    if any(host.json("status").get("halt") for host in hosts):
+    if any(host.status.get("halt") for host in hosts):
         say("the chain is halted: sudo conductorctl status says why")
     elif all(host.reason in ("paused", "witness") for host in hosts):
         say("the cluster is paused. To start the chain, run on one host: sudo conductorctl resume")

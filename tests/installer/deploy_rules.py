@@ -33,13 +33,39 @@ def check_lists():
         assert words in read(text) and "hidden" not in read(text), (text, read(text))
 
 
-def cluster(*reasons, members="abc", standbys=""):
-    """a leads. None: no answer; "": it knows no leader."""
-    hosts = [Host(name) for name in "abc"]
-    for host, reason in zip(hosts, reasons):
-        status = {"leader": {"id": "a" if reason else ""}, "ready_reason": reason, "sequencer_active": host.name == "a"}
-        host.facts = {"status": "" if reason is None else json.dumps(status),
-                      "members": json.dumps({"servers": [{"id": n, "suffrage": int(n in standbys)} for n in members]})}
+def check_contradictions():
+    for common, own, words in (("", "ROLE=leader", "must be one of"),
+                               ("", "ROLE=witness\nNODE_COMMAND=hidden", "runs no op-node"),
+                               ("SET=raft.witness=true", "ROLE=standby", "contradicts SET=raft.witness"),
+                               ("SET=raft.server.id=b", "", "contradicts [a]"),
+                               ("SET=l1.rpc=hidden", "L1_RPC=none", "L1_RPC contradicts SET=l1.rpc")):
+        said = read(f"{common}\n[a]\nADDRESS=x\n{own}")
+        assert words in said and "hidden" not in said, said
+
+
+SSH_DOWN, DEAD, NEW, WAITING = "ssh is down", "dead", "not installed", "installed, but not added"
+
+
+def cluster(*states, members=None, standbys="", declared="", moved="", gone=""):
+    """a leads. A state is one of the above, a ready_reason, None (no conductor) or "" (it knows no leader).
+
+    declared: standbys in the list. moved: listed at a new address. gone: dead members that are not listed.
+    """
+    named = dict(zip("abcde", states))
+    servers = [{"id": n, "addr": f"{n}:50050", "suffrage": int(n in standbys), "record": {"sequencing": n == "a"},
+                "reachable": n not in gone and named.get(n, "ready") not in (None, "", DEAD, NEW, WAITING)}
+               for n in (members or "".join(named)) + gone]
+    hosts = []
+    for name, state in named.items():
+        role = "standby" if name in declared else "sequencer"
+        host = Host(name, {"ADDRESS": name + "2" * (name in moved), "ROLE": role})
+        status = {"leader": {"id": "a" if state and state != WAITING else ""}, "ready_reason": state,
+                  "sequencer_active": name == "a", "servers": servers, "cluster_id": "1" * (state != WAITING)}
+        if state in (SSH_DOWN, DEAD):
+            host.ssh_error = "timed out"
+        elif state != NEW:
+            host.facts = {"name": name, "storage": "yes", "status": "" if state is None else json.dumps(status)}
+        hosts.append(host)
     return hosts
 
 
@@ -56,23 +82,85 @@ ORDER = (
     (("ready", "witness", "drained"), "a", "a", "no other member can take over"),
     (("unhealthy", "node_down", "node_down"), "abc", "b", ""),
     (("", "", ""), "abc", "a", ""),
+    (("ready", "ready", DEAD), "ab", "b", "no majority without c"),
+    (("ready", "node_down", DEAD), "ab", "b", "no majority without c"),
+    (("ready", "ready", SSH_DOWN), "ab", "b", ""),
+    ((SSH_DOWN, "ready", "ready"), "bc", "b", ""),
+    (("ready", "witness", SSH_DOWN), "a", "a", "no other member can take over"),
+    (("ready", "ready", "ready", DEAD), "abc", "b", "no majority"),
+    (("ready", "ready", "ready", "ready", DEAD), "abcd", "b", ""),
+    (("ready", "ready", "ready", DEAD, DEAD), "abc", "b", "no majority without d and e"),
 )
 
 
 def check_order():
     for reasons, left, first, words in ORDER:
         hosts = cluster(*reasons)
-        host = rules.choose_next([host for host in hosts if host.name in left])
-        obstacle = rules.obstacle_to_restart(host, hosts)
+        host = rules.choose_next([host for host in hosts if host.name in left], hosts)
+        obstacle = rules.obstacle_to_restart(host, hosts, False)
         assert host.name == first and words in obstacle and bool(words) == bool(obstacle), (reasons, host, obstacle)
     hosts = cluster("ready", "ready", "ready", standbys="c")
-    assert ["no majority" in rules.obstacle_to_restart(host, hosts) for host in hosts] == [True, True, False]
+    assert ["no majority" in rules.obstacle_to_restart(host, hosts, True) for host in hosts] == [True, True, False]
+    assert rules.choose_next(hosts, hosts).name == "c"
+    hosts = cluster("ready", "ready", DEAD, "ready", standbys="c", declared="d")
+    assert rules.obstacle_to_restart(hosts[1], hosts, True) == "", "the promoted standby's vote was not counted"
     hosts = cluster("ready", "ready", "ready", members="abcd")
-    assert "d is not in the list" in rules.obstacle_to_restart(hosts[1], hosts)
-    assert "a, is not in the list" in rules.obstacle_to_restart(hosts[1], hosts[1:])
-    assert "a, is not in the list" in rules.obstacle_to_restart(hosts[1], hosts[1:2])
+    assert "d is not in the list" in rules.obstacle_to_restart(hosts[1], hosts, True)
+    assert "a is not in the list" in rules.obstacle_to_restart(hosts[1], hosts[1:], True)
+    assert "a is not in the list" in rules.obstacle_to_restart(hosts[1], hosts[1:2], True)
+    hosts = cluster("", "", DEAD)
+    assert "no leader" in rules.obstacle_to_restart(hosts[1], hosts, True), "a voter was restarted during an election"
+
+
+def check_start():
+    healthy = cluster("ready", "ready", "ready")[:2]
+    for hosts, words in ((cluster(NEW, NEW, NEW), ""), (cluster("ready", "ready", DEAD), ""),
+                         (cluster("ready", "ready", NEW, moved="c"), ""),
+                         (cluster(NEW, NEW, DEAD), "no other host is in a cluster"),
+                         (cluster(WAITING, NEW, DEAD), "no other host is in a cluster"),
+                         (cluster("ready", "ready", DEAD, moved="c"), "no such member at c2"),
+                         (cluster("ready", "ready", DEAD, members="ab", gone="x"), "no such member"),
+                         (healthy + cluster(NEW, NEW, NEW, moved="c")[2:], "c is running at c:"),
+                         (healthy + cluster(NEW, NEW, NEW)[2:], "c is running at c:"),
+                         (cluster("ready", "ready", "ready", NEW, members="abc", gone="xy"), "fewer new hosts"),
+                         (cluster(NEW, declared="a"), "ROLE=sequencer")):
+        obstacle = rules.obstacle_to_start(hosts)
+        assert words in obstacle and bool(words) == bool(obstacle), (hosts, obstacle)
+
+
+def check_joining():
+    """Each joiner, the member that it replaces, and whether it will vote."""
+    for hosts, expected in (
+            (cluster("ready", "ready", WAITING, moved="c"), [("c", "", True)]),
+            (cluster("ready", "ready", WAITING, members="ab", gone="x"), [("c", "x", True)]),
+            (cluster("ready", "ready", WAITING, members="ab"), [("c", "", True)]),  # interrupted after the removal
+            (cluster("ready", "ready", WAITING, members="abx"), [("c", "", True)]),
+            (cluster("ready", "ready", gone="x"), []),
+            (cluster("ready", "ready", "", moved="c"), []),
+            (cluster("ready", "ready", "ready", WAITING, members="abc", declared="d"), [("d", "", False)]),
+            (cluster("ready", "ready", "ready", "ready", standbys="c", declared="d"), []),
+            (cluster("ready", "ready", WAITING, "ready", standbys="c", declared="d"), [("c", "", False)]),
+            (cluster("ready", "ready", "ready", WAITING, standbys="c", declared="d"), [("d", "", True)])):
+        found = [(host.name, rules.find_predecessor(host, hosts), rules.joins_as_voter(host, hosts))
+                 for host in rules.find_joiners(hosts)]
+        assert found == expected, (found, expected)
+
+
+def check_initial_members():
+    hosts = cluster("ready", WAITING, NEW, members="a")
+    assert [rules.first_list(host, hosts) for host in hosts[1:]] == ["a=a:50050,b=b:50050", "a=a:50050,c=c:50050"]
+    hosts = cluster(NEW, NEW, declared="b")
+    assert [rules.first_list(host, hosts) for host in hosts] == ["a=a:50050", "a=a:50050,b=b:50050"]
+    hosts = cluster("ready", "ready", "ready")
+    for listed, is_stale in (("", False), ("a=a:50050,x=x:1", False), ("a=a:50050, c=old:50050", True)):
+        hosts[0].facts["list"] = listed
+        assert rules.has_stale_list(hosts[0], hosts) == is_stale, listed
 
 
 if __name__ == "__main__":
     check_lists()
+    check_contradictions()
     check_order()
+    check_start()
+    check_joining()
+    check_initial_members()

@@ -1,0 +1,66 @@
+"""deploy and the installer read comments, quotes and continued lines in the same way."""
+import pathlib
+import subprocess
+import sys
+import tempfile
+
+PACKAGING = pathlib.Path(__file__).resolve().parents[2] / "packaging"
+sys.path.insert(0, str(PACKAGING))
+from deploying.hosts import read_env_files, read_hosts  # noqa: E402
+from deploying.syntax import Failure, join_entry, read_lines, split_entry  # noqa: E402
+
+READ = """. "$0"; logical_lines file | while read -r _ line; do split_entry "$line"; printf '%s\\n' "$value"; done"""
+VALUES = (
+    ("A=keys  # Bob's", "keys"),
+    ("\ufeff; one\r\nA = keys\t; two\r\n", "keys"),
+    ("A= # nothing", ""),
+    ("A=#1", "#1"),
+    ("A=http://a:pass#word;1@host # L1", "http://a:pass#word;1@host"),
+    ('A="my #1" # "quoted"', "my #1"),
+    ("A=Bob's", "Bob's"),
+    ("A=x \\#y", "x \\#y"),
+    ("""SET=hook.leader-change=t ' #ops' "\\" #" ; true # x""", """hook.leader-change=t ' #ops' "\\" #" ; true"""),
+    ("A=x \\ # one\n# --old \\\n --y # two", "x  --y"),
+    ('A="x #1 \\\n y" # z', "x #1  y"),
+    ("A=env \\\n B=1 x \\\n", "env  B=1 x"),
+)
+MISTAKES = (("A=hidden's # paris", "comment"), ("A=hidden \\\n# --last\nSET=x=1", "continues into line 3"))
+
+
+def read_as_both(path, text):
+    path.write_bytes(text.encode())
+    try:
+        by_deploy = "".join(split_entry(line)[1] + "\n" for _, line in read_lines(path))
+    except Failure as e:
+        by_deploy = str(e)
+    return by_deploy, subprocess.run(["sh", "-euc", READ, PACKAGING / "installer/answers.sh"], input=text, text=True,
+                                     stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=60).stdout
+
+
+def check_lines(path):
+    for text, value in VALUES:
+        for form in (text, join_entry("SET", value)):  # The second is what deploy passes to the installer.
+            assert read_as_both(path, form) == (value + "\n", value + "\n"), (form, read_as_both(path, form))
+    for text, words in MISTAKES:
+        assert all(words in said and "hidden" not in said for said in read_as_both(path, text)), text
+
+
+def check_template(path):
+    text = (PACKAGING / "archive/cluster.ini").read_text()
+    for start in ("ROLE=", "L1_RPC=", "[seq-4]", "ADDRESS="):
+        text = text.replace(f"#{start}", start)
+    path.write_text(text.replace("\n", "  # paris\n"))
+    path.with_name("op-node.env").write_text("export OP_NODE_P2P_SEQUENCER_KEY=1 # paris")
+    hosts = read_hosts(path)
+    assert "paris" not in repr(hosts) and "sequencer.key" not in repr(hosts)
+    assert [host.role for host in hosts] == ["sequencer", "sequencer", "witness", "standby"]
+    for host in hosts:
+        read_env_files(host)
+        assert ("NODE_COMMAND" in host.values) == (host.role != "witness")
+        assert host.variables == {"OP_NODE_P2P_SEQUENCER_KEY": "" if host.role == "witness" else "1"}
+
+
+if __name__ == "__main__":
+    with tempfile.TemporaryDirectory() as scratch:
+        check_lines(pathlib.Path(scratch, "file"))
+        check_template(pathlib.Path(scratch, "cluster.ini"))
