@@ -26,9 +26,10 @@ UNIT = "usr/lib/systemd/system/op-conductor.service"
 class Operator:
     """Has the unpacked archive, and an account with sudo on each machine."""
 
-    def __init__(self, c, files):
-        self.c, self.home = c, release_files.unpack(files.archive, c.scratch / "operator")
+    def __init__(self, c, archive):
+        self.c, self.home = c, release_files.unpack(archive, c.scratch / "operator")
         self.key, self.common, self.node_flags = c.scratch / "ssh-key", "", ""
+        self.sections = {}  # more lines for the section of a machine
         subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", self.key], check=True, timeout=60)
         for vm in c.vms:
             vm.start()
@@ -37,12 +38,19 @@ class Operator:
                      f"echo 127.0.1.1 {vm.name} >> /etc/hosts", text_in=self.key.with_suffix(".pub").read_text())
         say(c.vms[0].shell(". /etc/os-release; echo $PRETTY_NAME, $(systemctl --version | head -n 1)").strip())
 
-    def deploy(self, *flags, code=0, vms=None):
-        hosts = "".join(f"[{vm.name}]\nADDRESS = {vm.address}\nNODE_COMMAND={self.c.node_command(vm)}"
-                        f"{self.node_flags}\n" for vm in vms or self.c.vms).replace(" --", " \\\n    --")
+    def section(self, vm):
+        more = self.sections.get(vm, "")
+        command = "" if "ROLE=witness" in more else f"NODE_COMMAND={self.c.node_command(vm)}{self.node_flags}\n"
+        return f"[{vm.name}]\nADDRESS = {vm.address}\n{command}{more}\n".replace(" --", " \\\n    --")
+
+    def write_list(self, vms=None):
+        hosts = "".join(self.section(vm) for vm in vms or self.c.vms)
         (self.home / "cluster.ini").write_text(
             f"SSH_OPTIONS=-F /dev/null -l admin -i {self.key} -o StrictHostKeyChecking=no -o LogLevel=error "
             f"-o UserKnownHostsFile=/dev/null\n{self.common}\n{hosts}", newline="\r\n")
+
+    def deploy(self, *flags, code=0, vms=None):
+        self.write_list(vms)
         done = subprocess.run(["./deploy", "cluster.ini", *flags], cwd=self.home, timeout=600, text=True,
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, stdin=subprocess.DEVNULL)
         assert done.returncode == code, done.stdout
@@ -183,7 +191,7 @@ def broken_release(c, operator, version):
 
 def play(c, files):
     print("== deploy on three machines", flush=True)
-    operator = Operator(c, files)
+    operator = Operator(c, files.archive)
     set_up(c, operator)
     compare_with_systemd(c.vms[0])
     wrong_settings(c, operator)
@@ -235,7 +243,7 @@ def install_old(directory, plain, deb):
 
 def play_upgrade(c, files):
     print("== deploy upgrades a cluster of ce5626a", flush=True)
-    operator = Operator(c, files)
+    operator = Operator(c, files.archive)
     first = c.vms[0]
     first.shell(f"old/packaging/install --bootstrap --yes --node-command '{c.node_command(first)}'")
     for vm in c.vms[1:]:
@@ -262,7 +270,7 @@ def play_upgrade(c, files):
 
 def play_growth(c, files):
     print("== a paused cluster grows from one host to three", flush=True)
-    operator = Operator(c, files)
+    operator = Operator(c, files.archive)
     first, second, third = c.vms
     operator.node_flags = " --no-such-flag"
     assert "op-node does not answer" in operator.deploy("--wait", "4", code=1, vms=[first])

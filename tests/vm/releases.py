@@ -8,12 +8,13 @@ import tempfile
 import roots
 
 ALL = FIRST, SECOND = "57e24bf", "ce5626a"
+THIRD = "dec5e6c"  # the first with an archive
 
 
 def are_known():
     """A shallow clone or an archive does not have them."""
     try:
-        for release in ALL:
+        for release in (*ALL, THIRD):
             roots.git("cat-file", "-e", f"{release}^{{commit}}")
     except subprocess.CalledProcessError:
         return False
@@ -32,6 +33,17 @@ def unpack(release, target):
         check=True,
         timeout=60,
     )
+
+
+def archive(release, directory):
+    """Builds the release's archive on this machine. It is kept in `directory` for the next run."""
+    pattern = f"{release}/*_linux_*.tar.gz"
+    if not any(directory.glob(pattern)):
+        with tempfile.TemporaryDirectory() as scratch:
+            unpack(release, pathlib.Path(scratch, release))
+            roots.run_quietly([f"{scratch}/{release}/packaging/package", "--all", directory / release],
+                              f"the archive of {release}", 900)
+    return next(directory.glob(pattern))
 
 
 def package(release, directory, layers):

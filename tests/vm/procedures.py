@@ -1,0 +1,268 @@
+"""The procedures of the operators' pages, from the commands on those pages."""
+import contextlib
+import http.client
+import pathlib
+import shutil
+import ssl
+import threading
+
+import release_files
+from deployed import ETC, Operator, looks, misses_no_block
+from machine import cl
+from pages import Reader, blocks
+
+KEY = "5ec2e7" * 10 + "abcd"
+
+
+def start_chain(c):
+    for vm in c.vms:
+        vm.shell("usermod -aG op-conductor admin")
+    c.vms[0].shell("conductorctl resume")
+    c.wait_ready(*c.vms)
+    c.wait_moving()
+
+
+def deploy_cluster(c, archive, common=""):
+    operator = Operator(c, archive)
+    operator.common = common
+    operator.deploy()
+    start_chain(c)
+    return operator, Reader(operator)
+
+
+def leader_last(c):
+    leader = cl.wait_for(c.leader, 20, "a leader")
+    return sorted(c.vms, key=lambda vm: vm is leader)
+
+
+def voters(c):
+    return sorted(s["id"] for s in leader_last(c)[-1].status()["servers"] if s["suffrage"] == 0)
+
+
+def write_key(path):
+    path.touch(0o600)
+    path.write_text(f"OP_NODE_P2P_SEQUENCER_KEY=0x{KEY}  # from the vault\n")
+
+
+@contextlib.contextmanager
+def key_stays_off_command_lines(c):
+    seen, is_over = [], threading.Event()
+
+    def watch():
+        while not is_over.wait(0.01):
+            for vm in c.vms:
+                with contextlib.suppress(OSError):  # A process has ended.
+                    paths = pathlib.Path(f"/proc/{pids[vm]}/root/proc").glob("[0-9]*/cmdline")
+                    seen.extend(line for path in paths if KEY.encode() in (line := path.read_bytes()))
+
+    pids = {vm: vm.init_pid() for vm in c.vms}
+    thread = threading.Thread(target=watch)
+    thread.start()
+    try:
+        yield
+    finally:
+        is_over.set()
+        thread.join()
+    assert not seen, seen[0]
+
+
+def files_with_key(vm):
+    return vm.shell("grep -rlsFf - /etc /home /root /run /tmp /var || true", text_in=KEY).split()
+
+
+def check_key(vm):
+    assert f"OP_NODE_P2P_SEQUENCER_KEY=0x{KEY}\0" in vm.shell("cat /proc/$(pgrep -ou op-conductor-node)/environ")
+    assert KEY not in vm.shell("ps axww; journalctl -o verbose; systemctl show op-conductor; conductorctl settings")
+    assert files_with_key(vm) == [f"{ETC}/op-conductor.env"], files_with_key(vm)
+    assert vm.shell(f"stat -c %a {ETC}/op-conductor.env") == "600\n"
+
+
+def install(c, archive):
+    set_up, start = blocks("install.md#deploy-all-hosts-over-ssh")
+    operator = Operator(c, archive)
+    reader = Reader(operator)
+    operator.common = "NODE_ENV_FILE=op-node.env  # the sequencer key\nKEYS=keys ; backed up"
+    operator.write_list()
+    write_key(operator.home / "op-node.env")
+    reader.add_tool("editor", f'for file; do cat "{operator.home}/$file" > "$file"; done')
+    shutil.copy(archive, c.scratch)
+    with key_stays_off_command_lines(c):
+        said = reader.at_workstation(set_up, c.scratch)
+    assert KEY not in said and "every user" not in said, said
+    [operator.home] = c.scratch.glob("op-conductor-*")
+    reader.on(c.vms[0], start)
+    c.wait_moving()
+    start_chain(c)
+    for vm in c.vms:
+        check_key(vm)
+    return operator, reader
+
+
+def play_everyday(c, archive):
+    operator, reader = install(c, archive)
+    first, second, third = c.vms
+    [health] = blocks("everyday.md#check-cluster-health")
+    [incident] = blocks("everyday.md#investigate-an-incident")
+    said = reader.on(first, health + incident)
+    assert KEY not in said and all(vm.name in said for vm in c.vms), said
+    check_key(first)  # The report is in /home.
+
+    [transfer] = blocks("everyday.md#transfer-leadership-switchover")
+    misses_no_block(c, "transfer", lambda: reader.on(first, transfer))
+    assert c.leader() is second
+    [maintenance] = blocks("everyday.md#node-maintenance")
+    misses_no_block(c, "drain and undrain", lambda: reader.on(first, maintenance))
+    [rolling] = blocks("everyday.md#rolling-restart-or-upgrade-of-op-node")
+    pids = [vm.shell("pgrep -ou op-conductor-node") for vm in c.vms]
+    misses_no_block(c, "rolling restart", lambda: reader.on(first, rolling))
+    assert all(vm.shell("pgrep -ou op-conductor-node") != pid for vm, pid in zip(c.vms, pids))
+
+    [reload] = blocks("everyday.md#change-and-reload-the-configuration")
+    first.shell(f"echo OP_CONDUCTOR_RAFT_PRIORITY=77 >> {ETC}/op-conductor.env")
+    assert any("raft.priority" in line and "77" in line for line in reader.on(first, reload).splitlines())
+
+    first.shell(f"conductorctl transfer {first.name}")
+    [empty] = blocks("everyday.md#replace-a-nodes-storage-or-a-node-without-deploy")
+    misses_no_block(c, "new storage", lambda: reader.on(third, empty))
+    [members] = blocks("everyday.md#add-or-remove-a-member")
+    misses_no_block(c, "remove and add", lambda: reader.on(first, members, **{"sequencer-4": third.name,
+                                                                              "10.0.0.9": third.address}))
+    backup, restore = blocks("everyday.md#backups")
+    third.shell("mkdir /srv/backup && systemctl stop op-conductor")
+    misses_no_block(c, "backup", lambda: reader.on(third, [*backup, "sudo systemctl start op-conductor"]))
+    third.shell(f"systemctl stop op-conductor && rm -r /var/lib/op-conductor/{third.name}")
+    misses_no_block(c, "restore", lambda: reader.on(third, [*restore, "sudo systemctl start op-conductor"]))
+    cl.wait_for(lambda: len(voters(c)) == 3, 30, "three voters")
+
+    before = looks(c)
+    operator.common += "\nMIN_PEER_COUNT=99"
+    said = misses_no_block(c, "a reload that makes a node unhealthy", lambda: operator.deploy("--wait", "8", code=1))
+    assert "went back" in said and said.count(": reloading") == 1 and looks(c) == before, said
+
+
+def http_status(vm, token="", ca=None):
+    context = ssl.create_default_context(cafile=ca)
+    connection = (http.client.HTTPSConnection(vm.address, 8547, timeout=9, context=context)
+                  if ca else http.client.HTTPConnection(vm.address, 8547, timeout=9))
+    with contextlib.closing(connection):
+        connection.request("GET", "/status.json", headers={"Authorization": f"Bearer {token}"})
+        return connection.getresponse().status
+
+
+def token_of(vm):
+    return vm.shell("conductorctl token read").strip()
+
+
+def count_renewals(vm):
+    return vm.shell("journalctl -u op-conductor").count("Using the new certificates")
+
+
+def rotate_secret(c, reader):
+    copy, add, swap, revoke = blocks("access.md#rotate-the-jwt-secret")
+    old = token_of(c.vms[0])
+    for edit in (add, swap, revoke):
+        reader.at_workstation(edit)
+        for vm in c.vms:
+            reader.at_workstation(copy, HOST=vm.address)
+            assert (token_of(vm) == old) == (edit is add)
+            assert http_status(vm, old) == (401 if edit is revoke else 200)
+    assert all(http_status(vm, token_of(c.vms[0])) == 200 for vm in c.vms)
+
+
+def enable_https(c, reader):
+    issue, put, enable, require = blocks("access.md#tls-on-the-rpc-port")
+    keys = reader.operator.home / "keys/rpc"
+    for vm in c.vms:
+        values = {"seq-2": vm.name, "10.0.0.2": vm.address}
+        for block in (put + enable + require, put):  # The second round is the renewal.
+            reader.at_workstation(issue, **values)
+            reader.on(vm, block, **values)
+            cl.wait_for(lambda: ssl.get_server_certificate((vm.address, 8547)) == (keys / f"{vm.name}.crt").read_text(),
+                        20, "the new RPC certificate")
+        assert (http_status(vm, token_of(vm)), http_status(vm, token_of(vm), keys / "ca.crt")) == (403, 200)
+
+
+def play_access(c, archive):
+    operator, reader = deploy_cluster(c, archive)
+    issue, put, check, invite = blocks("access.md#issue-or-renew-a-certificate")
+    trust_both, use_new, trust_new = blocks("access.md#rotate-the-ca")
+    old_ca = (operator.home / "keys/ca.crt").read_text()
+
+    def renew_all():
+        for vm in c.vms:
+            before = count_renewals(vm)
+            reader.at_workstation(issue, NAME=vm.name, HOST=vm.address)
+            reader.on(vm, put + check)
+            assert count_renewals(vm) > before and not vm.status()["certificates_refused"]
+
+    for step in (trust_both, use_new, trust_new):
+        reader.at_workstation(step)
+        misses_no_block(c, "renewal while the CA rotates", renew_all)
+    assert all(old_ca not in vm.shell(f"cat {ETC}/tls/ca.crt") for vm in c.vms)
+    misses_no_block(c, "JWT rotation", lambda: rotate_secret(c, reader))
+    misses_no_block(c, "HTTPS", lambda: enable_https(c, reader))
+
+    c.vms[0].shell(f"install -m 600 /dev/stdin {ETC}/tls/ca.key", text_in=(operator.home / "keys/ca.key").read_text())
+    standby = leader_last(c)[0]
+    standby.shell(f"conductorctl --yes demote {standby.name}")
+    members = standby.shell("sleep 1; conductorctl members")
+    for vm in c.vms:
+        before = count_renewals(vm)
+        misses_no_block(c, "renewal by invitation", lambda: reader.on(vm, invite))
+        assert count_renewals(vm) > before
+    assert standby.shell("conductorctl members") == members, "a renewal has changed the membership"
+
+    standby.shell(f"conductorctl add-voter {standby.name}")
+    standby.shell(f"op-conductor-install --uninstall && rm -r {ETC} /var/lib/op-conductor")
+    misses_no_block(c, "deploy sets a host up with the rotated keys", operator.deploy)
+
+
+def play_plaintext(c, archive):
+    operator, reader = deploy_cluster(c, archive, "SET=consensus.tls.ca=")
+    allow, require = blocks("access.md#enable-mtls-on-a-running-cluster")
+    for vm in c.vms:
+        misses_no_block(c, f"mTLS on {vm.name}", lambda: reader.on(vm, allow[:1] if vm is c.vms[0] else allow[1:]))
+    misses_no_block(c, "mTLS is required", lambda: [reader.on(vm, require) for vm in c.vms])
+    generate, copy, enable = blocks("access.md#jwt-authentication")
+    reader.at_workstation(generate)
+    for vm in c.vms:
+        reader.at_workstation(copy, HOST=vm.address)
+    misses_no_block(c, "authentication", lambda: [reader.on(vm, enable) for vm in leader_last(c)])
+    for vm in c.vms:
+        assert vm.status()["certificate_expires_s"] > 0
+        assert (http_status(vm), http_status(vm, token_of(c.vms[0]))) == (401, 200)
+    operator.common, before = "", looks(c)
+    operator.deploy()
+    assert looks(c) == before, "deploy has changed something"
+
+
+def play_upgrade(c, archive, old_archive):
+    by_deploy, by_hand = blocks("upgrading.md#rolling-upgrade")
+    pinned, roll_back, finalize = blocks("upgrading.md#downgrade-and-rollback")
+    operator, reader = deploy_cluster(c, old_archive)
+    new = release_files.unpack(archive, c.scratch / "new")
+    shutil.copy(old_archive, operator.home)
+    write_key(operator.home / "op-node.env")
+
+    def count_old():
+        return sum(vm.status()["version"].startswith("v0.2.0") for vm in c.vms)
+
+    def deploy(what, block, common):
+        operator.common = common
+        operator.write_list()
+        misses_no_block(c, what, lambda: reader.at_workstation(block, new, PATH=operator.home))
+
+    assert count_old() == 3
+    deploy("deploy upgrades from 0.2.0", by_deploy, "SET=raft.max-level=4\nNODE_ENV_FILE=op-node.env")
+    assert count_old() == 0
+    secrets = {(operator.home / "keys/jwt.hex").read_text(), *(vm.shell(f"cat {ETC}/jwt.hex") for vm in c.vms)}
+    assert len(secrets) == 1 and secrets.pop().endswith("\n")
+    deploy("deploy rolls back", roll_back, "SET=raft.max-level=4")
+    assert count_old() == 3
+    for vm, block in zip(leader_last(c), (pinned, by_hand + finalize)):
+        check_key(vm)
+        shutil.copytree(new, vm.root / "home/admin", symlinks=True, dirs_exist_ok=True)
+        misses_no_block(c, f"{vm.name} is upgraded by hand", lambda: reader.on(vm, block))
+    assert count_old() == 1
+    deploy("deploy upgrades the rest, and unpins the level", by_deploy, "SET=raft.max-level=")
+    cl.wait_for(lambda: (status := c.vms[0].status())["level"] == status["highest_level"] > 4, 20, "the new level")
