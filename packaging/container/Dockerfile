@@ -13,6 +13,7 @@ ARG ALL=
 # the commands, because that of another processor cannot run here.
 COPY packaging/install-deps /src/packaging/install-deps
 RUN /src/packaging/install-deps --package ${ALL:+--archive} --arch=${ARCH} && apt-get -q -q update && \
+    apt-get -q -y upgrade && \
     apt-get -q -y install busybox && busybox --list > /busybox-commands && \
     apt-get -q -y install busybox${ARCH:+:$ARCH}
 COPY . /src
