@@ -6,7 +6,7 @@ _op_conductor() {
 complete -o default -F _op_conductor op-conductor
 
 _conductorctl() {
-    local cur=${COMP_WORDS[COMP_CWORD]} prev=${COMP_WORDS[COMP_CWORD - 1]} word words='status leader active members events timeline report settings reload payload flashblocks doctor bench-disk wait-ready halt pause resume drain undrain stop transfer bootstrap add-voter add-nonvoter demote remove node restart override adopt-head discarded accept-loss backup restore force-new-cluster token pki invite call help'
+    local cur=${COMP_WORDS[COMP_CWORD]} prev=${COMP_WORDS[COMP_CWORD - 1]} word words='status leader active members events timeline report settings reload payload flashblocks doctor bench-disk wait-ready halt pause resume drain undrain stop transfer bootstrap add-voter add-nonvoter demote remove node restart override adopt-head discarded accept-loss backup restore force-new-cluster token pki invite rollout call help'
     case $prev in
         --rpc|--ca) COMPREPLY=($(compgen -f -- "$cur")); return ;;
         bench-disk|backup|restore|force-new-cluster|--dir) COMPREPLY=($(compgen -d -- "$cur")); return ;;
@@ -15,7 +15,8 @@ _conductorctl() {
         adopt-head) COMPREPLY=($(compgen -W 'majority' -- "$cur")); return ;;
         token) COMPREPLY=($(compgen -W 'batcher node operate read' -- "$cur")); return ;;
         pki) COMPREPLY=($(compgen -W 'init issue' -- "$cur")); return ;;
-        help) COMPREPLY=($(compgen -W 'accept-loss active add-nonvoter add-voter adopt-head backup bench-disk bootstrap call demote discarded doctor drain events flashblocks force-new-cluster halt help invite leader members node override pause payload pki reload remove report restart restore resume settings status stop timeline token transfer undrain wait-ready' -- "$cur")); return ;;
+        rollout) COMPREPLY=($(compgen -W 'guard prepare' -- "$cur")); return ;;
+        help) COMPREPLY=($(compgen -W 'accept-loss active add-nonvoter add-voter adopt-head backup bench-disk bootstrap call demote discarded doctor drain events flashblocks force-new-cluster halt help invite leader members node override pause payload pki reload remove report restart restore resume rollout settings status stop timeline token transfer undrain wait-ready' -- "$cur")); return ;;
         restart) COMPREPLY=($(compgen -W 'consensus healthd rpcd relay' -- "$cur")); return ;;
     esac
     for word in "${COMP_WORDS[@]:1:COMP_CWORD-1}"; do
@@ -50,7 +51,7 @@ _conductorctl() {
             timeline) words='--since --limit --follow' ;;
             transfer) words='--force' ;;
             wait-ready) words='--node --ready --leading --timeout' ;;
-            add-nonvoter|add-voter|backup|discarded|help|invite|payload|pki|report|token|undrain) words='' ;;
+            add-nonvoter|add-voter|backup|discarded|help|invite|payload|pki|report|rollout|token|undrain) words='' ;;
         esac
     done
     COMPREPLY=($(compgen -W "--rpc --ca --json --yes --help --version $words" -- "$cur"))

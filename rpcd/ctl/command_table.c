@@ -323,6 +323,18 @@ const struct command command_table[] = {
      .risks = "The invitation contains the member's private key and any JWT secret. Transfer it securely and delete it "
               "after use.",
      .examples = "sudo conductorctl invite seq-4", .manual = "access.md#mtls-between-conductors"},
+    {"rollout guard", "STATEFULSET", 1, 1, COMMAND_LOCAL | COMMAND_ONE_FORMAT, METHOD_COUNT, ctl_rollout_guard,
+     .summary = "preserve the quorum during Kubernetes rollouts",
+     .description = "Holds the rollout of the StatefulSet while stopping a pod would endanger the quorum, and gives "
+                    "an update to the unready pods first. The Helm chart runs this command in a Deployment.",
+     .risks = "The command deletes outdated pods. If it ends during a hold, the rollout remains held.",
+     .examples = "conductorctl rollout guard op-conductor", .manual = "containers.md#the-rollout-guard"},
+    {"rollout prepare", "STATEFULSET COUNT", 2, 2, COMMAND_LOCAL | COMMAND_ONE_FORMAT, METHOD_COUNT,
+     ctl_rollout_prepare, .summary = "hold a Kubernetes rollout before an unsafe update",
+     .description = "Holds the rollout of the StatefulSet if an update with COUNT replicas would endanger the quorum. "
+                    "The Helm chart runs this command before each upgrade and rollback.",
+     .risks = "Only `rollout guard` ends the hold.", .examples = "conductorctl rollout prepare op-conductor 3",
+     .manual = "containers.md#the-rollout-guard"},
     {"call", "METHOD [PARAMS-JSON]", 1, 2, 0, METHOD_COUNT, NULL, .summary = "call any JSON-RPC method",
      .description = "Calls METHOD and prints its result. PARAMS-JSON is a JSON array, and defaults to `[]`. With "
                     "`--rpc`, you can also call op-node.",

@@ -172,6 +172,8 @@ int ctl_token(const struct ctl_request *req);
 int ctl_pki_init(const struct ctl_request *req);
 int ctl_pki_issue(const struct ctl_request *req);
 int ctl_invite(const struct ctl_request *req);
+int ctl_rollout_guard(const struct ctl_request *req);
+int ctl_rollout_prepare(const struct ctl_request *req);
 /* Replaces this process by op-conductor-consensus, which works on the storage of a stopped conductor. Returns only on
  * failure. */
 int ctl_run_offline_tool(const struct ctl_request *req);

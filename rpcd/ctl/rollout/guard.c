@@ -1,0 +1,204 @@
+/* conductorctl rollout guard and rollout prepare. They keep no state outside the StatefulSet, so several may run at
+ * once: each write that can lead to a stopped pod is conditional on the resource version. */
+#include "rpcd/ctl/conductorctl.h"
+#include "rpcd/ctl/rollout/observe.h"
+#include "shared/base/clock.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#define POLL_MS 500
+/* Exiting makes a guard that cannot work visible as a crashing pod. */
+#define FAILING_MAX_MS 20000
+/* How long it may take until an announced change is visible: the deletion of a pod, and Helm's update. */
+#define DELETE_LOCK_S 3
+#define UPDATE_LOCK_S 20
+#define LINE_SIZE 1024
+
+struct guard {
+    struct kube_client client;
+    unsigned next_replicas; /* of rollout prepare; 0 for rollout guard */
+    char last_line[LINE_SIZE];
+};
+
+static void say(struct guard *g, const char *line)
+{
+    char now[CTL_TIME_SIZE];
+    if (strcmp(line, g->last_line) == 0)
+        return;
+    snprintf(g->last_line, sizeof g->last_line, "%s", line);
+    ctl_format_time(clock_wall_ms(), now, sizeof now);
+    printf("%s %s\n", now, line);
+}
+
+static void report(struct guard *g, const struct rollout *r, const struct rollout_plan *plan)
+{
+    static const char *const states[] = {
+        [POD_DOWN] = "down",           [POD_UNREACHABLE] = "unreachable", [POD_VOTING] = "unable to sequence",
+        [POD_UNHEALTHY] = "unhealthy", [POD_IDLE] = "paused or drained",  [POD_READY] = "ready",
+    };
+    char line[LINE_SIZE];
+    size_t used = (size_t)snprintf(line, sizeof line, "Updates %s", plan->is_held ? "are held" : "may proceed");
+    for (unsigned i = 0; i < r->replicas && used < sizeof line; i++) {
+        const struct rollout_pod *pod = &r->pods[i];
+        const char *note = pod == plan->replace ? " (replacing it)" : rollout_is_outdated(r, pod) ? " (outdated)" : "";
+        used += (size_t)snprintf(line + used, sizeof line - used, "; pod %u is %s%s", i, states[pod->state], note);
+    }
+    say(g, line);
+}
+
+static int patch(struct guard *g, const struct observation *o, const char *subresource, const char *body)
+{
+    char path[128];
+    snprintf(path, sizeof path, "statefulsets/%s%s", o->name, subresource);
+    return kube_call(&g->client, "PATCH", "apis/apps/v1", path, body, NULL);
+}
+
+/* Holding is always safe, so it is unconditional. */
+static int hold(struct guard *g, const struct observation *o)
+{
+    char body[128];
+    snprintf(body, sizeof body, "{\"spec\":{\"updateStrategy\":{\"rollingUpdate\":{\"partition\":%d}}}}",
+             ROLLOUT_HOLD_PARTITION);
+    return patch(g, o, "", body);
+}
+
+static int release(struct guard *g, const struct observation *o)
+{
+    char body[256];
+    snprintf(body, sizeof body,
+             "{\"metadata\":{\"resourceVersion\":\"%s\",\"annotations\":{\"" ROLLOUT_LOCK_ANNOTATION "\":null}},"
+             "\"spec\":{\"updateStrategy\":{\"rollingUpdate\":{\"partition\":0}}}}",
+             o->resource_version);
+    return patch(g, o, "", body);
+}
+
+/* Holds the rollout, and keeps all guards from releasing it or replacing a pod. */
+static int lock(struct guard *g, const struct observation *o, int64_t until_s)
+{
+    char body[256];
+    snprintf(body, sizeof body,
+             "{\"metadata\":{\"resourceVersion\":\"%s\",\"annotations\":{\"" ROLLOUT_LOCK_ANNOTATION "\":\"%" PRId64
+             "\"}},\"spec\":{\"updateStrategy\":{\"rollingUpdate\":{\"partition\":%d}}}}",
+             o->resource_version, until_s, ROLLOUT_HOLD_PARTITION);
+    return patch(g, o, "", body);
+}
+
+/* No partition gives pod 0 the update while it protects pod 2. The StatefulSet controller takes the revision for the
+ * pods below the partition from this field, and changes it only when a rollout is complete. */
+static int set_current_revision(struct guard *g, const struct observation *o, const char *revision)
+{
+    char body[256];
+    snprintf(body, sizeof body, "{\"status\":{\"currentRevision\":\"%s\"}}", revision);
+    return patch(g, o, "/status", body);
+}
+
+static int replace(struct guard *g, const struct observation *o, const struct rollout_pod *pod, int64_t now_s)
+{
+    char path[128], body[128];
+    snprintf(path, sizeof path, "pods/%s", pod->name);
+    snprintf(body, sizeof body, "{\"preconditions\":{\"uid\":\"%s\"}}", pod->uid);
+    const int rc = lock(g, o, now_s + DELETE_LOCK_S);
+    return rc < 0 ? rc : kube_call(&g->client, "DELETE", "api/v1", path, body, NULL);
+}
+
+static int guard_once(struct guard *g, const struct observation *o, int64_t now_s)
+{
+    const struct rollout *r = &o->rollout;
+    const struct rollout_plan plan = rollout_decide(r, now_s);
+    const bool changes_revision = !o->is_stale && strcmp(plan.current_revision, r->current_revision) != 0;
+    report(g, r, &plan);
+    const int rc = changes_revision ? set_current_revision(g, o, plan.current_revision) : 0;
+    if (plan.is_held && !r->is_held)
+        return hold(g, o);
+    if (changes_revision || o->is_stale)
+        return rc;
+    if (plan.replace != NULL)
+        return replace(g, o, plan.replace, now_s);
+    return r->is_held && !plan.is_held ? release(g, o) : 0;
+}
+
+static int prepare_once(struct guard *g, const struct observation *o, int64_t now_s)
+{
+    const bool needs_lock = rollout_needs_lock(&o->rollout, g->next_replicas);
+    const struct rollout_plan plan = {.is_held = needs_lock || rollout_decide(&o->rollout, now_s).is_held};
+    report(g, &o->rollout, &plan);
+    if (needs_lock)
+        return lock(g, o, now_s + UPDATE_LOCK_S);
+    return plan.is_held ? hold(g, o) : 0;
+}
+
+static int step(struct guard *g, const char *name)
+{
+    struct observation o;
+    int rc = rollout_observe(&g->client, name, &o);
+    const int64_t now_s = (int64_t)(clock_wall_ms() / 1000);
+    if (rc == -ENOENT) {
+        say(g, "The StatefulSet does not exist yet");
+        rc = 0;
+    } else if (rc == 0 && o.is_manual) {
+        say(g, "Updates are NOT guarded, because an operator has set a partition or OnDelete");
+    } else if (rc == 0) {
+        rc = g->next_replicas != 0 ? prepare_once(g, &o, now_s) : guard_once(g, &o, now_s);
+    }
+    if (rc < 0 && rc != -EAGAIN)
+        say(g, g->client.error);
+    rollout_free_observation(&o);
+    return rc;
+}
+
+static int repeat(struct guard *g, const char *name)
+{
+    uint64_t worked_ms = clock_mono_ms();
+    for (;;) {
+        const int rc = step(g, name);
+        if (rc == 0)
+            worked_ms = clock_mono_ms();
+        if (rc == 0 ? g->next_replicas != 0 : clock_mono_ms() - worked_ms > FAILING_MAX_MS)
+            return rc;
+        ctl_pause_ms(POLL_MS);
+    }
+}
+
+static int run(const char *name, unsigned next_replicas)
+{
+    struct guard g = {.next_replicas = next_replicas};
+    if (*name == '\0' || strlen(name) > 63 || name[strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789-")] != '\0') {
+        fprintf(stderr, "conductorctl: STATEFULSET must be a name of lowercase letters, digits and dashes\n");
+        return CTL_USAGE;
+    }
+    int rc = kube_open(&g.client);
+    if (rc == 0)
+        rc = repeat(&g, name);
+    if (rc < 0)
+        fprintf(stderr, "conductorctl: %s\n", g.client.error);
+    kube_close(&g.client);
+    return rc < 0 ? CTL_REFUSED : CTL_OK;
+}
+
+static void on_terminate(int signal_number)
+{
+    (void)signal_number;
+    _exit(CTL_OK);
+}
+
+int ctl_rollout_guard(const struct ctl_request *req)
+{
+    (void)signal(SIGTERM, on_terminate); /* process 1 of a container ignores signals without a handler */
+    return run(req->words[0], 0);
+}
+
+int ctl_rollout_prepare(const struct ctl_request *req)
+{
+    char *end = NULL;
+    const unsigned long replicas = strtoul(req->words[1], &end, 10);
+    if (*end != '\0' || replicas == 0 || replicas > ROLLOUT_PODS_MAX) {
+        fprintf(stderr, "conductorctl: COUNT must be a number from 1 to %d\n", ROLLOUT_PODS_MAX);
+        return CTL_USAGE;
+    }
+    return run(req->words[0], (unsigned)replicas);
+}

@@ -1,0 +1,135 @@
+#include "rpcd/ctl/rollout/observe.h"
+
+#include "rpcd/ctl/conductorctl.h"
+#include "rpcd/fields/json_field.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+/* The chart does not let these change. */
+#define RPC_PORT 8547
+#define METRICS_PORT 7300
+#define RETRY_MS 700
+
+static int64_t read_time(const cJSON *object, const char *key)
+{
+    struct tm fields = {0};
+    return strptime(field_text(object, key), "%Y-%m-%dT%H:%M:%SZ", &fields) != NULL ? timegm(&fields) : 0;
+}
+
+static const cJSON *find_item(const cJSON *list, const char *key, const char *value)
+{
+    const cJSON *item = NULL;
+    cJSON_ArrayForEach(item, list) if (strcmp(field_text(item, key), value) == 0) break;
+    return item;
+}
+
+static struct rollout_pod read_pod(const cJSON *metadata, const cJSON *status)
+{
+    const cJSON *ready = find_item(field_get(status, "conditions"), "type", "Ready");
+    struct rollout_pod pod = {
+        .name = field_text(metadata, "name"),
+        .uid = field_text(metadata, "uid"),
+        .revision = field_text(field_get(metadata, "labels"), "controller-revision-hash"),
+        .is_terminating = field_get(metadata, "deletionTimestamp") != NULL,
+        .has_ready_condition = strcmp(field_text(ready, "status"), "True") == 0,
+        .created_s = read_time(metadata, "creationTimestamp"),
+    };
+    pod.changed_s = ready != NULL ? read_time(ready, "lastTransitionTime") : pod.created_s;
+    const int64_t deleted_s =
+        read_time(metadata, "deletionTimestamp") - (int64_t)field_number(metadata, "deletionGracePeriodSeconds");
+    if (pod.is_terminating && (pod.has_ready_condition || deleted_s < pod.changed_s))
+        pod.changed_s = deleted_s;
+    return pod;
+}
+
+/* The Ready condition is not enough: it gives no reason, and outlives a dead Kubernetes node by most of a minute.
+ * Returns whether the conductor answered. */
+static bool probe(struct kube_client *c, struct rollout_pod *pod, const cJSON *status)
+{
+    const cJSON *container = find_item(field_get(status, "containerStatuses"), "name", "op-conductor");
+    const char *address = field_text(status, "podIP");
+    char ready[64];
+    if (pod->is_terminating || *address == '\0' || field_get(field_get(container, "state"), "running") == NULL)
+        return false;
+    snprintf(ready, sizeof ready, "%s", kube_probe(c, address, RPC_PORT, "/ready"));
+    rollout_classify(pod, ready, "");
+    if (pod->state != POD_READY && pod->has_ready_condition) { /* perhaps only a leadership transfer */
+        ctl_pause_ms(RETRY_MS);
+        snprintf(ready, sizeof ready, "%s", kube_probe(c, address, RPC_PORT, "/ready"));
+        rollout_classify(pod, ready, "");
+    }
+    if (pod->state != POD_READY && pod->state != POD_UNREACHABLE)
+        rollout_classify(pod, ready, kube_probe(c, address, METRICS_PORT, "/metrics"));
+    return pod->state != POD_UNREACHABLE;
+}
+
+static void read_pods(struct kube_client *c, struct observation *o)
+{
+    const cJSON *items = field_get(o->pods, "items"), *item = NULL;
+    struct rollout_pod *pods = o->rollout.pods;
+    bool has_answer = false;
+    cJSON_ArrayForEach(item, items)
+    {
+        const cJSON *metadata = field_get(item, "metadata"), *status = field_get(item, "status");
+        const char *suffix = strrchr(field_text(metadata, "name"), '-');
+        const unsigned long ordinal = suffix != NULL ? strtoul(suffix + 1, NULL, 10) : ROLLOUT_PODS_MAX;
+        if (ordinal >= ROLLOUT_PODS_MAX || find_item(field_get(metadata, "ownerReferences"), "name", o->name) == NULL)
+            continue;
+        pods[ordinal] = read_pod(metadata, status);
+        has_answer |= probe(c, &pods[ordinal], status);
+    }
+    /* A network policy may block all probes, as that of chart 0.2.0 does. */
+    for (unsigned i = 0; i < ROLLOUT_PODS_MAX && !has_answer; i++)
+        if (pods[i].state == POD_UNREACHABLE && pods[i].has_ready_condition)
+            pods[i].state = POD_READY;
+}
+
+static void read_set(struct observation *o)
+{
+    const cJSON *metadata = field_get(o->set, "metadata"), *spec = field_get(o->set, "spec");
+    const cJSON *status = field_get(o->set, "status"), *strategy = field_get(spec, "updateStrategy");
+    const uint64_t partition = field_number(field_get(strategy, "rollingUpdate"), "partition");
+    o->resource_version = field_text(metadata, "resourceVersion");
+    o->is_manual = strcmp(field_text(strategy, "type"), "RollingUpdate") != 0 ||
+                   (partition != 0 && partition != ROLLOUT_HOLD_PARTITION);
+    o->is_stale = field_number(status, "observedGeneration") != field_number(metadata, "generation");
+    o->rollout = (struct rollout){
+        .replicas = (unsigned)field_number(spec, "replicas"),
+        .ready_replicas = (unsigned)field_number(status, "readyReplicas"),
+        .update_revision = field_text(status, "updateRevision"),
+        .current_revision = field_text(status, "currentRevision"),
+        .is_held = partition == ROLLOUT_HOLD_PARTITION,
+        .min_ready_s = (int64_t)field_number(spec, "minReadySeconds"),
+        .locked_until_s = strtoll(field_text(field_get(metadata, "annotations"), ROLLOUT_LOCK_ANNOTATION), NULL, 10),
+    };
+}
+
+int rollout_observe(struct kube_client *c, const char *name, struct observation *ret)
+{
+    char path[256];
+    *ret = (struct observation){.name = name};
+    snprintf(path, sizeof path, "statefulsets/%s", name);
+    int rc = kube_call(c, "GET", "apis/apps/v1", path, NULL, &ret->set);
+    if (rc < 0)
+        return rc;
+    read_set(ret);
+    if (ret->rollout.replicas > ROLLOUT_PODS_MAX) {
+        snprintf(c->error, sizeof c->error, "%s has more than %d replicas", name, ROLLOUT_PODS_MAX);
+        return -ERANGE;
+    }
+    snprintf(path, sizeof path, "pods?labelSelector=app.kubernetes.io/name=op-conductor,app.kubernetes.io/instance=%s",
+             name);
+    rc = kube_call(c, "GET", "api/v1", path, NULL, &ret->pods);
+    if (rc == 0)
+        read_pods(c, ret);
+    return rc;
+}
+
+void rollout_free_observation(struct observation *o)
+{
+    cJSON_Delete(o->set);
+    cJSON_Delete(o->pods);
+}

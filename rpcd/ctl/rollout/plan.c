@@ -1,0 +1,174 @@
+#include "rpcd/ctl/rollout/plan.h"
+
+#include "shared/proto/ready_reason.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* An election or a restart makes a pod unready for less than this. */
+#define SETTLE_S 10
+#define CONTACT_MAX_S 3.0
+
+/* ---- the state of a pod ---- */
+
+static bool has_reason(const char *ready, enum ready_reason reason)
+{
+    char line[64];
+    snprintf(line, sizeof line, "not ready: %s\n", ready_reason_words(reason)->name);
+    return strcmp(ready, line) == 0;
+}
+
+static bool hears_a_peer(const char *metrics)
+{
+    static const char name[] = "\nop_conductor_peer_contact_age_seconds{";
+    for (const char *line = strstr(metrics, name); line != NULL; line = strstr(line + 1, name)) {
+        const char *value = strchr(line, ' ');
+        if (value != NULL && strtod(value, NULL) < CONTACT_MAX_S)
+            return true;
+    }
+    return false;
+}
+
+/* /ready gives only the first reason, so "paused" hides a failed health check, and "unhealthy" a lost connection. */
+static enum pod_state find_state(const char *ready, const char *metrics)
+{
+    if (strcmp(ready, "ready\n") == 0)
+        return POD_READY;
+    if (strstr(ready, "not ready: ") != ready)
+        return POD_UNREACHABLE;
+    if (has_reason(ready, READY_NO_LEADER) || has_reason(ready, READY_NOT_MEMBER) ||
+        has_reason(ready, READY_NO_CONSENSUS) || (strstr(metrics, "\nop_conductor_") != NULL && !hears_a_peer(metrics)))
+        return POD_DOWN;
+    if (has_reason(ready, READY_PAUSED) || has_reason(ready, READY_STOPPED) || has_reason(ready, READY_DRAINED) ||
+        has_reason(ready, READY_HELD_DOWN))
+        return strstr(metrics, "\nop_conductor_healthy 0\n") != NULL ? POD_UNHEALTHY : POD_IDLE;
+    return has_reason(ready, READY_UNHEALTHY) ? POD_UNHEALTHY : POD_VOTING;
+}
+
+void rollout_classify(struct rollout_pod *pod, const char *ready, const char *metrics)
+{
+    pod->state = find_state(ready, metrics);
+    pod->may_be_sequencing = pod->state != POD_DOWN && !has_reason(ready, READY_NODE_DOWN) &&
+                             strstr(metrics, "\nop_conductor_sequencing 0\n") == NULL;
+}
+
+bool rollout_is_outdated(const struct rollout *r, const struct rollout_pod *pod)
+{
+    return pod->revision != NULL && strcmp(pod->revision, r->update_revision) != 0;
+}
+
+static bool is_settled(const struct rollout *r, const struct rollout_pod *pod, int64_t now_s)
+{
+    const bool is_ready = pod->state == POD_READY;
+    return is_ready == (pod->has_ready_condition && !pod->is_terminating) &&
+           now_s - pod->changed_s >= (is_ready ? r->min_ready_s : SETTLE_S);
+}
+
+/* ---- whether Kubernetes may proceed ---- */
+
+static const struct rollout_pod *find_highest_outdated(const struct rollout *r)
+{
+    for (unsigned i = r->replicas; i-- > 0;)
+        if (rollout_is_outdated(r, &r->pods[i]))
+            return &r->pods[i];
+    return NULL;
+}
+
+static bool is_awaited_by_kubernetes(const struct rollout *r, const struct rollout_pod *pod)
+{
+    if (pod == &r->pods[r->replicas - 1])
+        return pod->is_terminating || !pod->has_ready_condition;
+    /* A lower pod is awaited only until the template changes again. Still, the hold must not begin while all pods
+     * count as ready, because kubectl and helm would then report the rollout as complete. */
+    return pod->is_terminating && pod == find_highest_outdated(r) && !r->is_held && r->ready_replicas >= r->replicas;
+}
+
+static bool is_scaling_down(const struct rollout *r)
+{
+    for (unsigned i = r->replicas; i < ROLLOUT_PODS_MAX; i++)
+        if (r->pods[i].name != NULL)
+            return true;
+    return false;
+}
+
+bool rollout_needs_lock(const struct rollout *r, unsigned next_replicas)
+{
+    return next_replicas < r->replicas || find_highest_outdated(r) != NULL;
+}
+
+/* ---- which pod the guard replaces ---- */
+
+/* A bad update breaks pod 2, and later pod 0 restarts. With the update, pod 0 would break too and the quorum would be
+ * lost for good. In contrast, a pod that failed before the update was tried may need it as a repair. */
+static bool must_keep_revision(const struct rollout *r, const struct rollout_pod *pod)
+{
+    for (const struct rollout_pod *other = r->pods; other < r->pods + r->replicas; other++)
+        if (other->name != NULL && !other->is_terminating && !rollout_is_outdated(r, other) &&
+            other->state < POD_IDLE && other->created_s < pod->changed_s)
+            return true;
+    return false;
+}
+
+static bool can_spare(const struct rollout *r, const struct rollout_pod *pod, int64_t now_s)
+{
+    bool is_stalled = true, are_others_as_fit = true, has_successor = false;
+    if (pod->state == POD_DOWN)
+        return is_settled(r, pod, now_s);
+    for (const struct rollout_pod *other = r->pods; other < r->pods + r->replicas; other++) {
+        if (!is_settled(r, other, now_s))
+            return false;
+        is_stalled &= other->state < POD_IDLE && !other->may_be_sequencing;
+        if (other == pod)
+            continue;
+        are_others_as_fit &= other->state >= POD_IDLE || (other->state >= POD_VOTING && other->state >= pod->state);
+        has_successor |= other->state == POD_READY;
+    }
+    const bool needs_successor = pod->state == POD_READY || (pod->may_be_sequencing && pod->state != POD_IDLE);
+    return is_stalled || (are_others_as_fit && (has_successor || !needs_successor));
+}
+
+/* The sequencer is the last among equals: if all members are paused, stopping it would halt the chain. */
+static unsigned cost_of_stopping(const struct rollout_pod *pod)
+{
+    return 2 * (unsigned)pod->state + (pod->may_be_sequencing ? 1 : 0);
+}
+
+static const struct rollout_pod *choose_pod(const struct rollout *r, int64_t now_s)
+{
+    const struct rollout_pod *best = NULL;
+    for (const struct rollout_pod *pod = r->pods; pod < r->pods + r->replicas; pod++)
+        if (rollout_is_outdated(r, pod) && !pod->is_terminating && !must_keep_revision(r, pod) &&
+            can_spare(r, pod, now_s) && (best == NULL || cost_of_stopping(pod) <= cost_of_stopping(best)))
+            best = pod;
+    return best;
+}
+
+/* The revision for the pod that is recreated next. A pod on a dead node terminates forever, so the latest counts. */
+static const char *choose_revision(const struct rollout *r)
+{
+    const struct rollout_pod *latest = NULL;
+    for (const struct rollout_pod *pod = r->pods; pod < r->pods + r->replicas; pod++)
+        if (pod->is_terminating && (latest == NULL || pod->changed_s > latest->changed_s))
+            latest = pod;
+    if (latest == NULL)
+        return r->current_revision;
+    return must_keep_revision(r, latest) ? latest->revision : r->update_revision;
+}
+
+struct rollout_plan rollout_decide(const struct rollout *r, int64_t now_s)
+{
+    const bool is_busy = now_s < r->locked_until_s || is_scaling_down(r);
+    struct rollout_plan plan = {.is_held = is_busy, .current_revision = r->current_revision};
+    bool are_all_ready = true;
+    for (const struct rollout_pod *pod = r->pods; pod < r->pods + r->replicas; pod++) {
+        are_all_ready &= pod->state == POD_READY;
+        plan.is_held |= pod->state != POD_READY && !is_awaited_by_kubernetes(r, pod);
+    }
+    if (!is_busy && !are_all_ready)
+        plan.replace = choose_pod(r, now_s);
+    plan.is_held |= plan.replace != NULL;
+    if (plan.is_held)
+        plan.current_revision = plan.replace != NULL ? r->update_revision : choose_revision(r);
+    return plan;
+}
