@@ -6,17 +6,64 @@ apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
   name: op-conductor
+  labels: {"app.kubernetes.io/instance":"op-conductor","app.kubernetes.io/name":"op-conductor"}
 spec:
   maxUnavailable: 1
   selector:
     matchLabels: {app.kubernetes.io/name: op-conductor, app.kubernetes.io/instance: op-conductor}
+
+---
+# Source: op-conductor/templates/guard.yaml
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: op-conductor-guard
+  labels: {"app.kubernetes.io/instance":"op-conductor","app.kubernetes.io/name":"op-conductor"}
+---
+# Source: op-conductor/templates/options.yaml
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: op-conductor-options
+  labels: {"app.kubernetes.io/instance":"op-conductor","app.kubernetes.io/name":"op-conductor"}
+data:
+  reloadable.env: |
+    # Written by the Helm chart.
+    OP_CONDUCTOR_HEALTHCHECK_INTERVAL="1"
+    OP_CONDUCTOR_HEALTHCHECK_MIN_PEER_COUNT="1"
+    OP_CONDUCTOR_HEALTHCHECK_UNSAFE_INTERVAL="10"
+
+---
+# Source: op-conductor/templates/guard.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: op-conductor-guard
+  labels: {"app.kubernetes.io/instance":"op-conductor","app.kubernetes.io/name":"op-conductor"}
+rules:
+  - {apiGroups: [""], resources: [pods], verbs: [list]}
+  - {apiGroups: [apps], resources: [statefulsets], resourceNames: [op-conductor], verbs: [get, patch]}
+  - {apiGroups: [apps], resources: [statefulsets/status], resourceNames: [op-conductor], verbs: [patch]}
+  - apiGroups: [""]
+    resources: [pods]
+    resourceNames: [op-conductor-0, op-conductor-1, op-conductor-2, op-conductor-3, op-conductor-4]
+    verbs: [delete]
+---
+# Source: op-conductor/templates/guard.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: op-conductor-guard
+  labels: {"app.kubernetes.io/instance":"op-conductor","app.kubernetes.io/name":"op-conductor"}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: op-conductor-guard}
+subjects: [{kind: ServiceAccount, name: op-conductor-guard}]
 ---
 # Source: op-conductor/templates/services.yaml
 apiVersion: v1
 kind: Service
 metadata:
   name: op-conductor
-  labels: {app.kubernetes.io/name: op-conductor, app.kubernetes.io/instance: op-conductor}
+  labels: {"app.kubernetes.io/instance":"op-conductor","app.kubernetes.io/name":"op-conductor"}
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -30,7 +77,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: op-conductor-0
-  labels: {app.kubernetes.io/name: op-conductor, app.kubernetes.io/instance: op-conductor}
+  labels: {"app.kubernetes.io/instance":"op-conductor","app.kubernetes.io/name":"op-conductor"}
 spec:
   publishNotReadyAddresses: true
   selector: {statefulset.kubernetes.io/pod-name: op-conductor-0}
@@ -45,7 +92,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: op-conductor-1
-  labels: {app.kubernetes.io/name: op-conductor, app.kubernetes.io/instance: op-conductor}
+  labels: {"app.kubernetes.io/instance":"op-conductor","app.kubernetes.io/name":"op-conductor"}
 spec:
   publishNotReadyAddresses: true
   selector: {statefulset.kubernetes.io/pod-name: op-conductor-1}
@@ -60,7 +107,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: op-conductor-2
-  labels: {app.kubernetes.io/name: op-conductor, app.kubernetes.io/instance: op-conductor}
+  labels: {"app.kubernetes.io/instance":"op-conductor","app.kubernetes.io/name":"op-conductor"}
 spec:
   publishNotReadyAddresses: true
   selector: {statefulset.kubernetes.io/pod-name: op-conductor-2}
@@ -75,7 +122,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: op-conductor-3
-  labels: {app.kubernetes.io/name: op-conductor, app.kubernetes.io/instance: op-conductor}
+  labels: {"app.kubernetes.io/instance":"op-conductor","app.kubernetes.io/name":"op-conductor"}
 spec:
   publishNotReadyAddresses: true
   selector: {statefulset.kubernetes.io/pod-name: op-conductor-3}
@@ -90,7 +137,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: op-conductor-4
-  labels: {app.kubernetes.io/name: op-conductor, app.kubernetes.io/instance: op-conductor}
+  labels: {"app.kubernetes.io/instance":"op-conductor","app.kubernetes.io/name":"op-conductor"}
 spec:
   publishNotReadyAddresses: true
   selector: {statefulset.kubernetes.io/pod-name: op-conductor-4}
@@ -99,31 +146,27 @@ spec:
     - {name: rpc, port: 8547}
     - name: gossip
       port: 9222
+
 ---
-# Source: op-conductor/templates/statefulset.yaml
+# Source: op-conductor/templates/guard.yaml
+# Holds a rollout while it would endanger the quorum (docs/containers.md).
 apiVersion: apps/v1
-kind: StatefulSet
+kind: Deployment
 metadata:
-  name: op-conductor
-  labels: {app.kubernetes.io/name: op-conductor, app.kubernetes.io/instance: op-conductor}
+  name: op-conductor-guard
+  labels: {"app.kubernetes.io/instance":"op-conductor","app.kubernetes.io/name":"op-conductor"}
 spec:
-  serviceName: op-conductor
-  replicas: 3
+  # The guard is needed most when a Kubernetes node has failed.
+  replicas: 2
   minReadySeconds: 5
-  # Starts all pods at once, because one pod alone has no majority and never gets ready. Updates still go one by one.
-  podManagementPolicy: Parallel
   selector:
-    matchLabels: {app.kubernetes.io/name: op-conductor, app.kubernetes.io/instance: op-conductor}
+    matchLabels: {app.kubernetes.io/name: op-conductor-rollout, app.kubernetes.io/instance: op-conductor-guard}
   template:
     metadata:
-      labels: {app.kubernetes.io/name: op-conductor, app.kubernetes.io/instance: op-conductor}
-      annotations:
-        kubectl.kubernetes.io/default-container: op-conductor
+      labels: {"app.kubernetes.io/instance":"op-conductor-guard","app.kubernetes.io/name":"op-conductor-rollout"}
     spec:
       # The variables of a Service named op-conductor-0 would look like options.
       enableServiceLinks: false
-      automountServiceAccountToken: false
-      terminationGracePeriodSeconds: 90
       securityContext:
         runAsNonRoot: true
         runAsUser: 10547
@@ -131,6 +174,75 @@ spec:
         fsGroup: 10547
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: {type: RuntimeDefault}
+      automountServiceAccountToken: false
+      terminationGracePeriodSeconds: 5
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - weight: 100
+              podAffinityTerm:
+                topologyKey: kubernetes.io/hostname
+                labelSelector:
+                  matchLabels: {app.kubernetes.io/name: op-conductor-rollout, app.kubernetes.io/instance: op-conductor-guard}
+      serviceAccountName: op-conductor-guard
+      containers:
+        - name: guard
+          image: "op-conductor"
+          command:
+            - sh
+            - -c
+            - |
+              conductorctl help rollout guard 2> /dev/null | grep -q STATEFULSET && exec conductorctl rollout guard op-conductor
+              echo "This image has no rollout guard. Set rollout.image to op-conductor 0.3.0 or later."
+              exit 1
+          imagePullPolicy: IfNotPresent
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+          terminationMessagePolicy: FallbackToLogsOnError
+          resources: {"limits":{"memory":"128Mi"},"requests":{"cpu":"10m","memory":"16Mi"}}
+          volumeMounts: [{name: account, mountPath: /var/run/secrets/kubernetes.io/serviceaccount, readOnly: true}]
+      volumes:
+        - name: account
+          projected:
+            sources:
+              - serviceAccountToken: {path: token}
+              - configMap: {name: "kube-root-ca.crt"}
+              - downwardAPI: {items: [{path: namespace, fieldRef: {fieldPath: metadata.namespace}}]}
+---
+# Source: op-conductor/templates/statefulset.yaml
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: op-conductor
+  labels: {"app.kubernetes.io/instance":"op-conductor","app.kubernetes.io/name":"op-conductor"}
+spec:
+  serviceName: op-conductor
+  replicas: 3
+  minReadySeconds: 5
+  # Starts all pods at once, because one pod alone has no majority and never gets ready. Updates still go one by one.
+  podManagementPolicy: Parallel
+  # Do not set updateStrategy: applying it would overwrite the partition, with which the guard holds a rollout.
+  selector:
+    matchLabels: {app.kubernetes.io/name: op-conductor, app.kubernetes.io/instance: op-conductor}
+  template:
+    metadata:
+      labels: {"app.kubernetes.io/instance":"op-conductor","app.kubernetes.io/name":"op-conductor"}
+      annotations:
+        kubectl.kubernetes.io/default-container: op-conductor
+    spec:
+      # The variables of a Service named op-conductor-0 would look like options.
+      enableServiceLinks: false
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 10547
+        runAsGroup: 10547
+        fsGroup: 10547
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: {type: RuntimeDefault}
+      automountServiceAccountToken: false
+      terminationGracePeriodSeconds: 90
       affinity:
         podAntiAffinity:
           requiredDuringSchedulingIgnoredDuringExecution:
@@ -178,7 +290,6 @@ spec:
       containers:
         - name: op-conductor
           image: "op-conductor"
-          imagePullPolicy: IfNotPresent
           command: [op-conductor]
           args:
             - "--consensus.addr=0.0.0.0"
@@ -216,6 +327,9 @@ spec:
           readinessProbe:
             httpGet: {path: /ready, port: 8547}
             periodSeconds: 1
+            # The guard must end a hold before all pods count as ready, or kubectl rollout status would return early.
+            successThreshold: 4
+          imagePullPolicy: IfNotPresent
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true

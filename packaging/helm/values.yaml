@@ -1,6 +1,9 @@
 # example.yaml has the values that you must set. The pods are named after the release: RELEASE-0, RELEASE-1 and so on.
 # Each has a Service with the same name. In URLs, options and containers you can use $(POD_NAME) and $(POD_INDEX).
 
+# Replaces the release's name in all names, for example in a subchart. Never change it: the volumes are found by name.
+fullnameOverride: ""
+
 # The image of op-conductor, with its tag.
 image: ""
 imagePullPolicy: IfNotPresent
@@ -17,9 +20,16 @@ options:
   healthcheck.interval: 1
   healthcheck.unsafe-interval: 10
   healthcheck.min-peer-count: 1
+# Flags marked "Reloads" on that page, such as log.level. They override options. A change reaches all pods without a restart.
+reloadableOptions: {}
+# For the conductor's container. Mount every file that an option names, such as that of engine.jwt-secret.
+env: []
+envFrom: []
+volumeMounts: []
 
 # For op-node and for the execution client, set either a container to run in the pod, or an external URL such as
 # http://op-node-$(POD_INDEX):9545. The chart names the containers and configures op-node to use the conductor.
+# A URL may also be ws://, wss:// or the path of a mounted IPC socket.
 # Do not add a startupProbe to them, because it would delay the start of the conductor.
 opNode:
   url: http://127.0.0.1:9545
@@ -27,7 +37,11 @@ opNode:
 execution:
   url: http://127.0.0.1:8545
   container: {}
-# Volumes and ports of those two containers. The ports are added to each pod's Service.
+# These run to completion before the clients start, for example geth init.
+initContainers: []
+# Sidecars such as rollup-boost. They start between the execution client and op-node, and stop after the leadership transfer.
+extraContainers: []
+# Volumes and ports of all containers. The ports are added to each pod's Service.
 volumes: []
 volumeClaimTemplates: []
 ports: []
@@ -48,10 +62,35 @@ storage:
 tlsSecret: ""
 # Enables RPC authentication: a Secret with jwt.hex, and with node-token for op-node's container.
 tokenSecret: ""
+# Enables TLS on the RPC port: a Secret with tls.crt and tls.key, or with POD.crt and POD.key. conductorctl trusts its ca.crt.
+rpcTlsSecret: ""
+
+certManager:
+  # Issues the mTLS certificates, instead of tlsSecret. Example: {name: conductor-ca, kind: Issuer}.
+  issuerRef: {}
+  # A ConfigMap whose ca.crt has the CAs to trust for mTLS. By default, a pod trusts only the CA of its own certificate.
+  caConfigMap: ""
+  # Issues the RPC certificate, instead of rpcTlsSecret. It must use a different CA.
+  rpcIssuerRef: {}
+  # Names for the RPC certificate in addition to those of the pods' Services.
+  rpcDnsNames: []
+  duration: 8760h
+
+# The service account of the members' pods. The conductor itself needs none.
+serviceAccount:
+  create: false
+  # With create, this defaults to the name of the release.
+  name: ""
+  annotations: {}
+  automount: false
 
 resources:
   requests: {cpu: 500m, memory: 256Mi}
   limits: {memory: 1Gi}
+# For the guard, the hooks and the sync-files sidecar.
+toolResources:
+  requests: {cpu: 10m, memory: 16Mi}
+  limits: {memory: 128Mi}
 
 # The topology key for pod anti-affinity. If it is empty, pods may share a Kubernetes node.
 spreadBy: kubernetes.io/hostname
@@ -60,6 +99,25 @@ nodeSelector: {}
 tolerations: []
 priorityClassName: ""
 podAnnotations: {}
+podLabels: {}
+# Labels for all objects and pods, except for the volume claims, whose templates are immutable.
+commonLabels: {}
+
+# See "Upgrade and scale" in docs/containers.md.
+rollout:
+  # Refuses an upgrade or rollback unless op-conductor --check accepts its settings.
+  check: true
+  # Holds a rollout while it would endanger the quorum. This creates a Deployment and Roles in the namespace.
+  guard: true
+  # The image of the guard, which defaults to image. It must be 0.3.0 or later.
+  image: ""
+  # How long each hook may take, including the image pull.
+  timeoutSeconds: 180
+  # The ConfigMap whose ca.crt verifies the Kubernetes API server.
+  apiCaConfigMap: kube-root-ca.crt
+  # For the pods of the guard and the hooks, for example to configure a service mesh.
+  podLabels: {}
+  podAnnotations: {}
 
 # How long a pod must have been ready before a rolling update replaces the next pod.
 minReadySeconds: 5

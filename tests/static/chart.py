@@ -1,6 +1,8 @@
 #!/usr/bin/env python3
 """Checks the Helm chart without a cluster: the plain manifest is current, values arrive, and wrong values are refused."""
+import os
 import pathlib
+import re
 import shutil
 import subprocess
 import sys
@@ -27,6 +29,18 @@ ACCEPTED = (
     ("monitoring.serviceMonitor=true", "replacement: op-conductor/chain/a}"),
     ("monitoring.alerts=true", "alert: OpConductorNoLeader"),
     ("monitoring.dashboard=true", '"panels"'),
+    ('execution.url="ws://127.0.0.1:8546"', '"--execution.rpc=ws://127.0.0.1:8546"'),
+    ('enabled=true,fullnameOverride="b"', "--raft.initial-members=b-0=b-0:50050,"),
+    ('extraContainers=[{"name":"boost","image":"b"}]', "- name: boost\n          restartPolicy: Always"),
+    ('initContainers=[{"name":"first","image":"b"}]', "- name: first\n          image: b"),
+    ('podLabels={"app.kubernetes.io/name":"b","c":"d"}', '"app.kubernetes.io/name":"op-conductor","c":"d"}'),
+    ('serviceAccount.name="mine"', "serviceAccountName: mine"),
+    ('certManager.issuerRef.name="ca"', "commonName: a-4"),
+    ('certManager.rpcIssuerRef.name="ca"', "- a-4.chain.svc\n"),
+    ('rpcTlsSecret="mine"', "--rpc.tls.key=/etc/op-conductor/tls/rpc/pod.key"),
+    (r"reloadableOptions.healthcheck\.interval=7", 'OP_CONDUCTOR_HEALTHCHECK_INTERVAL="7"'),
+    # helm upgrade --reuse-values omits the values that the previous chart lacked.
+    ("rollout=null,certManager=null,serviceAccount=null,commonLabels=null,volumeMounts=null", "rollout guard a\n"),
 )
 REFUSED = (
     ('image=""', "image is missing"),
@@ -38,6 +52,19 @@ REFUSED = (
     ('execution.container.image=""', "execution.container.image is missing"),
     (r"options.raft\.bootstrap=true", "remove raft.bootstrap"),
     ("options.--paused=true", "without the leading dashes"),
+    (r'options.engine\.jwt-secret="/data/jwt"', "/data/jwt of engine.jwt-secret"),
+    ('volumeMounts=[{"name":"typo","mountPath":"/a"}]', "the volume typo"),
+    ('extraContainers=[{"name":"boost"}]', "image"),
+    (r'reloadableOptions.log\.format="json"', "move log.format to options"),
+    ('tlsSecret="a",certManager.issuerRef.name="ca"', "not both"),
+    ('certManager={"issuerRef":{"name":"ca"},"rpcIssuerRef":{"name":"ca"}}', "a CA of its own"),
+)
+# What helm must not print.
+ABSENT = (
+    ('tlsSecret="a",tokenSecret="a",rpcTlsSecret="a"', "subPath:"),
+    (r"reloadableOptions.healthcheck\.interval=7", "--healthcheck.interval"),
+    ("rollout.guard=false", "kind: Role"),
+    ("rollout.check=false", "op-conductor --check"),
 )
 
 
@@ -45,18 +72,39 @@ def run(*command):
     return subprocess.run(command, capture_output=True, text=True, timeout=60, check=False)
 
 
+def template(*options):
+    return run("helm", "template", "a", CHART, "--namespace=chain", "--kube-version=1.29.0",
+               "--values", CHART / "example.yaml", *options)
+
+
+def check_reloadable_flags():
+    page = (PACKAGING.parent / "docs/configuration.md").read_text(encoding="utf-8")
+    documented = set(re.findall(r"^\| `--([\w.-]+)(?:`| (?!FILE)).* Reloads\.", page, re.M))
+    listed = set(re.findall(r"^- (\S+)$", (CHART / "templates/_files.tpl").read_text(encoding="utf-8"), re.M))
+    return [f"templates/_files.tpl and docs/configuration.md disagree on whether {flag} reloads" for flag in documented ^ listed]
+
+
 def main():
     if shutil.which("helm") is None:
-        print("skipped: the chart, because helm is missing")
-        return SKIPPED
-    errors = []
+        got = subprocess.run([PACKAGING.parent / "tests/kubernetes/get-tools", "helm"], stdout=subprocess.PIPE, text=True,
+                             timeout=600, check=False)
+        if got.returncode != 0:
+            print("the chart cannot be checked, because helm is missing")
+            return 1 if os.environ.get("CI") else SKIPPED
+        os.environ["PATH"] += ":" + got.stdout.strip()
+    errors = check_reloadable_flags()
+    if (done := template("--values", CHART / "example-chain.yaml")).returncode != 0:
+        errors.append(f"helm refuses example-chain.yaml\n{done.stderr}")
+    for change, unwanted in ABSENT:
+        done = template("--set-json", change)
+        if done.returncode != 0 or unwanted in done.stdout:
+            errors.append(f"with {change}, helm fails or prints '{unwanted}'\n{done.stderr}")
     # Versions of helm differ in their empty lines.
     if run(CHART / "render").stdout.split() != (PACKAGING / "container/statefulset.yaml").read_text(encoding="utf-8").split():
         errors.append("the manifest is out of date: run packaging/helm/render > packaging/container/statefulset.yaml")
     for cases, code in ((ACCEPTED, 0), (REFUSED, 1)):
         for change, want in cases:
-            done = run("helm", "template", "a", CHART, "--namespace=chain", "--kube-version=1.29.0",
-                       "--values", CHART / "example.yaml", "--set-json", change)
+            done = template("--set-json", change)
             if done.returncode != code or want not in done.stdout + done.stderr:
                 errors.append(f"with {change}, helm does not print '{want}' and exit with {code}\n{done.stderr}")
     print("\n".join(errors) if errors else "the chart is right")

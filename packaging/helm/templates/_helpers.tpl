@@ -1,5 +1,14 @@
-{{- define "op-conductor.labels" -}}
-app.kubernetes.io/name: op-conductor, app.kubernetes.io/instance: {{ .Release.Name }}
+{{- define "op-conductor.name" }}
+{{- .Values.fullnameOverride | default .Release.Name }}
+{{- end }}
+
+{{/* The selector of a StatefulSet is immutable, so this must never change. */}}
+{{- define "op-conductor.selector" -}}
+app.kubernetes.io/name: op-conductor, app.kubernetes.io/instance: {{ include "op-conductor.name" . }}
+{{- end }}
+
+{{- define "op-conductor.labels" }}
+{{- merge (printf "{%s}" (include "op-conductor.selector" .) | fromYaml) (.Values.commonLabels | default dict) | toJson }}
 {{- end }}
 
 {{/* What values.schema.json cannot check. */}}
@@ -7,8 +16,8 @@ app.kubernetes.io/name: op-conductor, app.kubernetes.io/instance: {{ .Release.Na
 {{- if not .Values.image }}
   {{- fail "image is missing: name your image of op-conductor (see example.yaml)" }}
 {{- end }}
-{{- if not (regexMatch "^[a-z][a-z0-9-]{0,51}$" .Release.Name) }}
-  {{- fail "the release's name becomes a host name: start it with a letter, use no dots and at most 52 characters" }}
+{{- if not (regexMatch "^[a-z][a-z0-9-]{0,51}$" (include "op-conductor.name" .)) }}
+  {{- fail "the release's name, or fullnameOverride, becomes a host name: start it with a letter, use no dots and at most 52 characters" }}
 {{- end }}
 {{- range $key, $client := pick .Values "opNode" "execution" }}
   {{- if and $client.container (not $client.container.image) }}
@@ -27,13 +36,56 @@ app.kubernetes.io/name: op-conductor, app.kubernetes.io/instance: {{ .Release.Na
     {{- fail (printf "options: remove %s, because the chart would not work with it" $flag) }}
   {{- end }}
 {{- end }}
+{{- range $flag, $value := .Values.reloadableOptions }}
+  {{- if or (not (has $flag (include "op-conductor.reloadableFlags" $ | fromYamlArray))) (contains "$(" (toString $value)) }}
+    {{- fail (printf "reloadableOptions: move %s to options, because it cannot be reloaded or uses a variable" $flag) }}
+  {{- else if $.Values.options.config }}
+    {{- fail "set reloadableOptions or options.config, not both" }}
+  {{- end }}
+{{- end }}
+{{- with .Values.certManager }}
+  {{- if and .issuerRef $.Values.tlsSecret }}
+    {{- fail "set tlsSecret or certManager.issuerRef, not both" }}
+  {{- else if and .rpcIssuerRef $.Values.rpcTlsSecret }}
+    {{- fail "set rpcTlsSecret or certManager.rpcIssuerRef, not both" }}
+  {{- else if and .issuerRef .rpcIssuerRef (eq (.issuerRef).name (.rpcIssuerRef).name) }}
+    {{- fail "certManager.rpcIssuerRef needs a CA of its own, or the RPC certificate could impersonate a member" }}
+  {{- end }}
+{{- end }}
+{{- include "op-conductor.checkMounts" . }}
+{{- end }}
+
+{{/* The API server accepts a StatefulSet with these mistakes, and then its pods do not start. */}}
+{{- define "op-conductor.checkMounts" }}
+{{- $mounts := .Values.volumeMounts | default list }}
+{{- $containers := list .Values.opNode.container .Values.execution.container }}
+{{- range concat $containers (.Values.extraContainers | default list) (.Values.initContainers | default list) | compact }}
+  {{- $mounts = concat $mounts (.volumeMounts | default list) }}
+{{- end }}
+{{- range $flag, $_ := include "op-conductor.fileFlags" . | fromYaml }}
+  {{- $path := get $.Values.options $flag }}
+  {{- $mount := include "op-conductor.findMount" (dict "mounts" $mounts "path" $path) }}
+  {{- if and $mount (not (include "op-conductor.findMount" (dict "mounts" $.Values.volumeMounts "path" $path))) }}
+    {{- fail (printf "options: the conductor cannot read %s of %s: add the mount of %s to the top-level volumeMounts" $path $flag $mount) }}
+  {{- end }}
+{{- end }}
+{{- $volumes := concat (list "raft" "run") (include "op-conductor.sources" . | fromYaml | keys) }}
+{{- range .Values.volumes }}{{ $volumes = append $volumes .name }}{{ end }}
+{{- range .Values.volumeClaimTemplates }}{{ $volumes = append $volumes .metadata.name }}{{ end }}
+{{- range $mounts }}
+  {{- if not (has .name $volumes) }}
+    {{- fail (printf "the volume %s is mounted, but missing from volumes and volumeClaimTemplates" .name) }}
+  {{- end }}
+{{- end }}
 {{- end }}
 
 {{/* None of these depends on the number of replicas, so scaling restarts no pod. */}}
-{{- define "op-conductor.flags" }}
+{{- define "op-conductor.defaultFlags" }}
+{{- $name := include "op-conductor.name" . }}
+{{- $sources := include "op-conductor.sources" . | fromYaml }}
 {{- $members := list }}
 {{- range until 5 }}
-  {{- $members = append $members (printf "%s-%d=%s-%d:50050" $.Release.Name . $.Release.Name .) }}
+  {{- $members = append $members (printf "%s-%d=%s-%d:50050" $name . $name .) }}
 {{- end }}
 raft.server.id: $(POD_NAME)
 raft.storage.dir: /var/lib/op-conductor
@@ -45,7 +97,7 @@ consensus.port: 50050
 metrics.enabled: true
 node.rpc: {{ quote .Values.opNode.url }}
 execution.rpc: {{ quote .Values.execution.url }}
-{{- if .Values.tlsSecret }}
+{{- if $sources.tls }}
 consensus.tls.ca: /etc/op-conductor/tls/ca.crt
 consensus.tls.cert: /etc/op-conductor/tls/pod.crt
 consensus.tls.key: /etc/op-conductor/tls/pod.key
@@ -53,6 +105,61 @@ consensus.tls.key: /etc/op-conductor/tls/pod.key
 {{- if .Values.tokenSecret }}
 rpc.jwt-secret: /etc/op-conductor/jwt.hex
 {{- end }}
+{{- if hasKey $sources "rpc-tls" }}
+rpc.tls.cert: /etc/op-conductor/tls/rpc/pod.crt
+rpc.tls.key: /etc/op-conductor/tls/rpc/pod.key
+{{- end }}
+{{- if $sources.options }}
+config: /etc/op-conductor/reloadable.env
+{{- end }}
+{{- end }}
+
+{{/* A flag would take precedence over the file with the reloadable options. */}}
+{{- define "op-conductor.flags" }}
+{{- $flags := mergeOverwrite (include "op-conductor.defaultFlags" . | fromYaml) .Values.options }}
+{{- range $flag, $_ := .Values.reloadableOptions }}{{ $flags = omit $flags $flag }}{{ end }}
+{{- toYaml $flags }}
+{{- end }}
+
+{{/* toJson writes large numbers without an exponent. */}}
+{{- define "op-conductor.text" }}
+{{- kindIs "string" . | ternary . (toJson .) }}
+{{- end }}
+
+{{- define "op-conductor.args" }}
+{{- range $flag, $value := . }}
+- {{ printf "--%s=%s" $flag (include "op-conductor.text" $value) | quote }}
+{{- end }}
+{{- end }}
+
+{{- define "op-conductor.env" -}}
+# Not a flag, because conductorctl reads it too.
+- {name: OP_CONDUCTOR_RPC_PORT, value: "8547"}
+{{- include "op-conductor.l1Env" . }}
+{{- with .Values.env }}{{ toYaml . | nindent 0 }}{{ end }}
+{{- end }}
+
+{{- define "op-conductor.podSettings" -}}
+# The variables of a Service named op-conductor-0 would look like options.
+enableServiceLinks: false
+securityContext:
+  runAsNonRoot: true
+  runAsUser: 10547
+  runAsGroup: 10547
+  fsGroup: 10547
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: {type: RuntimeDefault}
+{{- range $key, $value := pick .Values "imagePullSecrets" "nodeSelector" "tolerations" "priorityClassName" }}
+{{- if $value }}{{ dict $key $value | toYaml | nindent 0 }}{{ end }}
+{{- end }}
+{{- end }}
+
+{{- define "op-conductor.containerSettings" -}}
+imagePullPolicy: {{ .Values.imagePullPolicy }}
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: {drop: [ALL]}
 {{- end }}
 
 {{/* Not a flag: a process list shows those, and an image of an earlier release would refuse it. */}}
@@ -94,9 +201,11 @@ rpc.jwt-secret: /etc/op-conductor/jwt.hex
 - {name: OP_NODE_RPC_ENABLE_ADMIN, value: "true"}
 {{- end }}
 
-{{- define "op-conductor.sidecar" -}}
+{{- define "op-conductor.container" -}}
 - name: {{ .name }}
+  {{- if or (not .isInit) .container.restartPolicy }}
   restartPolicy: Always
+  {{- end }}
   {{- omit .container "name" "restartPolicy" "env" | toYaml | nindent 2 }}
   env:
     {{- .env | nindent 4 }}

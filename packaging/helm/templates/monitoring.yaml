@@ -1,18 +1,20 @@
+{{- $name := include "op-conductor.name" . -}}
+{{- $common := .Values.commonLabels | default dict -}}
 {{- if .Values.monitoring.serviceMonitor }}
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:
-  name: {{ .Release.Name }}
-  labels: {{ toJson .Values.monitoring.labels }}
+  name: {{ $name }}
+  labels: {{ merge (dict) .Values.monitoring.labels $common | toJson }}
 spec:
   selector:
-    matchLabels: { {{- include "op-conductor.labels" . -}} }
+    matchLabels: { {{- include "op-conductor.selector" . -}} }
   endpoints:
     - port: metrics
       interval: 5s
       relabelings:
         # The alerts need one job for each cluster, with "conductor" in its name.
-        - {targetLabel: job, replacement: op-conductor/{{ .Release.Namespace }}/{{ .Release.Name -}} }
+        - {targetLabel: job, replacement: op-conductor/{{ .Release.Namespace }}/{{ $name -}} }
         - {targetLabel: instance, sourceLabels: [__meta_kubernetes_pod_name]}
 {{- end }}
 {{- if .Values.monitoring.alerts }}
@@ -20,8 +22,8 @@ spec:
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
-  name: {{ .Release.Name }}
-  labels: {{ toJson .Values.monitoring.labels }}
+  name: {{ $name }}
+  labels: {{ merge (dict) .Values.monitoring.labels $common | toJson }}
 spec: {{- .Files.Get "alerts.yml" | nindent 2 }}
 {{- end }}
 {{- if .Values.monitoring.dashboard }}
@@ -29,8 +31,8 @@ spec: {{- .Files.Get "alerts.yml" | nindent 2 }}
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: {{ .Release.Name }}-dashboard
-  labels: {grafana_dashboard: "1"}
+  name: {{ $name }}-dashboard
+  labels: {{ merge (dict "grafana_dashboard" "1") $common | toJson }}
 data:
   op-conductor.json: | {{- .Files.Get "dashboard.json" | nindent 4 }}
 {{- end }}

@@ -1,12 +1,13 @@
+{{- $name := include "op-conductor.name" . -}}
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ .Release.Name }}
-  labels: { {{- include "op-conductor.labels" . -}} }
+  name: {{ $name }}
+  labels: {{ include "op-conductor.labels" . }}
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
-  selector: { {{- include "op-conductor.labels" . -}} }
+  selector: { {{- include "op-conductor.selector" . -}} }
   ports: [{name: metrics, port: 7300}]
 {{- range until 5 }}
 ---
@@ -17,11 +18,11 @@ spec:
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ $.Release.Name }}-{{ . }}
-  labels: { {{- include "op-conductor.labels" $ -}} }
+  name: {{ $name }}-{{ . }}
+  labels: {{ include "op-conductor.labels" $ }}
 spec:
   publishNotReadyAddresses: true
-  selector: {statefulset.kubernetes.io/pod-name: {{ $.Release.Name }}-{{ . -}} }
+  selector: {statefulset.kubernetes.io/pod-name: {{ $name }}-{{ . -}} }
   ports:
     - {name: consensus, port: 50050}
     - {name: rpc, port: 8547}

@@ -1,38 +1,34 @@
+{{- $name := include "op-conductor.name" . -}}
+{{- $sources := include "op-conductor.sources" . | fromYaml -}}
+{{- $podEnv := include "op-conductor.podEnv" . -}}
 {{- include "op-conductor.check" . -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  name: {{ .Release.Name }}
-  labels: { {{- include "op-conductor.labels" . -}} }
+  name: {{ $name }}
+  labels: {{ include "op-conductor.labels" . }}
 spec:
-  serviceName: {{ .Release.Name }}
+  serviceName: {{ $name }}
   replicas: {{ .Values.replicas }}
   minReadySeconds: {{ .Values.minReadySeconds }}
   # Starts all pods at once, because one pod alone has no majority and never gets ready. Updates still go one by one.
   podManagementPolicy: Parallel
+  # Do not set updateStrategy: applying it would overwrite the partition, with which the guard holds a rollout.
   selector:
-    matchLabels: { {{- include "op-conductor.labels" . -}} }
+    matchLabels: { {{- include "op-conductor.selector" . -}} }
   template:
     metadata:
-      labels: { {{- include "op-conductor.labels" . -}} }
+      labels: {{ merge (include "op-conductor.labels" . | fromJson) (.Values.podLabels | default dict) | toJson }}
       annotations:
         kubectl.kubernetes.io/default-container: op-conductor
         {{- with .Values.podAnnotations }}{{ toYaml . | nindent 8 }}{{ end }}
     spec:
-      # The variables of a Service named op-conductor-0 would look like options.
-      enableServiceLinks: false
-      automountServiceAccountToken: false
-      terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds }}
-      securityContext:
-        runAsNonRoot: true
-        runAsUser: 10547
-        runAsGroup: 10547
-        fsGroup: 10547
-        fsGroupChangePolicy: OnRootMismatch
-        seccompProfile: {type: RuntimeDefault}
-      {{- range $key, $value := pick .Values "imagePullSecrets" "nodeSelector" "tolerations" "priorityClassName" }}
-      {{- if $value }}{{ dict $key $value | toYaml | nindent 6 }}{{ end }}
+      {{- include "op-conductor.podSettings" . | nindent 6 }}
+      {{- if or (.Values.serviceAccount).create (.Values.serviceAccount).name }}
+      serviceAccountName: {{ .Values.serviceAccount.name | default $name }}
       {{- end }}
+      automountServiceAccountToken: {{ (.Values.serviceAccount).automount | default false }}
+      terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds }}
       affinity:
         {{- with .Values.nodeAffinity }}
         nodeAffinity: {{ toJson . }}
@@ -42,31 +38,54 @@ spec:
           requiredDuringSchedulingIgnoredDuringExecution:
             - topologyKey: {{ . }}
               labelSelector:
-                matchLabels: { {{- include "op-conductor.labels" $ -}} }
+                matchLabels: { {{- include "op-conductor.selector" $ -}} }
         {{- end }}
       # Sidecars stop after the conductor, so op-node keeps sequencing until the conductor has handed over.
       initContainers:
+        {{- if $sources }}
+        - name: sync-files
+          restartPolicy: Always
+          image: {{ quote .Values.image }}
+          command: [sh, -c, {{ .Files.Get "sync-files" | quote }}, sync-files, --watch]
+          env:
+            {{- $podEnv | nindent 12 }}
+            - {name: OP_CONDUCTOR_RPC_PORT, value: "8547"}
+          startupProbe:
+            exec: {command: [test, -e, /etc/op-conductor/.complete]}
+            periodSeconds: 1
+            timeoutSeconds: 5
+            failureThreshold: 60
+          {{- include "op-conductor.toolContainer" . | nindent 10 }}
+          volumeMounts:
+            - {name: run, mountPath: /run/op-conductor}
+            - {name: conductor-files, mountPath: /etc/op-conductor}
+            {{- range $volume, $_ := $sources }}
+            - {name: {{ $volume }}, mountPath: /sources/{{ $volume -}} }
+            {{- end }}
+        {{- end }}
+        {{- range .Values.initContainers }}
+        {{- include "op-conductor.container" (dict "name" .name "container" . "env" $podEnv "isInit" true) | nindent 8 }}
+        {{- end }}
         {{- with .Values.execution.container }}
-        {{- include "op-conductor.sidecar" (dict "name" "execution" "container" . "env" (include "op-conductor.podEnv" $)) | nindent 8 }}
+        {{- include "op-conductor.container" (dict "name" "execution" "container" . "env" $podEnv) | nindent 8 }}
+        {{- end }}
+        {{- range .Values.extraContainers }}
+        {{- include "op-conductor.container" (dict "name" .name "container" . "env" $podEnv) | nindent 8 }}
         {{- end }}
         {{- with .Values.opNode.container }}
-        {{- include "op-conductor.sidecar" (dict "name" "op-node" "container" . "env" (include "op-conductor.opNodeEnv" $)) | nindent 8 }}
+        {{- include "op-conductor.container" (dict "name" "op-node" "container" . "env" (include "op-conductor.opNodeEnv" $)) | nindent 8 }}
         {{- end }}
       containers:
         - name: op-conductor
           image: {{ quote .Values.image }}
-          imagePullPolicy: {{ .Values.imagePullPolicy }}
           command: [op-conductor]
-          args:
-            {{- range $flag, $value := mergeOverwrite (include "op-conductor.flags" . | fromYaml) .Values.options }}
-            {{- /* toJson writes large numbers without an exponent. */}}
-            - {{ printf "--%s=%s" $flag (kindIs "string" $value | ternary $value (toJson $value)) | quote }}
-            {{- end }}
+          args: {{- include "op-conductor.args" (include "op-conductor.flags" . | fromYaml) | trim | nindent 12 }}
           env:
-            {{- include "op-conductor.podEnv" . | nindent 12 }}
-            # Not a flag, because conductorctl reads it too.
-            - {name: OP_CONDUCTOR_RPC_PORT, value: "8547"}
-            {{- with include "op-conductor.l1Env" . }}{{ trim . | nindent 12 }}{{ end }}
+            {{- $podEnv | nindent 12 }}
+            {{- include "op-conductor.env" . | nindent 12 }}
+          {{- with .Values.envFrom }}
+          envFrom: {{ toJson . }}
+          {{- end }}
           ports:
             - {name: consensus, containerPort: 50050}
             - {name: rpc, containerPort: 8547}
@@ -82,30 +101,24 @@ spec:
           readinessProbe:
             httpGet: {path: /ready, port: 8547}
             periodSeconds: 1
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: {drop: [ALL]}
+            # The guard must end a hold before all pods count as ready, or kubectl rollout status would return early.
+            successThreshold: 4
+          {{- include "op-conductor.containerSettings" . | nindent 10 }}
           resources: {{- toYaml .Values.resources | nindent 12 }}
           volumeMounts:
             - {name: raft, mountPath: /var/lib/op-conductor}
             - {name: run, mountPath: /run/op-conductor}
-            {{- if .Values.tlsSecret }}
-            # A pod sees only its own key, so it cannot pose as another.
-            - {name: tls, mountPath: /etc/op-conductor/tls/pod.key, subPathExpr: $(POD_NAME).key}
-            - {name: tls, mountPath: /etc/op-conductor/tls/pod.crt, subPathExpr: $(POD_NAME).crt}
-            - {name: tls, mountPath: /etc/op-conductor/tls/ca.crt, subPath: ca.crt}
+            {{- if $sources }}
+            - {name: conductor-files, mountPath: /etc/op-conductor}
             {{- end }}
-            {{- if .Values.tokenSecret }}
-            - {name: tokens, mountPath: /etc/op-conductor/jwt.hex, subPath: jwt.hex}
-            {{- end }}
+            {{- with .Values.volumeMounts }}{{ toYaml . | nindent 12 }}{{ end }}
       volumes:
         - {name: run, emptyDir: {medium: Memory}}
-        {{- with .Values.tlsSecret }}
-        - {name: tls, secret: {secretName: {{ quote . }}, defaultMode: 0440}}
+        {{- if $sources }}
+        - {name: conductor-files, emptyDir: {medium: Memory}}
         {{- end }}
-        {{- with .Values.tokenSecret }}
-        - {name: tokens, secret: {secretName: {{ quote . }}, defaultMode: 0440}}
+        {{- range $volume, $source := $sources }}
+        - {{ set $source "name" $volume | toJson }}
         {{- end }}
         {{- with .Values.volumes }}{{ toYaml . | nindent 8 }}{{ end }}
   volumeClaimTemplates:

@@ -1,0 +1,59 @@
+# Completes example.yaml for op-node and op-geth: helm ... --values example.yaml --values example-chain.yaml
+# Copy it, and fill in your images and the peer IDs. It needs the L1 Secret of example.yaml, and these two objects:
+#
+#   kubectl create configmap chain-config --from-file=genesis.json --from-file=rollup.json
+#   kubectl create secret generic op-node --from-file=l1-beacon,sequencer-key,p2p-0,p2p-1,p2p-2
+#
+# l1-beacon has a URL, and the other files a private key in hex, all without a newline. A ConfigMap holds only 1 MiB, so
+# put a larger genesis.json into the image, or download it in the init container.
+options:
+  engine.rpc: http://127.0.0.1:8551
+  engine.jwt-secret: /engine/jwt.hex
+volumeMounts: [{name: engine, mountPath: /engine, readOnly: true}]
+volumes:
+  - {name: engine, emptyDir: {medium: Memory}}
+  - {name: config, configMap: {name: chain-config}}
+  - {name: keys, secret: {secretName: op-node, defaultMode: 0440}}
+initContainers:
+  - name: init
+    image: op-geth
+    command: [sh, -ec]
+    args:
+      - |
+        od -An -N32 -tx1 /dev/urandom | tr -d ' \n' > /engine/jwt.hex
+        [ -e /data/initialized ] || geth init --datadir=/data /config/genesis.json
+        touch /data/initialized
+    securityContext: &restricted {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
+    volumeMounts: &mounts
+      - {name: chain, mountPath: /data}
+      - {name: engine, mountPath: /engine}
+      - {name: config, mountPath: /config}
+execution:
+  container:
+    # This gives users no access yet. docs/transactions.md explains how their transactions must reach the sequencers.
+    args: [--datadir=/data, --http, "--http.api=eth,net,miner", --authrpc.jwtsecret=/engine/jwt.hex, --syncmode=full,
+           --nodiscover, --nat=none]
+    securityContext: *restricted
+    volumeMounts: *mounts
+opNode:
+  container:
+    args:
+      - --rpc.addr=127.0.0.1
+      - --rpc.port=9545
+      - --l2=http://127.0.0.1:8551
+      - --l2.jwt-secret=/engine/jwt.hex
+      - --rollup.config=/config/rollup.json
+      - --p2p.no-discovery
+      - --p2p.priv.path=/keys/p2p-$(POD_INDEX)
+      # op-node p2p priv2id < p2p-0 prints PEER_0.
+      - --p2p.static=/dns4/op-conductor-0/tcp/9222/p2p/PEER_0,/dns4/op-conductor-1/tcp/9222/p2p/PEER_1,/dns4/op-conductor-2/tcp/9222/p2p/PEER_2
+    env:
+      - {name: OP_NODE_L1_ETH_RPC, valueFrom: {secretKeyRef: {name: op-conductor-l1, key: l1-rpc}}}
+      - {name: OP_NODE_L1_BEACON, valueFrom: {secretKeyRef: {name: op-node, key: l1-beacon}}}
+      - {name: OP_NODE_P2P_SEQUENCER_KEY, valueFrom: {secretKeyRef: {name: op-node, key: sequencer-key}}}
+    securityContext: *restricted
+    volumeMounts:
+      - {name: chain, mountPath: /data}
+      - {name: engine, mountPath: /engine}
+      - {name: config, mountPath: /config}
+      - {name: keys, mountPath: /keys}
