@@ -1,4 +1,6 @@
 """The chart with simulated op-nodes, in a namespace of its own."""
+import base64
+import concurrent.futures
 import contextlib
 import json
 import pathlib
@@ -7,6 +9,7 @@ import subprocess
 import time
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
+CHART = ROOT / "packaging/helm"
 NAME = "op-conductor"
 SET = f"statefulset/{NAME}"
 SELECTOR = f"app.kubernetes.io/instance={NAME}"
@@ -40,7 +43,10 @@ def simulator(image):
 
 
 class Release:
-    def __init__(self, image, logs):
+    def __init__(self, image, logs, previous_image=None):
+        self.chart = CHART
+        self.chart_options = []  # not for earlier charts
+        self.previous_image = previous_image
         self.namespace = f"op-conductor-test-{secrets.token_hex(3)}"
         self.logs = logs
         self.readers = {}  # file name -> the kubectl that copies a container's log there
@@ -56,11 +62,22 @@ class Release:
     def __enter__(self):
         self.logs.mkdir()
         self.create("Namespace", {"name": self.namespace, "labels": {"pod-security.kubernetes.io/enforce": "restricted"}})
+        self.provide_api_ca()
         return self
+
+    def provide_api_ca(self):
+        """A controller manager without --root-ca-file gives pods an empty CA, so the guard could not verify the API server."""
+        if self.wait(lambda: self.kubectl("get", "configmap/kube-root-ca.crt", "-o", r"jsonpath={.data.ca\.crt}")):
+            return
+        ca = self.kubectl("config", "view", "--minify", "--flatten", "-o", "jsonpath={..certificate-authority-data}")
+        self.create("ConfigMap", {"name": "api-ca"}, data={"ca.crt": base64.b64decode(ca).decode()})
+        self.chart_options = ["--set=rollout.apiCaConfigMap=api-ca"]
 
     def __exit__(self, *_):
         try:
             (self.logs / "events.txt").write_text(self.kubectl("get", "events"), encoding="utf-8")
+            with contextlib.suppress(Failure):
+                (self.logs / "guard.txt").write_text(self.kubectl("logs", "-l", f"{SELECTOR}-guard", "--tail=-1"), encoding="utf-8")
         finally:
             for reader in self.readers.values():
                 reader.kill()
@@ -74,8 +91,16 @@ class Release:
         self.kubectl("create", "--filename=-", stdin=json.dumps({"apiVersion": "v1", "kind": kind, "metadata": metadata, **rest}))
 
     def helm(self, *arguments):
-        return run("helm", "--namespace", self.namespace, *arguments, NAME, ROOT / "packaging/helm", "--values=-",
-                   stdin=json.dumps(self.values))
+        return self.follow(lambda: run("helm", "--namespace", self.namespace, *arguments, NAME, self.chart, "--values=-",
+                                       *(self.chart_options if self.chart == CHART else []), stdin=json.dumps(self.values)))
+
+    def follow(self, action):
+        """Runs action(), and meanwhile reads the logs of new pods, which may be gone when it returns."""
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            future = pool.submit(action)
+            while concurrent.futures.wait([future], timeout=2).not_done:
+                self.read_new_logs()
+            return future.result()
 
     def install(self, **values):
         self.values.update(values)

@@ -1,0 +1,224 @@
+"""Plays for helm upgrade, helm rollback and the rollout guard."""
+import json
+import time
+
+from plays import delete, form, lead, stop_all
+from release import CHART, NAME, PODS, ROOT, SET, Failure, require, run, simulator
+
+# Kubernetes or the guard would have replaced another pod by then.
+HELD_S = 25
+# The first chart, and that of 0.2.0.
+EARLIER_CHARTS = ("c445d151", "dec5e6c")
+
+
+def uids(r, pods=PODS[:3]):
+    """A missing or terminating pod has None."""
+    found = {name: p["metadata"]["uid"] for name, p in r.pods().items() if "deletionTimestamp" not in p["metadata"]}
+    return [found.get(pod) for pod in pods]
+
+
+def wait_replaced(r, pod, before):
+    r.wait(lambda: require(uids(r, [pod])[0] not in (None, *before), f"{pod} was not replaced"))
+
+
+def require_kept(r, pods, before):
+    time.sleep(HELD_S)
+    require(set(uids(r, pods)) <= set(before) - {None}, f"one of {pods} was replaced")
+    r.wait_block()
+
+
+def require_complete(r):
+    status = json.loads(r.kubectl("get", SET, "-o", "json"))["status"]
+    require(status.get("updatedReplicas") == status.get("readyReplicas") == 3, f"the command returned early: {status}")
+
+
+def require_refused(r, reason, *options, **values):
+    good = r.values
+    r.values = {**good, **values}
+    try:
+        r.helm("upgrade", *options)
+    except Failure as e:
+        require(reason in str(e), f"helm does not say '{reason}': {e}")
+    else:
+        raise Failure(f"helm accepts {values}")
+    finally:
+        r.values = good
+
+
+def container(r, name, script, **fields):
+    return {**simulator(r.values["image"]), "name": name, "command": ["sh", "-ec", script], "args": [], **fields}
+
+
+def gate(r, file):
+    """An init container that keeps a pod from starting while this file is on its volume."""
+    return [container(r, "gate", f"trap 'exit 1' TERM; while [ -e /data/{file} ]; do sleep 1; done")]
+
+
+def break_pods(r, pods, file):
+    for pod in pods:
+        r.kubectl("exec", pod, "-c", "op-node", "--", "touch", f"/data/{file}")
+    delete(r, pods)
+
+
+def mend(r, pod, file):
+    r.wait(lambda: r.kubectl("exec", pod, "-c", "gate", "--", "rm", f"/data/{file}"))
+
+
+def waiting(r):
+    """kubectl rollout status and helm --wait return when the last pod is ready"""
+    form(r)
+    with r.step("rollout status"):
+        r.kubectl("rollout", "restart", SET)
+        r.follow(lambda: r.kubectl("rollout", "status", SET))
+        require_complete(r)
+    with r.step("helm upgrade --wait"):
+        r.values["podLabels"] = {"update": "1"}
+        r.helm("upgrade", "--wait")
+        require_complete(r)
+        r.wait_whole()
+
+
+def pod_down(r):
+    """updates with a pod down, one that repairs it, and a pod that fails half way"""
+    form(r, initContainers=gate(r, "a"))
+    with r.step("rollout restart and upgrade with pod 0 down"):
+        break_pods(r, PODS[:1], "a")
+        before = uids(r)
+        r.kubectl("rollout", "restart", SET)
+        r.install(podLabels={"update": "1"})
+        require_kept(r, PODS[1:3], before)
+    with r.step("an upgrade repairs it"):
+        r.install(initContainers=gate(r, "b"), minReadySeconds=15)
+        r.wait_whole()
+    with r.step("pod 0 fails after pod 2 was replaced"):
+        before = uids(r)
+        r.kubectl("rollout", "restart", SET)
+        wait_replaced(r, PODS[2], before)
+        r.wait(lambda: r.ctl(PODS[2], "wait-ready"))
+        break_pods(r, PODS[:1], "b")
+        require_kept(r, PODS[1:2], before)
+        mend(r, PODS[0], "b")
+        r.wait_whole()
+
+
+def bad_updates(r):
+    """refused settings, an update that breaks pod 1 and its rollback, and one that breaks every pod"""
+    form(r)
+    with r.step("refused settings"):
+        before = uids(r)
+        require_refused(r, "log.levl", options={"log.levl": "debug"})
+        require_refused(r, "loud", reloadableOptions={"log.level": "loud"})
+        require_refused(r, "consensus.tls", tlsSecret="missing")
+        delete(r, PODS[:1])
+        r.wait_whole()
+        require(uids(r)[1:] == before[1:], "a refused update replaced a pod")
+    with r.step("helm rolls back an update that breaks pod 1"):
+        before = uids(r)
+        require_refused(r, "rolled back", "--atomic", "--timeout=100s",
+                        initContainers=[container(r, "fail", "[ $POD_INDEX != 1 ]")])
+        r.wait_whole()
+        require(uids(r)[0] == before[0], "pod 0 was replaced")
+    with r.step("pod 0 restarts without the update that broke pod 2", has_majority=False):
+        before = uids(r)
+        r.install(initContainers=[container(r, "fail", "false")])
+        wait_replaced(r, PODS[2], before)
+        require_kept(r, PODS[:2], before)
+        delete(r, PODS[:1])
+        r.wait_block()
+    with r.step("helm rollback"):
+        r.follow(lambda: run("helm", "--namespace", r.namespace, "rollback", NAME))
+        r.wait_whole()
+
+
+def all_down(r):
+    """updates when all pods are broken, and when none exists"""
+    form(r, initContainers=gate(r, "a"))
+    with r.step("repair all pods", has_majority=False):
+        break_pods(r, PODS[:3], "a")
+        r.install(initContainers=[])
+        r.wait_whole()
+    with r.step("cold start with an update", has_majority=False):
+        stop_all(r)
+        r.kubectl("rollout", "restart", SET)
+        r.kubectl("scale", SET, "--replicas=3")
+        r.wait_whole()
+
+
+def not_ready(r):
+    """updates of a new cluster, a paused one, one with a drained member and a halted one"""
+    def update(label):
+        before = uids(r)
+        r.install(podLabels={"update": label})
+        for pod in reversed(PODS[:3]):
+            wait_replaced(r, pod, before)
+        for pod in PODS[:3]:
+            r.wait(lambda: require(r.status(pod)["leader"]["id"], f"{pod} knows no leader"))
+
+    with r.step("before the first resume"):
+        r.install(startActive=False)
+        r.wait(lambda: require(r.leader(), "nobody leads"))
+        update("new")
+        r.ctl(PODS[0], "resume", "--all")
+        r.wait_whole()
+    with r.step("all paused"):
+        lead(r, PODS[2])
+        r.ctl(PODS[0], "--yes", "pause", "--all")
+        update("paused")
+        r.wait_whole()
+    with r.step("one drained"):
+        r.ctl(PODS[0], "--yes", "drain", PODS[1])
+        update("drained")
+        r.ctl(PODS[0], "undrain", PODS[1])
+        r.wait_whole()
+    with r.step("halted", has_majority=False):
+        r.ctl(PODS[0], "--yes", "halt")
+        update("halted")
+        require(r.status(PODS[0])["halt"], "the update ended the halt")
+        r.ctl(PODS[0], "--yes", "resume")
+        r.wait_whole()
+
+
+def shrinking(r):
+    """one upgrade removes two of five pods and changes the others, while pod 0 is down"""
+    r.install(replicas=5, initContainers=gate(r, "a"))
+    r.wait_whole(5)
+    with r.step("scale down and repair"):
+        break_pods(r, PODS[:1], "a")
+        r.install(replicas=3, initContainers=[])
+        r.wait_whole()
+
+
+def install_earlier(r, commit):
+    run("git", "-C", ROOT, "archive", f"--output={r.logs}/chart.tar", commit, "packaging")
+    run("tar", "-C", r.logs, "-xf", r.logs / "chart.tar")
+    image, r.chart = r.values["image"], r.logs / "packaging/helm"
+    form(r, image=r.previous_image or image)
+    r.values["image"], r.chart = image, CHART
+
+
+def previous_chart(r):
+    """an upgrade from 0.2.0 with --reuse-values, and the rollback"""
+    r.values["options"] = {"raft.max-level": 4}  # keeps the downgrade possible
+    install_earlier(r, EARLIER_CHARTS[-1])
+    with r.step("upgrade"):
+        r.helm("upgrade", "--reuse-values")
+        r.wait_whole()
+    with r.step("rollback"):
+        run("helm", "--namespace", r.namespace, "rollback", NAME)
+        r.wait_whole()
+
+
+def first_chart(r):
+    """an upgrade from the first chart, which has no guard, while the op-node of pod 0 is down"""
+    healthy = r.values["opNode"]
+    script = '[ ! -e /data/a ] && exec op-node-sim "$@"'
+    r.values["opNode"] = {"container": {**healthy["container"], "command": ["sh", "-c", script, "sh"]}}
+    install_earlier(r, EARLIER_CHARTS[0])
+    with r.step("upgrade"):
+        break_pods(r, PODS[:1], "a")
+        r.install(opNode=healthy)
+        r.wait_whole()
+
+
+PLAYS = {play.__name__: play for play in (waiting, pod_down, bad_updates, all_down, not_ready, shrinking,
+                                          previous_chart, first_chart)}
