@@ -2,15 +2,14 @@
 
 #include "shared/base/clock.h"
 #include "shared/base/log.h"
+#include "shared/tls/expiry.h"
 #include "shared/tls/web_context.h"
 
 #include <netinet/in.h>
 #include <openssl/ssl.h>
 #include <string.h>
 
-#define DAY_S 86400
-#define SOON_DAYS 30
-#define CHECK_PERIOD_MS (DAY_S * UINT64_C(1000))
+#define CHECK_PERIOD_MS (TLS_DAY_S * UINT64_C(1000))
 #define LOG_PERIOD_MS 10000
 #define CHAIN_MAX 8
 #define CHAIN_MAX_BYTES 16384
@@ -49,16 +48,17 @@ static void on_check(uv_timer_t *timer)
     if (port.context == NULL)
         return;
     const char *problem = tls_validity_check(&port.valid, now_s());
-    const int64_t days = (port.valid.expire_s - now_s()) / DAY_S;
+    const int64_t days = (port.valid.expire_s - now_s()) / TLS_DAY_S;
     if (problem != NULL) /* no reason to stop: op-node on this machine needs no TLS */
         LOG_ERROR("Clients refuse the certificate of the RPC port", LOG_S("reason", problem));
-    else if (days < SOON_DAYS)
+    else if (tls_needs_renewal(port.valid.expire_s, now_s()))
         LOG_WARN("The certificate of the RPC port expires soon: renew it", LOG_I("days", days));
 }
 
 static void serve(struct rpcd *app)
 {
     http_server_set_tls(app->rpc_server, port.context);
+    app->status.rpc_certificate_expires_s = (uint64_t)port.valid.expire_s;
     if (port.context != NULL)
         uv_timer_start(&port.check, on_check, 0, CHECK_PERIOD_MS);
 }

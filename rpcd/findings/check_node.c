@@ -2,12 +2,12 @@
 #include "rpcd/findings/expected.h"
 #include "rpcd/findings/findings.h"
 #include "rpcd/report/status_names.h"
+#include "shared/tls/expiry.h"
 
 #include <inttypes.h>
 #include <time.h>
 
 #define RESTARTS_MANY 3
-#define CERTIFICATE_SOON_S 1209600 /* two weeks */
 
 static const char *describe_process(enum lifecycle_state state)
 {
@@ -41,9 +41,9 @@ static void check_processes(struct doctor_report *r, const struct conductor_stat
                        p == s->op_node && p->state == LIFE_DOWN ? "run conductorctl node start"
                                                                 : "conductorctl events shows its last output",
                        "%s %s", p->name, describe_process(p->state));
-        else if (p->restarts >= RESTARTS_MANY)
+        else if (p->failures >= RESTARTS_MANY)
             doctor_add(r, DOCTOR_WARNING, FINDING_PROCESS_RESTARTS, "conductorctl events shows why",
-                       "%s was restarted %" PRIu64 " times", p->name, p->restarts);
+                       "%s failed and was restarted %" PRIu64 " times", p->name, p->failures);
     }
     if (r->count == before)
         doctor_pass(r, FINDING_PROCESS_DOWN, "all processes are running");
@@ -152,26 +152,33 @@ static void check_operator_mode(struct doctor_report *r, const struct conductor_
                    "the leader override is on: this node claims to be the leader regardless of Raft");
 }
 
-static void check_certificate(struct doctor_report *r, const struct conductor_status *s)
+static void check_expiry(struct doctor_report *r, enum finding_id code, uint64_t expires_s, const char *purpose,
+                         const char *fix)
 {
-    static const char fix[] =
-        "renew it with conductorctl pki issue, and replace the files on that node. No restart is needed";
-    const time_t expires = (time_t)s->certificate_expires_s, now = time(NULL);
+    const time_t expires = (time_t)expires_s, now = time(NULL);
     struct tm day;
     char date[16] = "";
+    if (!tls_needs_renewal(expires, now))
+        return;
+    (void)strftime(date, sizeof date, "%Y-%m-%d", gmtime_r(&expires, &day));
+    if (expires < now)
+        doctor_add(r, DOCTOR_ERROR, code, fix, "the certificate for %s expired on %s, so new connections are rejected",
+                   purpose, date);
+    else
+        doctor_add(r, DOCTOR_WARNING, code, fix, "the certificate for %s expires on %s", purpose, date);
+}
+
+static void check_certificates(struct doctor_report *r, const struct conductor_status *s)
+{
     if (s->has_unusable_certificate)
         doctor_add(r, DOCTOR_ERROR, FINDING_CERTIFICATE_UNUSABLE,
                    "the conductor's log says what is wrong with them. Fix them now, because a restart would fail",
                    "the certificate files have changed, and cannot be used");
-    if (expires <= 0 || expires > now + CERTIFICATE_SOON_S)
-        return;
-    (void)strftime(date, sizeof date, "%Y-%m-%d", gmtime_r(&expires, &day));
-    if (expires < now)
-        doctor_add(r, DOCTOR_ERROR, FINDING_CERTIFICATE_EXPIRING, fix,
-                   "the certificate for mTLS between conductors expired on %s, so new connections are rejected", date);
-    else
-        doctor_add(r, DOCTOR_WARNING, FINDING_CERTIFICATE_EXPIRING, fix,
-                   "the certificate for mTLS between conductors expires on %s", date);
+    check_expiry(r, FINDING_CERTIFICATE_EXPIRING, s->certificate_expires_s, "mTLS between conductors",
+                 "renew it with conductorctl pki issue, and replace the files on that node. No restart is needed");
+    check_expiry(r, FINDING_RPC_CERTIFICATE_EXPIRING, s->rpc_certificate_expires_s, "the RPC port",
+                 "renew it with conductorctl pki issue NAME,HOST, and replace the files of --rpc.tls.cert and "
+                 "--rpc.tls.key. No restart is needed");
 }
 
 static void check_flashblocks(struct doctor_report *r, const struct conductor_status *s)
@@ -213,6 +220,6 @@ void doctor_check_node(struct doctor_report *r, const struct conductor_status *s
     doctor_check_waits(r, s);
     check_operator_mode(r, s);
     doctor_check_retention(r, s);
-    check_certificate(r, s);
+    check_certificates(r, s);
     check_flashblocks(r, s);
 }

@@ -6,6 +6,7 @@
 #include "rpcd/status/heads.h"
 #include "shared/base/clock.h"
 #include "shared/proto/health_text.h"
+#include "shared/proto/reason_codes.h"
 #include "shared/proto/wait_reason.h"
 
 #include <inttypes.h>
@@ -99,6 +100,8 @@ static void put_supervisor(struct text *out, const struct page_supervisor *p)
     put_pair(out, "op_conductor_requested_transfers_total",
              "Leadership transfers requested by an operator, or caused by a stop.", p->asked_transfers_ok_total,
              p->asked_transfers_failed_total);
+    put_counter(out, "op_conductor_failovers_total", "Unplanned changes of leader. Each is counted by one member.",
+                p->failovers_total);
     put_pair(out, "op_conductor_sequencer_starts_count",
              "Sequencer starts; success is false if the sequencer was already running.", p->starts_ok_total,
              p->starts_already_total);
@@ -117,8 +120,6 @@ static void put_supervisor(struct text *out, const struct page_supervisor *p)
     metrics_put_gauge(out, "op_conductor_healthy", "1 if the last health check passed.", p->healthy);
     metrics_put_gauge(out, "op_conductor_sequencing", "1 while op-node's sequencer is known to run.",
                       p->active == NODE_YES);
-    metrics_put_gauge(out, "op_conductor_ready", "1 while this node is ready to sequence.",
-                      p->ready_reason == READY_OK);
     metrics_put_head(out, "op_conductor_waits_for", "gauge",
                      "1 for the condition that this node is waiting for, or for the reason nothing.");
     for (uint64_t reason = 0; reason < WAIT_REASON_COUNT; reason++)
@@ -149,18 +150,30 @@ static bool read_usage(const struct status *status, const struct page_supervisor
     return p->children[child].pid != 0 && status_read_usage(status, roles[child], p->children[child].incarnation, ret);
 }
 
+static void put_per_child(struct text *out, const struct page_supervisor *p, const char *name, const char *type,
+                          const char *help, const uint32_t values[CHILD_COUNT])
+{
+    metrics_put_head(out, name, type, help);
+    for (unsigned i = 0; i < CHILD_COUNT; i++)
+        if (status_has_child(p, i))
+            text_put(out, "%s{worker=\"%s\"} %u\n", name, status_child_name(i), values[i]);
+}
+
 static void put_children(const struct status *status, struct text *out, const struct page_supervisor *p)
 {
-    metrics_put_head(out, "op_conductor_worker_restarts_total", "counter", "Restarts of a process of this node.");
-    for (unsigned i = 0; i < CHILD_COUNT; i++)
-        if (status_has_child(p, i))
-            text_put(out, "op_conductor_worker_restarts_total{worker=\"%s\"} %u\n", status_child_name(i),
-                     p->children[i].restarts);
-    metrics_put_head(out, "op_conductor_worker_up", "gauge", "1 while the process runs.");
-    for (unsigned i = 0; i < CHILD_COUNT; i++)
-        if (status_has_child(p, i))
-            text_put(out, "op_conductor_worker_up{worker=\"%s\"} %d\n", status_child_name(i),
-                     p->children[i].state == LIFE_RUNNING);
+    uint32_t restarts[CHILD_COUNT], failures[CHILD_COUNT], is_up[CHILD_COUNT];
+    for (unsigned i = 0; i < CHILD_COUNT; i++) {
+        restarts[i] = p->children[i].restarts;
+        failures[i] = p->children[i].failures;
+        is_up[i] = p->children[i].state == LIFE_RUNNING;
+    }
+    put_per_child(out, p, "op_conductor_worker_restarts_total", "counter", "Restarts of a process of this node.",
+                  restarts);
+    put_per_child(out, p, "op_conductor_worker_failures_total", "counter",
+                  "Failed starts of the process, and exits that no operator requested.", failures);
+    put_per_child(out, p, "op_conductor_worker_up", "gauge", "1 while the process runs.", is_up);
+    metrics_put_gauge(out, "op_conductor_node_stopped", "1 while an operator has stopped the managed op-node.",
+                      p->children[CHILD_NODE].is_stopped != 0 && p->shutting_down == 0);
     metrics_put_head(out, "op_conductor_worker_resident_memory_bytes", "gauge", "Resident memory of the process.");
     for (unsigned i = 0; i < CHILD_COUNT; i++) {
         struct process_usage usage = {.resident_bytes = p->children[i].resident_bytes};
@@ -280,40 +293,61 @@ static void put_chain(struct text *out, const struct page_consensus *p)
                 "Log entries that were invalid, or left the replicated state inconsistent.", p->mismatches_total);
 }
 
+static const struct page_server nobody = {.suffrage = SUFFRAGE_NONVOTER, .record_age_ms = UINT64_MAX};
+
+static const struct page_server *find_member(const struct page_consensus *p, const char *id)
+{
+    for (const struct page_server *s = p->servers; s < p->servers + p->server_count; s++)
+        if (strcmp(s->id, id) == 0)
+            return s;
+    return &nobody;
+}
+
+/* Returns `nobody` unless that member's status report is recent. */
+static const struct page_server *find_reporting(const struct page_consensus *p, const char *id)
+{
+    const struct page_server *s = find_member(p, id);
+    return s->record_age_ms <= LIMIT_CONTACT_MS ? s : &nobody;
+}
+
+static void put_role(struct text *out, const struct page_consensus *p, const struct page_supervisor *supervisor,
+                     const char *own_id)
+{
+    const struct page_server *self = find_member(p, own_id), *leader = find_reporting(p, p->leader_id);
+    const bool is_following = leader != &nobody && leader != self;
+    metrics_put_gauge(out, "op_conductor_ready", "1 while this node is a voter that is ready to sequence.",
+                      supervisor->ready_reason == READY_OK && self->suffrage == SUFFRAGE_VOTER);
+    metrics_put_gauge(out, "op_conductor_following",
+                      "1 while this node follows a leader and receives its status reports.", is_following);
+    metrics_put_gauge(out, "op_conductor_following_sequencer", "1 while this node follows a leader that is sequencing.",
+                      is_following && leader->record.sequencing != 0);
+    metrics_put_gauge(out, "op_conductor_removed", "1 while this node knows that it was removed from the cluster.",
+                      p->outside_reason == REASON_REMOVED);
+}
+
 static void put_orders(struct text *out, const struct page_consensus *p, const char *own_id)
 {
-    bool is_drained = false;
-    for (uint64_t i = 0; i < p->server_count; i++)
-        is_drained |= p->servers[i].is_drained != 0 && strcmp(p->servers[i].id, own_id) == 0;
     metrics_put_gauge(out, "op_conductor_halted", "1 while operators have halted the chain.",
                       p->halt.kind != HALT_NONE);
-    metrics_put_gauge(out, "op_conductor_drained", "1 while this node is drained.", is_drained);
+    metrics_put_gauge(out, "op_conductor_drained", "1 while this node is drained.",
+                      find_member(p, own_id)->is_drained != 0);
+    metrics_put_head(out, "op_conductor_peer_drained", "gauge", "1 while a member is drained.");
+    for (uint64_t i = 0; i < p->server_count; i++)
+        put_server(out, "op_conductor_peer_drained", &p->servers[i], p->servers[i].is_drained != 0);
 }
 
 /* Of this node only. Outside of a cluster, nothing is known of it. */
 static void put_l1_endpoint(struct text *out, const struct page_consensus *p, const char *own_id)
 {
-    const struct page_server *self = NULL;
-    for (uint64_t i = 0; i < p->server_count; i++)
-        if (strcmp(p->servers[i].id, own_id) == 0 && p->servers[i].record_age_ms != UINT64_MAX)
-            self = &p->servers[i];
+    const struct page_server *self = find_member(p, own_id);
+    const bool is_known = self->record_age_ms != UINT64_MAX;
     metrics_put_head(out, "op_conductor_l1_endpoint", "gauge", "1 for the state of this node's L1 endpoint.");
     for (uint64_t state = 0; state < L1_ENDPOINT_COUNT; state++)
         text_put(out, "op_conductor_l1_endpoint{state=\"%s\"} %d\n", status_name_of(NAMES_OF_ENDPOINT, state),
-                 self != NULL && self->record.facts.endpoint_state == state);
+                 is_known && self->record.facts.endpoint_state == state);
     metrics_put_gauge(out, "op_conductor_l1_endpoint_lag_blocks",
                       "Blocks by which --l1.rpc is behind the newest L1 block that any member knows.",
-                      self != NULL ? heads_endpoint_lag(p, self) : 0);
-}
-
-/* Returns an all-zero member unless that member's status report is recent. */
-static const struct page_server *find_reporting(const struct page_consensus *p, const char *id)
-{
-    static const struct page_server nobody;
-    for (const struct page_server *s = p->servers; s < p->servers + p->server_count; s++)
-        if (strcmp(s->id, id) == 0 && s->record_age_ms <= LIMIT_CONTACT_MS)
-            return s;
-    return &nobody;
+                      is_known ? heads_endpoint_lag(p, self) : 0);
 }
 
 static void put_failover(struct text *out, const struct page_consensus *p, const struct page_supervisor *supervisor,
@@ -383,10 +417,12 @@ void metrics_put_pages(const struct status *status, struct metrics_cpu *cpu, str
     struct page_consensus consensus;
     struct page_health health;
     struct page_supervisor supervisor;
-    /* An old page still has useful numbers, but it must not claim that this node leads. Missing pages read as zeros. */
+    /* An old page still has useful numbers, but it must not claim that any node leads. Missing pages read as zeros. */
     bool is_fresh = status_read_consensus(status, &consensus);
-    if (!is_fresh && status_read_consensus_any_age(status, &consensus))
+    if (!is_fresh && status_read_consensus_any_age(status, &consensus)) {
         consensus.leader_ready = 0;
+        consensus.leader_id[0] = '\0';
+    }
     (void)status_read_health(status, &health);
     (void)status_read_supervisor(status, &supervisor);
     put_health(out, &health);
@@ -396,8 +432,12 @@ void metrics_put_pages(const struct status *status, struct metrics_cpu *cpu, str
     put_flashblocks(status, out, &supervisor);
     put_raft(out, &consensus);
     put_chain(out, &consensus);
+    put_role(out, &consensus, &supervisor, status->config->server_id);
     put_orders(out, &consensus, status->config->server_id);
     put_l1_endpoint(out, &consensus, status->config->server_id);
     put_failover(out, &consensus, &supervisor, status->config->server_id);
+    metrics_put_gauge(out, "op_conductor_rpc_certificate_expiry_timestamp_seconds",
+                      "Expiry time of the certificate of the RPC port; 0 without TLS.",
+                      status->rpc_certificate_expires_s);
     put_process(status, out, &supervisor, cpu);
 }

@@ -31,7 +31,7 @@ struct status_chain {
 struct status_process {
     const char *name, *state_name;
     enum lifecycle_state state; /* LIFE_STATE_COUNT: unknown */
-    uint64_t pid, incarnation, restarts;
+    uint64_t pid, incarnation, restarts, failures;
 };
 
 struct member_status {
@@ -101,7 +101,7 @@ struct conductor_status {
     enum ready_reason readiness;
     enum wait_reason wait; /* WAIT_REASON_COUNT: unknown */
     bool is_active, is_paused, is_stopped, is_overridden, has_unusable_certificate;
-    uint64_t certificate_expires_s;
+    uint64_t certificate_expires_s, rpc_certificate_expires_s;
     unsigned process_count;
     struct status_process processes[STATUS_PROCESSES_MAX];
     const struct status_process *op_node; /* NULL unless it is managed */

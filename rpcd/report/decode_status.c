@@ -166,6 +166,8 @@ static void decode_processes(struct conductor_status *s, const cJSON *json)
         p->pid = number(s, at, "pid");
         p->incarnation = number(s, at, "incarnation");
         p->restarts = number(s, at, "restarts");
+        /* Releases up to 0.2.0 do not tell requested restarts from crashes. */
+        p->failures = get(s, at, "failures", cJSON_Number) != NULL ? number(s, at, "failures") : p->restarts;
         p->state_name = text(s, at, "state");
         p->state = status_value_of(NAMES_OF_LIFECYCLE, p->state_name, LIFE_STATE_COUNT);
         if (strcmp(p->name, "op-node") == 0)
@@ -183,6 +185,7 @@ static void decode_conductor(struct conductor_status *s, const cJSON *json)
     s->is_overridden = flag(s, json, "overridden");
     s->has_unusable_certificate = flag(s, json, "certificates_refused");
     s->certificate_expires_s = number(s, json, "certificate_expires_s");
+    s->rpc_certificate_expires_s = number(s, json, "rpc_certificate_expires_s");
     s->readiness_name = text(s, json, "ready_reason");
     s->readiness = status_value_of(NAMES_OF_READINESS, s->readiness_name, READY_UNKNOWN);
     s->wait_name = text(s, json, "waits_for");

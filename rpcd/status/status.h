@@ -20,6 +20,7 @@ struct status {
     bool is_consensus_down;                    /* its page is stale until the next consensus process has one */
     struct event_reader *events;               /* NULL until the supervisor has sent it */
     struct commit_history commits;
+    uint64_t rpc_certificate_expires_s; /* Unix time; 0: no TLS on the RPC port */
 };
 
 /* Maps a shared page in place of its owner's previous one. Borrows fd. Returns 0, OC_EPROTO or -errno. */

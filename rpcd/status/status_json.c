@@ -193,9 +193,10 @@ static void put_supervisor(struct text *o, const struct page_supervisor *p, bool
         const struct page_child *c = &p->children[i];
         if (!status_has_child(p, i))
             continue;
-        text_put(o, "%s{\"name\":\"%s\",\"state\":\"%s\",\"pid\":%u,\"incarnation\":%u,\"restarts\":%u}",
+        text_put(o,
+                 "%s{\"name\":\"%s\",\"state\":\"%s\",\"pid\":%u,\"incarnation\":%u,\"restarts\":%u,\"failures\":%u}",
                  i > 0 ? "," : "", status_child_name(i), lifecycle_state_name((enum lifecycle_state)c->state), c->pid,
-                 c->incarnation, c->restarts);
+                 c->incarnation, c->restarts, c->failures);
     }
     text_put(o, "]");
 }
@@ -332,6 +333,7 @@ void status_put_json(const struct status *s, struct text *out)
     put_health(out, &health, has_health);
     put_client(out, &health.last.client, &supervisor);
     put_consensus(out, &consensus, has_consensus);
+    text_put(out, ",\"rpc_certificate_expires_s\":%" PRIu64, s->rpc_certificate_expires_s);
     put_orders(out, &consensus, halt);
     put_block_age(out, &consensus, &health);
     text_put(out, ",\"block_time_ms\":%" PRIu64 ",\"progress_deadline_ms\":%" PRIu64, health.last.block_time_ms,

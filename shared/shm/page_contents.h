@@ -149,6 +149,8 @@ struct page_child {
     uint32_t pid;   /* 0: none */
     uint32_t incarnation;
     uint32_t restarts;
+    uint32_t failures;       /* exits that nobody requested, and failed starts */
+    uint32_t is_stopped;     /* on request, so it will not be restarted */
     uint64_t resident_bytes; /* only of op-node; the workers publish it in their own pages */
 };
 
@@ -175,6 +177,7 @@ struct page_supervisor {
     uint64_t stops_ok_total, stops_already_total;
     uint64_t transfers_ok_total, transfers_failed_total;             /* that the control loop decided on */
     uint64_t asked_transfers_ok_total, asked_transfers_failed_total; /* for an operator, or before a stop */
+    uint64_t failovers_total;                                        /* each is counted by one member only */
     uint64_t state_changes_total[8];                                 /* index: leader*4 + healthy*2 + active */
     uint64_t last_handover_us; /* from gaining leadership to starting the sequencer; 0 = never */
     uint64_t last_handover_wall_ms;

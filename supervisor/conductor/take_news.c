@@ -23,6 +23,7 @@ void news_take_leadership(struct conductor *c, struct leadership_news news)
         change_leadership(c, false);
     }
     if (news.is_won) {
+        c->status.failovers_total += f->cluster.had_lost_leader;
         tenure_begin(&c->tenure, f->now_ns);
         if (f->cluster.last.asked != 0)
             tenure_note(&c->tenure, TENURE_CHOSEN, f->now_ns);
@@ -128,6 +129,9 @@ static void take_transfer(struct conductor *c, const struct outcome *o)
     (*(is_decided ? &s->transfers_ok_total : &s->asked_transfers_ok_total))++;
     if (o->work->handover.has_stepped_down)
         tenure_note_step_down(&c->tenure, c->facts.now_ns);
+    else if (is_decided &&
+             !assessment_has(&c->assessment, COND(DRAINED) | COND(PAUSED) | COND(STOPPED) | COND(WITNESS)))
+        s->failovers_total++; /* after a step-down, the winner of the election counts it */
     /* Do not wait until consensus reports this: the sequencer would be started here again. */
     news_take_leadership(c, cluster_take_transfer(k, c->facts.now_ns));
 }

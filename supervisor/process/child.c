@@ -111,6 +111,7 @@ static bool is_final(const struct child *c, int exec_err, int code, int sig)
 static void fail_start(struct child *c, uint64_t now_ns, int rc, const char *error)
 {
     bool no_program = rc == -ENOENT || rc == -EACCES;
+    c->failures++;
     c->hooks->spawned(c->hooks->ctx, c, false);
     child_output_close(&c->log);
     snprintf(c->reason, sizeof c->reason, "%s", error);
@@ -271,6 +272,7 @@ static void decide_after_exit(struct child *c, uint64_t now_ns)
         c->backoff.was_ever_ready |= was_ready;
         c->delay_ms = 0;
     } else {
+        c->failures++;
         c->delay_ms = backoff_on_death(&c->backoff, was_ready, was_ready ? (now_ns - c->ready_ns) / MS_NS : 0,
                                        c->backoff_cap_ms, (uint32_t)now_ns);
     }
@@ -378,5 +380,7 @@ void child_fill_page(const struct child *c, struct page_child *ret)
         .pid = (uint32_t)c->pid,
         .incarnation = c->incarnation,
         .restarts = c->incarnation > 0 ? c->incarnation - 1 : 0,
+        .failures = c->failures,
+        .is_stopped = !c->wanted && c->incarnation > 0,
     };
 }

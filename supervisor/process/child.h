@@ -48,6 +48,7 @@ struct child {
     uint64_t spawned_ns;  /* of this incarnation */
     uint64_t ready_ns;    /* when it became ready; 0: not yet */
     uint32_t incarnation;
+    uint32_t failures; /* see struct page_child */
     bool wanted;
     struct backoff backoff;
     uint64_t delay_ms; /* before the next start */

@@ -43,10 +43,19 @@ static bool depose(struct known_cluster *k, uint64_t now_ns)
     return true;
 }
 
+/* A candidate runs its pre-vote without a leader, whereas a transfer target follows its leader until the new term. A
+ * leader that was removed or demoted is not lost, although it leaves without a transfer. */
+static bool has_lost_leader(const struct known_cluster *k)
+{
+    return *k->last.leader_id == '\0' && cluster_member_or_blank(k, k->leader_id)->suffrage == SUFFRAGE_VOTER;
+}
+
 struct leadership_news cluster_take_leadership(struct known_cluster *k, const struct msg_leadership *m, uint64_t now_ns)
 {
     struct leadership_news news = {0};
     bool is_new_term = m->term != k->last.term;
+    if (is_new_term)
+        k->had_lost_leader = has_lost_leader(k);
     k->is_told = true;
     k->last = *m;
     k->last.leader_id[SERVER_ID_SIZE - 1] = '\0';

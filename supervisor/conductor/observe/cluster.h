@@ -31,6 +31,7 @@ struct known_cluster {
     uint64_t leaderless_ns;         /* since when no leader is known; UINT64_MAX: one is known */
     bool is_told;                   /* consensus has run since this process started */
     bool others_led;                /* another node has led since this process started */
+    bool had_lost_leader;           /* when the current term began */
     char leader_id[SERVER_ID_SIZE]; /* the last known leader, which may be this node */
 };
 

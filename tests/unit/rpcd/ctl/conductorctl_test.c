@@ -236,6 +236,12 @@ static void doctor_finds(void **state)
         {"{\"children\":[{\"name\":\"op-node\",\"state\":\"down\"}]}", "process", DOCTOR_ERROR, "op-node is down"},
         {"{\"children\":[{\"name\":\"healthd\",\"state\":\"running\",\"restarts\":9}]}", "process", DOCTOR_WARNING,
          "restarted 9 times"},
+        {"{\"children\":[{\"name\":\"op-node\",\"state\":\"running\",\"restarts\":9,\"failures\":2}]}", "process",
+         DOCTOR_OK, "all processes are running"},
+        {"{\"children\":[{\"name\":\"op-node\",\"state\":\"running\",\"restarts\":9,\"failures\":3}]}", "process",
+         DOCTOR_WARNING, "restarted 3 times"},
+        {"{\"certificate_expires_s\":86400}", "certificate", DOCTOR_ERROR, "conductors expired on 1970-01-02"},
+        {"{\"rpc_certificate_expires_s\":86400}", "rpc-certificate", DOCTOR_ERROR, "RPC port expired on 1970-01-02"},
     };
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {

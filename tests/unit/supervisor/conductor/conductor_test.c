@@ -229,6 +229,32 @@ static void test_beside_a_live_sequencer(void **state)
     assert_int_equal(fake_take(f, MSG_NODE_CMD).body.node_cmd.verb, NODE_CMD_STOP);
 }
 
+static void test_only_a_lost_leader_counts_as_a_failover(void **state)
+{
+    static const struct {
+        const char *leader_at_end_of_term;
+        enum suffrage suffrage;
+        uint64_t total;
+    } rows[] = {
+        {"b", SUFFRAGE_VOTER, 0},   /* b transfers leadership */
+        {"", SUFFRAGE_NONVOTER, 0}, /* b was demoted */
+        {"", SUFFRAGE_VOTER, 1},    /* b has failed */
+        {"b", SUFFRAGE_VOTER, 1},
+    };
+    (void)state;
+    fake_workers_up(f);
+    fake_add_server(f, "b", READY_OK);
+    for (uint64_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        f->consensus.servers[1].suffrage = rows[i].suffrage;
+        fake_publish(f);
+        fake_leadership(f, 2 * i + 1, false, "b");
+        fake_leadership(f, 2 * i + 1, false, rows[i].leader_at_end_of_term);
+        fake_leadership(f, 2 * i + 2, false, "");
+        fake_leadership(f, 2 * i + 2, true, f->opts.server_id);
+        assert_int_equal(f->page.failovers_total, rows[i].total);
+    }
+}
+
 static void test_unhealthy_leader_hands_over(void **state)
 {
     (void)state;
@@ -252,6 +278,7 @@ static void test_unhealthy_leader_hands_over(void **state)
     /* The sequencer is not started again before consensus reports the new leader. */
     assert_int_equal(f->page.leader, 0);
     assert_int_equal(f->page.transfers_ok_total, 1);
+    assert_int_equal(f->page.failovers_total, 1);
     f->sent_count = 0;
     fake_leadership(f, 2, false, "b");
     fake_run_ms(f, 2000);
@@ -494,6 +521,7 @@ int main(void)
         T(test_a_head_of_another_term_is_not_started_on),
         T(test_lost_during_a_start),
         T(test_beside_a_live_sequencer),
+        T(test_only_a_lost_leader_counts_as_a_failover),
         T(test_unhealthy_leader_hands_over),
         T(test_a_hanging_op_node_is_not_waited_for),
         T(test_records_go_with_the_pings),
