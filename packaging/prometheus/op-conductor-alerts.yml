@@ -1,7 +1,7 @@
 # Alerts on the metrics of op-conductor (docs/metrics.md). The runbook annotation of each alert points into the manual.
 #
-# Scrape each cluster under its own job. "critical" means that the chain has stopped or two nodes are sequencing. "warning"
-# means that the next failure may stall the chain.
+# Scrape each cluster under its own job, at least every 30 s. "critical" means that users are affected or are about to be.
+# Planned work raises no fault alert. docs/alerts.md explains both rules.
 groups:
   - name: op-conductor
     rules:
@@ -10,6 +10,43 @@ groups:
       # The second operand of "or" covers releases without op_conductor_halted.
       - record: job:op_conductor_halted
         expr: count by (job) (avg by (job) (op_conductor_halted) >= 0.5 or (min by (job) (op_conductor_paused) == 1 and sum by (job) (op_conductor_sequencing) < 1))
+
+      # Heads stay stale after a halt or a stall, until the sequencer has built the missed blocks.
+      - record: job:op_conductor_halted_or_catching_up
+        expr: group by (job) (max_over_time(job:op_conductor_halted[1m]) or (delta(op_conductor_node_unsafe_lag_seconds[1m]) < -10 and op_conductor_sequencing == 1))
+
+      # 1 for every job that has ever had a conductor. The rule reads its own result, so a cluster whose targets have vanished
+      # is remembered for as long as the outage lasts. An operator's job:op_conductor_retired series ends that (docs/alerts.md).
+      - record: job:op_conductor_expected
+        expr: group by (job) (op_conductor_up) or 0 * group by (job) (job:op_conductor_retired) or group by (job) (last_over_time(job:op_conductor_expected[1d]) == 1)
+
+      # Members up to release 0.2.0 do not say whether they follow a leader, but a rising consensus head suggests it. A head
+      # also rises when a restarted member reads its log, so this evidence does not count while most targets are down.
+      - record: job:op_conductor_old_member_advances
+        expr: group by (job) ((delta(op_conductor_unsafe_head_number[15s]) > 0 or idelta(op_conductor_unsafe_head_number[2m]) > 0) and op_conductor_unsafe_head_number unless op_conductor_following) unless avg by (job) (up) < 0.5
+
+      # The second operand estimates the number for releases up to 0.2.0.
+      - record: job:op_conductor_failovers:increase10m
+        expr: round(sum by (job) (increase(op_conductor_failovers_total[10m])) or max by (job) (changes(op_conductor_raft_term[10m])) - sum by (job) (increase(op_conductor_requested_transfers_total{success="true"}[10m])))
+
+      # A managed op-node has two minutes to answer after a requested restart, as in conductorctl node restart --rolling.
+      - record: instance:op_conductor_node_restarting
+        expr: group by (job, instance) (op_conductor_worker_up{worker="op-node"} == 0 and increase(op_conductor_worker_failures_total[3m]) == 0 and (max_over_time(op_conductor_worker_up[2m]) == 1 or increase(op_conductor_worker_restarts_total[2m]) > 0))
+
+      # Nodes whose clients an operator has taken out of service.
+      - record: instance:op_conductor_maintenance
+        expr: group by (job, instance) (op_conductor_drained == 1 or op_conductor_node_stopped == 1 or op_conductor_removed == 1 or instance:op_conductor_node_restarting)
+
+      # The second operand covers a Prometheus that lost its data during the outage, and has only the job name to go by.
+      # Replace job!="" to restrict this copy of the alert to one cluster.
+      - alert: OpConductorClusterDown
+        expr: job:op_conductor_expected{job!=""} == 1 unless on (job) op_conductor_up or (group by (job) (up{job!="",job=~".*conductor.*"} and up{job=~".*conductor.*"} offset 3m) unless on (job) max_over_time(up{job=~".*conductor.*"}[1d]) == 1 unless on (job) job:op_conductor_retired)
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "No conductor of {{ $labels.job }} can be scraped"
+          description: "The chain is stalled, unless only Prometheus has lost its access to the cluster. No other alert can detect a stall meanwhile."
+          runbook: docs/runbooks.md#opconductorclusterdown
 
       - alert: OpConductorHalted
         expr: job:op_conductor_halted
@@ -20,8 +57,9 @@ groups:
           description: "An operator halted the chain or paused all conductors. `conductorctl doctor` shows who, why, and how to resume. Silence this alert only for the planned duration of the halt."
           runbook: docs/runbooks.md#opconductorhalted
 
+      # A drained or removed node may be down for 30 minutes. A drained one still counts towards the quorum.
       - alert: OpConductorGone
-        expr: up{job=~".*conductor.*"} == 0
+        expr: (up{job=~".*conductor.*"} == 0 or up == 0 and on (job) job:op_conductor_expected == 1) unless on (job, instance) (last_over_time(op_conductor_drained[30m]) == 1 or last_over_time(op_conductor_removed[30m]) == 1)
         for: 1m
         labels: {severity: warning}
         annotations:
@@ -29,8 +67,9 @@ groups:
           description: "The conductor or its host is down, or unreachable from Prometheus. A cluster of three voters tolerates one failure."
           runbook: docs/runbooks.md#opconductorgone
 
+      # The followers vouch for a leader that Prometheus cannot scrape.
       - alert: OpConductorNoLeader
-        expr: sum by (job) (op_conductor_leader) < 1
+        expr: sum by (job) (op_conductor_leader) < 1 unless on (job) (op_conductor_following == 1 or job:op_conductor_old_member_advances)
         for: 10s
         labels: {severity: critical}
         annotations:
@@ -48,7 +87,7 @@ groups:
           runbook: docs/runbooks.md#opconductortwoleaders
 
       - alert: OpConductorNobodySequences
-        expr: sum by (job) (op_conductor_sequencing) < 1 unless on (job) job:op_conductor_halted
+        expr: sum by (job) (op_conductor_sequencing) < 1 unless on (job) job:op_conductor_halted unless on (job) (op_conductor_following_sequencer == 1 or job:op_conductor_old_member_advances)
         for: 15s
         labels: {severity: critical}
         annotations:
@@ -62,11 +101,12 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Cluster {{ $labels.job }} has {{ $value }} active sequencers"
-          description: "A follower's op-node has not stopped sequencing. The cluster rejects its blocks."
+          description: "A follower's op-node has not stopped sequencing. The cluster rejects its blocks, but a client that bypasses its conductor forks the chain."
           runbook: docs/runbooks.md#opconductortwosequence
 
+      # The ranges bridge missing scrapes. Otherwise conductors in a crash loop would reset the "for" of every critical alert.
       - alert: OpConductorHeadStandsStill
-        expr: max by (job) (op_conductor_unsafe_head_number) - max by (job) (op_conductor_unsafe_head_number offset 1m) <= 0 unless on (job) job:op_conductor_halted
+        expr: max by (job) (max_over_time(op_conductor_unsafe_head_number[1m])) - max by (job) (max_over_time(op_conductor_unsafe_head_number[1m] offset 1m)) <= 0 unless on (job) job:op_conductor_halted
         for: 15s
         labels: {severity: critical}
         annotations:
@@ -84,7 +124,7 @@ groups:
           runbook: docs/runbooks.md#opconductorblocksnotpublished
 
       - alert: OpConductorGossipMissing
-        expr: op_conductor_gossip_missing == 1 unless on (job) op_conductor_blocks_not_published == 1
+        expr: op_conductor_gossip_missing == 1 unless on (job) op_conductor_blocks_not_published == 1 unless on (job, instance) instance:op_conductor_maintenance
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -118,7 +158,7 @@ groups:
           runbook: docs/runbooks.md#opconductorfutureblocks
 
       - alert: OpConductorSafeHeadStandsStill
-        expr: op_conductor_node_safe_lag_seconds > op_conductor_node_safe_interval_seconds
+        expr: op_conductor_node_safe_lag_seconds > op_conductor_node_safe_interval_seconds unless on (job, instance) instance:op_conductor_maintenance
         for: 1m
         labels: {severity: warning}
         annotations:
@@ -127,13 +167,22 @@ groups:
           runbook: docs/runbooks.md#opconductorsafeheadstandsstill
 
       - alert: OpConductorL1StandsStill
-        expr: op_conductor_node_l1_lag_seconds > 180
+        expr: op_conductor_node_l1_lag_seconds > 180 unless on (job, instance) instance:op_conductor_maintenance
         for: 1m
         labels: {severity: warning}
         annotations:
           summary: "The L1 head of op-node on {{ $labels.instance }} is {{ $value | humanizeDuration }} old"
           description: "op-node's L1 endpoint is down or out of sync. Without new L1 blocks, the node cannot sequence for long."
           runbook: docs/runbooks.md#opconductorl1standsstill
+
+      - alert: OpConductorSequencerDrift
+        expr: op_conductor_node_l1_lag_seconds > 900 and op_conductor_sequencing == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The L1 head of sequencer {{ $labels.instance }} is {{ $value | humanizeDuration }} old"
+          description: "At the maximum sequencer drift of 30 minutes, op-node stops including transactions. Repair the op-nodes' L1 endpoints."
+          runbook: docs/runbooks.md#opconductorsequencerdrift
 
       - alert: OpConductorForked
         expr: max by (job) (op_conductor_forked_members) > 0
@@ -204,16 +253,16 @@ groups:
           runbook: docs/runbooks.md#opconductorkeptblockscapped
 
       - alert: OpConductorNoSpare
-        expr: sum by (job) (op_conductor_ready) < 2 unless on (job) job:op_conductor_halted
+        expr: sum by (job) (op_conductor_ready) < 2 unless on (job) job:op_conductor_halted_or_catching_up
         for: 2m
         labels: {severity: warning}
         annotations:
           summary: "Cluster {{ $labels.job }} has no ready failover target"
-          description: "Fewer than two nodes are ready to sequence, so the chain may stall if the leader fails."
+          description: "Fewer than two voters are ready to sequence, so the chain may stall if the leader fails."
           runbook: docs/runbooks.md#opconductornospare
 
       - alert: OpConductorUnhealthy
-        expr: op_conductor_healthy == 0 unless on (job) job:op_conductor_halted
+        expr: op_conductor_healthy == 0 unless on (job) job:op_conductor_halted_or_catching_up unless on (job, instance) instance:op_conductor_maintenance
         for: 1m
         labels: {severity: warning}
         annotations:
@@ -221,26 +270,32 @@ groups:
           description: "`conductorctl doctor` and the `error` label of op_conductor_healthchecks_count name the failing health check."
           runbook: docs/runbooks.md#opconductorunhealthy
 
+      # A member that has sent nothing since this conductor started has no contact age, so the uptime stands in for it.
+      - record: instance_server:op_conductor_silence_seconds
+        expr: op_conductor_peer_contact_age_seconds or 0 * op_conductor_peer_queued_bytes + ignoring (server) group_left () (time() - process_start_time_seconds)
+
       - alert: OpConductorPeerLost
-        expr: op_conductor_peer_contact_age_seconds > 5
-        for: 30s
+        expr: instance_server:op_conductor_silence_seconds > 5 unless (instance_server:op_conductor_silence_seconds < 1800 and op_conductor_peer_drained == 1) unless on (job, instance) op_conductor_removed == 1
+        for: 1m
         labels: {severity: warning}
         annotations:
           summary: "Member {{ $labels.server }} has been unreachable from {{ $labels.instance }} for {{ $value | humanizeDuration }}"
           description: "The member is down, or there is a network partition. Another failure may lose quorum."
           runbook: docs/runbooks.md#opconductorpeerlost
 
+      # A failover hides this fault from users. If there is none, the alerts about the chain page.
       - alert: OpConductorWorkerDown
-        expr: op_conductor_worker_up{worker!="relay"} == 0
+        expr: op_conductor_worker_up{worker!~"relay|op-node"} == 0 or (op_conductor_worker_up{worker="op-node"} == 0 unless on (job, instance) instance:op_conductor_maintenance)
         for: 30s
-        labels: {severity: critical}
+        labels: {severity: warning}
         annotations:
           summary: "Process {{ $labels.worker }} on {{ $labels.instance }} is down"
-          description: "The process is stopped or crash looping. `conductorctl events` shows its last output."
+          description: "The process does not start, or is crash looping. `conductorctl events` shows its last output."
           runbook: docs/runbooks.md#opconductorworkerdown
 
+      # Releases up to 0.2.0 count only restarts, including requested ones.
       - alert: OpConductorWorkerRestarted
-        expr: increase(op_conductor_worker_restarts_total[10m]) > 0
+        expr: (increase(op_conductor_worker_failures_total[10m]) or increase(op_conductor_worker_restarts_total[10m])) > 0
         labels: {severity: warning}
         annotations:
           summary: "Process {{ $labels.worker }} on {{ $labels.instance }} exited and was restarted"
@@ -248,7 +303,7 @@ groups:
           runbook: docs/runbooks.md#opconductorworkerrestarted
 
       - alert: OpConductorLeadershipUnsettled
-        expr: changes(op_conductor_raft_term[10m]) > 3
+        expr: changes(op_conductor_raft_term[10m]) > 3 unless on (job) job:op_conductor_failovers:increase10m <= 3
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} saw {{ $value }} Raft term changes in ten minutes"
@@ -299,17 +354,36 @@ groups:
           description: "After expiry, the other conductors reject new connections from this node. Replace the --consensus.tls.cert and --consensus.tls.key files. No restart is needed."
           runbook: docs/runbooks.md#opconductorcertificateexpires
 
-      - alert: OpConductorNoFlashblocks
-        expr: op_conductor_sequencing == 1 and (op_conductor_flashblocks_silence_seconds > 5 or op_conductor_flashblocks_source_down == 1)
-        for: 30s
+      - alert: OpConductorRpcCertificateExpires
+        expr: 0 < op_conductor_rpc_certificate_expiry_timestamp_seconds < time() + 14 * 86400
+        for: 1h
         labels: {severity: warning}
+        annotations:
+          summary: "The RPC certificate of {{ $labels.instance }} expires on {{ $value | humanizeTimestamp }}"
+          description: "After expiry, HTTPS clients such as op-batcher cannot connect. Replace the --rpc.tls.cert and --rpc.tls.key files. No restart is needed."
+          runbook: docs/runbooks.md#opconductorrpccertificateexpires
+
+      # The certificates of a cluster are usually issued together, so they also expire together.
+      - alert: OpConductorCertificateExpiryImminent
+        expr: 0 < op_conductor_certificate_expiry_timestamp_seconds < time() + 6 * 3600 or 0 < op_conductor_rpc_certificate_expiry_timestamp_seconds < time() + 6 * 3600
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "A certificate of {{ $labels.instance }} is valid only until {{ $value | humanizeTimestamp }}"
+          description: "Renew it now, and restart nothing: only established connections survive the expiry. `conductorctl doctor` names the certificate."
+          runbook: docs/runbooks.md#opconductorcertificateexpiryimminent
+
+      - alert: OpConductorNoFlashblocks
+        expr: op_conductor_sequencing == 1 and (op_conductor_flashblocks_silence_seconds > 5 or op_conductor_flashblocks_source_down == 1) unless on (job) job:op_conductor_halted_or_catching_up
+        for: 30s
+        labels: {severity: critical}
         annotations:
           summary: "Leader {{ $labels.instance }} is not relaying flashblocks"
           description: "Block production continues, but users get no preconfirmations. Run `conductorctl doctor` on that node."
           runbook: docs/runbooks.md#opconductornoflashblocks
 
       - alert: OpConductorFlashblocksSourceDown
-        expr: op_conductor_flashblocks_source_down == 1
+        expr: op_conductor_flashblocks_source_down == 1 unless on (job, instance) instance:op_conductor_maintenance
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -343,6 +417,15 @@ groups:
           summary: "{{ $labels.instance }} was stopped by conductor_stop"
           description: "The node still votes, but will not sequence until its service is restarted."
           runbook: docs/runbooks.md#opconductorstopped
+
+      - alert: OpConductorNodeStopped
+        expr: op_conductor_node_stopped == 1 unless op_conductor_drained == 1
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "op-node on {{ $labels.instance }} has been stopped for 30 minutes"
+          description: "The node is not a failover target. Run `conductorctl node start` there when maintenance is finished."
+          runbook: docs/runbooks.md#opconductornodestopped
 
       - alert: OpConductorOverridden
         expr: op_conductor_leader_overridden == 1

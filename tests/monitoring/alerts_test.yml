@@ -6,6 +6,7 @@ tests:
     interval: 5s
     input_series:
       - {series: 'up{job="conductors",instance="a"}', values: '1x200'}
+      - {series: 'op_conductor_up{job="conductors",instance="a"}', values: '1x200'}
       - {series: 'op_conductor_leader{job="conductors",instance="a"}', values: '1x200'}
       - {series: 'op_conductor_sequencing{job="conductors",instance="a"}', values: '1x200'}
       - {series: 'op_conductor_ready{job="conductors",instance="a"}', values: '1x200'}
@@ -139,6 +140,11 @@ tests:
       - {eval_time: 16m, alertname: OpConductorOverridden}
       - {eval_time: 16m, alertname: OpConductorVersionsDiffer}
       - {eval_time: 16m, alertname: OpConductorLogLost}
+      - {eval_time: 16m, alertname: OpConductorClusterDown}
+      - {eval_time: 16m, alertname: OpConductorSequencerDrift}
+      - {eval_time: 16m, alertname: OpConductorRpcCertificateExpires}
+      - {eval_time: 16m, alertname: OpConductorCertificateExpiryImminent}
+      - {eval_time: 16m, alertname: OpConductorNodeStopped}
   - name: one machine is gone
     interval: 5s
     input_series:
@@ -211,7 +217,7 @@ tests:
           - exp_labels: {severity: critical, job: conductors}
             exp_annotations:
               summary: "Cluster conductors has 2 active sequencers"
-              description: "A follower's op-node has not stopped sequencing. The cluster rejects its blocks."
+              description: "A follower's op-node has not stopped sequencing. The cluster rejects its blocks, but a client that bypasses its conductor forks the chain."
               runbook: docs/runbooks.md#opconductortwosequence
   - name: the head stands still, on all nodes or on one
     interval: 5s
@@ -385,7 +391,7 @@ tests:
           - exp_labels: {severity: warning, job: conductors}
             exp_annotations:
               summary: "Cluster conductors has no ready failover target"
-              description: "Fewer than two nodes are ready to sequence, so the chain may stall if the leader fails."
+              description: "Fewer than two voters are ready to sequence, so the chain may stall if the leader fails."
               runbook: docs/runbooks.md#opconductornospare
   - name: one node is unhealthy
     interval: 5s
@@ -434,10 +440,10 @@ tests:
       - eval_time: 3m
         alertname: OpConductorWorkerDown
         exp_alerts:
-          - exp_labels: {severity: critical, job: conductors, instance: a, worker: healthd}
+          - exp_labels: {severity: warning, job: conductors, instance: a, worker: healthd}
             exp_annotations:
               summary: "Process healthd on a is down"
-              description: "The process is stopped or crash looping. `conductorctl events` shows its last output."
+              description: "The process does not start, or is crash looping. `conductorctl events` shows its last output."
               runbook: docs/runbooks.md#opconductorworkerdown
   - name: elections follow each other
     interval: 5s
@@ -737,7 +743,7 @@ tests:
       - eval_time: 1m
         alertname: OpConductorNoFlashblocks
         exp_alerts:
-          - exp_labels: {severity: warning, job: conductors, instance: a}
+          - exp_labels: {severity: critical, job: conductors, instance: a}
             exp_annotations:
               summary: "Leader a is not relaying flashblocks"
               description: "Block production continues, but users get no preconfirmations. Run `conductorctl doctor` on that node."
@@ -822,3 +828,75 @@ tests:
               summary: "a rejected blocks with future timestamps"
               description: "The clock of its op-node was over 5 s ahead of a quorum's clocks. Check NTP on that machine."
               runbook: docs/runbooks.md#opconductorfutureblocks
+  - name: all targets vanish
+    interval: 1m
+    input_series:
+      - {series: 'op_conductor_up{job="conductors",instance="a"}', values: '1x5 stale'}
+    alert_rule_test:
+      - {eval_time: 6m, alertname: OpConductorClusterDown}
+      - eval_time: 7m
+        alertname: OpConductorClusterDown
+        exp_alerts:
+          - exp_labels: {severity: critical, job: conductors}
+            exp_annotations:
+              summary: "No conductor of conductors can be scraped"
+              description: "The chain is stalled, unless only Prometheus has lost its access to the cluster. No other alert can detect a stall meanwhile."
+              runbook: docs/runbooks.md#opconductorclusterdown
+  - name: the sequencer approaches the maximum drift
+    interval: 1m
+    input_series:
+      - {series: 'op_conductor_node_l1_lag_seconds{job="conductors",instance="a"}', values: '0+60x20'}
+      - {series: 'op_conductor_sequencing{job="conductors",instance="a"}', values: '1x20'}
+    alert_rule_test:
+      - {eval_time: 15m, alertname: OpConductorSequencerDrift}
+      - eval_time: 17m
+        alertname: OpConductorSequencerDrift
+        exp_alerts:
+          - exp_labels: {severity: critical, job: conductors, instance: a}
+            exp_annotations:
+              summary: "The L1 head of sequencer a is 17m 0s old"
+              description: "At the maximum sequencer drift of 30 minutes, op-node stops including transactions. Repair the op-nodes' L1 endpoints."
+              runbook: docs/runbooks.md#opconductorsequencerdrift
+  - name: the RPC certificate expires within days
+    interval: 1m
+    input_series:
+      - {series: 'op_conductor_rpc_certificate_expiry_timestamp_seconds{job="conductors",instance="a"}', values: '1000000x70'}
+    alert_rule_test:
+      - {eval_time: 50m, alertname: OpConductorRpcCertificateExpires}
+      - eval_time: 61m
+        alertname: OpConductorRpcCertificateExpires
+        exp_alerts:
+          - exp_labels: {severity: warning, job: conductors, instance: a}
+            exp_annotations:
+              summary: "The RPC certificate of a expires on 1970-01-12 13:46:40 +0000 UTC"
+              description: "After expiry, HTTPS clients such as op-batcher cannot connect. Replace the --rpc.tls.cert and --rpc.tls.key files. No restart is needed."
+              runbook: docs/runbooks.md#opconductorrpccertificateexpires
+  - name: both certificates expire within hours
+    interval: 1m
+    input_series:
+      - {series: 'op_conductor_certificate_expiry_timestamp_seconds{job="conductors",instance="a"}', values: '22200x20'}
+      - {series: 'op_conductor_rpc_certificate_expiry_timestamp_seconds{job="conductors",instance="a"}', values: '22200x20'}
+    alert_rule_test:
+      - {eval_time: 10m, alertname: OpConductorCertificateExpiryImminent}
+      - eval_time: 12m
+        alertname: OpConductorCertificateExpiryImminent
+        exp_alerts:
+          - exp_labels: {severity: critical, job: conductors, instance: a}
+            exp_annotations:
+              summary: "A certificate of a is valid only until 1970-01-01 06:10:00 +0000 UTC"
+              description: "Renew it now, and restart nothing: only established connections survive the expiry. `conductorctl doctor` names the certificate."
+              runbook: docs/runbooks.md#opconductorcertificateexpiryimminent
+  - name: an op-node that was stopped and forgotten
+    interval: 1m
+    input_series:
+      - {series: 'op_conductor_node_stopped{job="conductors",instance="a"}', values: '1x40'}
+    alert_rule_test:
+      - {eval_time: 29m, alertname: OpConductorNodeStopped}
+      - eval_time: 31m
+        alertname: OpConductorNodeStopped
+        exp_alerts:
+          - exp_labels: {severity: warning, job: conductors, instance: a}
+            exp_annotations:
+              summary: "op-node on a has been stopped for 30 minutes"
+              description: "The node is not a failover target. Run `conductorctl node start` there when maintenance is finished."
+              runbook: docs/runbooks.md#opconductornodestopped

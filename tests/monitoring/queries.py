@@ -26,7 +26,7 @@ ALERTS = ROOT / "packaging/prometheus/op-conductor-alerts.yml"
 DASHBOARD = ROOT / "packaging/grafana/op-conductor.json"
 # What is not a metric or a label in our queries.
 FUNCTIONS = {"sum", "max", "count", "rate", "increase", "changes", "histogram_quantile", "scalar", "time", "avg", "min",
-             "max_over_time"}
+             "max_over_time", "last_over_time", "group", "delta", "idelta", "round"}
 WORDS = FUNCTIONS | {"and", "or", "unless", "by", "offset"}
 TARGET_LABELS = {"job", "instance"}  # Prometheus adds them
 # Only there when something went wrong, or was done: no series in a cluster without trouble.
@@ -72,12 +72,13 @@ def plain(expression):
 def parse(expression):
     """({metric: labels in its matchers}, labels in by(…)) of a query; anything else in it must be known."""
     metrics, grouping = {}, set()
-    for name, recorded in recording_rules():
-        expression = expression.replace(name, f"({recorded})")
+    for name, recorded in reversed(recording_rules()):  # a rule may use earlier ones, and its own last result
+        expression = re.sub(rf"\b{name}\b(\{{job[^}}]*\}})?", f"({recorded.replace(name, '')})", expression)
+    expression = expression.replace("job:op_conductor_retired", "")  # operators record it
     rest = re.sub(r"\[\w+\]|\boffset \w+", " ", expression)
-    for labels in re.findall(r"\b(?:by|on) \(([^)]*)\)", rest):
+    for labels in re.findall(r"\b(?:by|on|ignoring) \(([^)]+)\)", rest):
         grouping |= {label.strip() for label in labels.split(",")}
-    rest = re.sub(r"\b(?:by|on) \([^)]*\)", " ", rest)
+    rest = re.sub(r"\b(?:by|on|ignoring|group_left) \([^)]*\)", " ", rest)
     for name, matchers in re.findall(r"\b((?:op_conductor|process)_\w+|up)\b(?:\{([^}]*)\})?", rest):
         metrics.setdefault(name, set()).update(re.findall(r"(\w+)\s*(?:=~|!~|!=|=)", matchers))
     rest = re.sub(r"\b(?:(?:op_conductor|process)_\w+|up)\b(?:\{[^}]*\})?", " ", rest)
@@ -187,7 +188,8 @@ def main(argv):
     check_texts(rules)
     os.environ.setdefault("ASAN_OPTIONS", "exitcode=99:detect_leaks=1")
     directory = pathlib.Path(tempfile.mkdtemp(prefix="op-conductor-monitoring-"))
-    with MeteredCluster(directory, bin_dir=pathlib.Path(argv[1]), block_time_ms=500, flashblocks=True) as c:
+    with MeteredCluster(directory, bin_dir=pathlib.Path(argv[1]), block_time_ms=500, flashblocks=True,
+                        flags=["--raft.snapshot-interval=1s"]) as c:
         c.start()
         c.form()
         c.wait_blocks(2, 30)

@@ -1,0 +1,122 @@
+#!/usr/bin/env python3
+"""Checks with promtool all the alerts that a situation raises. alerts_test.yml tests one alert at a time."""
+import json
+import pathlib
+import subprocess
+import sys
+import tempfile
+
+RULES = pathlib.Path(__file__).resolve().parents[2] / "packaging/prometheus/op-conductor-alerts.yml"
+OP_NODE, PEER = ',worker="op-node"', ',server="b"'
+
+
+def series(name, values, labels="", instance="a", job="mainnet"):
+    return {"series": f'{name}{{job="{job}",instance="{instance}"{labels}}}', "values": values}
+
+
+def metric(name, *args, **labels):
+    return series(f"op_conductor_{name}", *args, **labels)
+
+
+def check(selector, time, alerts):
+    return {"expr": f"group by (alertname) ({selector})", "eval_time": time,
+            "exp_samples": [{"labels": f'{{alertname="OpConductor{name}"}}', "value": 1} for name in alerts]}
+
+
+def at(time, *alerts):
+    """Exactly these alerts are firing."""
+    return check('ALERTS{alertstate="firing"}', time, alerts)
+
+
+def until(time, *alerts):
+    """Exactly these alerts have fired so far."""
+    return check(f'max_over_time(ALERTS{{alertstate="firing"}}[{time}])', time, alerts)
+
+
+def situation(name, inputs, *checks, interval="10s"):
+    return {"name": name, "interval": interval, "input_series": inputs, "promql_expr_test": checks}
+
+
+VANISHES = metric("up", "1x5 stale")
+FOLLOWER = [metric("leader", "0x60"), metric("sequencing", "0x60")]
+HEAD_STOPS_AT_5M = metric("unsafe_head_number", "0+5x30 150x30")
+OP_NODE_DOWN = [metric("worker_up", "1x5 0x60", OP_NODE), metric("healthy", "1x5 0x60")]
+TERMS = metric("raft_term", "1+1x6 7x30")
+
+SITUATIONS = [
+    situation("all scrapes fail, beside a healthy cluster",
+              [VANISHES, series("up", "1x5 0x30"), metric("up", "1x40", job="testnet")],
+              at("90s", "ClusterDown"), at("5m", "ClusterDown", "Gone")),
+    situation("vanished targets page until one returns", [metric("up", "1 stale _x100 1")],
+              at("100h", "ClusterDown"), at("102h"), interval="1h"),
+    situation("a retired job stays retired", [VANISHES, series("job:op_conductor_retired", "_x18 1x3 stale")],
+              at("2m", "ClusterDown"), at("3m"), at("10m")),
+    situation("Prometheus starts during the outage", [series("up", "0x30", job="op-conductor")],
+              until("3m", "Gone"), at("4m", "Gone", "ClusterDown")),
+    situation("other jobs do not page", [series("up", "0x60"), series("up", "1x5 0x60", job="op-conductor-mon")],
+              until("10m", "Gone")),
+    situation("all conductors are in a crash loop",
+              [metric("up", "1 stale _ " * 10), metric("leader", "0 stale _ " * 10),
+               metric("unsafe_head_number", "7 stale _ 0 stale _ " * 5)], at("2m", "HeadStandsStill")),
+    situation("an unscraped leader pages only when it fails",
+              [*FOLLOWER, HEAD_STOPS_AT_5M, metric("following", "1x30 0x30"),
+               metric("following_sequencer", "1x30 0x30")], until("5m"), at("330s", "NoLeader", "NobodySequences")),
+    situation("an unscraped leader does not sequence",
+              [*FOLLOWER, metric("following", "1x30"), metric("following_sequencer", "0x30")],
+              until("1m", "NobodySequences")),
+    situation("an unscraped leader of release 0.2.0", [*FOLLOWER, HEAD_STOPS_AT_5M],
+              until("5m"), at("330s", "NoLeader", "NobodySequences")),
+    situation("a minority of release 0.2.0 cannot vouch for a leader",
+              [*FOLLOWER, HEAD_STOPS_AT_5M, series("up", "1x9"), *(series("up", "0x9", instance=n) for n in "bc")],
+              at("30s", "NoLeader", "NobodySequences")),
+    situation("a short rewind is no stall", [metric("unsafe_head_number", "100+5x20 150+15x20")], until("6m")),
+    situation("op-node is down on a drained node", [*OP_NODE_DOWN, metric("drained", "1x60")], until("10m")),
+    situation("node stop", [*OP_NODE_DOWN, metric("node_stopped", "0x5 1x60")], until("10m")),
+    situation("a drain excuses no other node",
+              [*OP_NODE_DOWN, metric("drained", "1x60", instance="b"), metric("drained", "1x60", job="testnet")],
+              at("2m", "WorkerDown", "Unhealthy")),
+    situation("a drained node must still vote",
+              [metric("worker_up", "0x9", ',worker="consensus"'), metric("drained", "1x9")], at("1m", "WorkerDown")),
+    situation("op-node does not return from a requested restart",
+              [*OP_NODE_DOWN, metric("worker_restarts_total", "0x5 1x60", OP_NODE),
+               metric("worker_failures_total", "0x60", OP_NODE)], until("3m"), at("5m", "WorkerDown", "Unhealthy")),
+    situation("op-node does not return from a crash",
+              [*OP_NODE_DOWN, metric("worker_failures_total", "0x5 1x60", OP_NODE)],
+              at("90s", "WorkerDown", "WorkerRestarted")),
+    situation("a drained node stays down",
+              [metric("up", "1x40"), series("up", "1 0x40", instance="b"), metric("drained", "1 stale", instance="b"),
+               metric("peer_contact_age_seconds", "0+60x40", PEER), metric("peer_drained", "1x40", PEER)],
+              until("30m"), at("33m", "Gone", "PeerLost"), interval="1m"),
+    situation("a member has been down since before this conductor started",
+              [metric("peer_queued_bytes", "0x20", PEER), series("process_start_time_seconds", "0x20")],
+              until("1m"), at("2m", "PeerLost")),
+    situation("a removed node hears from nobody",
+              [metric("peer_contact_age_seconds", "0+10x30", PEER), metric("removed", "1x30")], until("5m")),
+    situation("planned transfers", [TERMS, metric("failovers_total", "0x36")], until("5m")),
+    situation("planned transfers in release 0.2.0",
+              [TERMS, metric("requested_transfers_total", "0+1x6 6x30", ',success="true"')], until("5m")),
+    situation("failovers that different members count",
+              [TERMS, *(metric("failovers_total", "0 0 1 1 2x30", instance=name) for name in "ab")],
+              at("2m", "LeadershipUnsettled")),
+    situation("the chain catches up after a long halt, then stops gaining",
+              [metric("halted", "1x11 0x80"), metric("sequencing", "0x11 1x80"), metric("healthy", "0x90"),
+               metric("ready", "0x90"), metric("flashblocks_silence_seconds", "60x90"),
+               metric("node_unsafe_lag_seconds", "3000+10x11 3100-50x36 1300x40")],
+              until("8m", "Halted"), at("12m", "Unhealthy", "NoSpare", "NoFlashblocks")),
+]
+
+
+def passes(test):
+    with tempfile.NamedTemporaryFile("w", suffix=".yml") as file:
+        json.dump({"rule_files": [str(RULES)], "evaluation_interval": test["interval"], "tests": [test]}, file)
+        file.flush()
+        done = subprocess.run(["promtool", "test", "rules", file.name], capture_output=True, text=True, timeout=600)
+    if done.returncode != 0:
+        print(f"{test['name']}: {done.stdout}{done.stderr}")
+    return done.returncode == 0
+
+
+if __name__ == "__main__":
+    passed = sum(map(passes, SITUATIONS))
+    print(f"{passed} of {len(SITUATIONS)} situations raise the expected alerts")
+    sys.exit(passed != len(SITUATIONS))
