@@ -136,7 +136,8 @@ networkPolicy:
   ingress: []
 
 monitoring:
-  # These two need the Prometheus Operator. The alerts cover all clusters, so enable them in one Helm release only.
+  # These two need the Prometheus Operator. With serviceMonitor, OpConductorClusterDown covers only this release, so
+  # enable the alerts in each release. The other alerts cover all clusters, and Alertmanager merges the duplicates.
   serviceMonitor: false
   alerts: false
   # A ConfigMap for Grafana's sidecar.

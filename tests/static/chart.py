@@ -28,6 +28,7 @@ ACCEPTED = (
     ('networkPolicy={"enabled":true,"rpcFrom":[{"podSelector":{}}]}', '[{port: 8547}], from: [{"podSelector":{}}]'),
     ("monitoring.serviceMonitor=true", "replacement: op-conductor/chain/a}"),
     ("monitoring.alerts=true", "alert: OpConductorNoLeader"),
+    ("monitoring.alerts=true,monitoring.serviceMonitor=true", 'job:op_conductor_expected{job="op-conductor/chain/a"}'),
     ("monitoring.dashboard=true", '"panels"'),
     ('execution.url="ws://127.0.0.1:8546"', '"--execution.rpc=ws://127.0.0.1:8546"'),
     ('enabled=true,fullnameOverride="b"', "--raft.initial-members=b-0=b-0:50050,"),

@@ -1,5 +1,6 @@
 {{- $name := include "op-conductor.name" . -}}
 {{- $common := .Values.commonLabels | default dict -}}
+{{- $job := printf "op-conductor/%s/%s" .Release.Namespace $name -}}
 {{- if .Values.monitoring.serviceMonitor }}
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
@@ -13,8 +14,8 @@ spec:
     - port: metrics
       interval: 5s
       relabelings:
-        # The alerts need one job for each cluster, with "conductor" in its name.
-        - {targetLabel: job, replacement: op-conductor/{{ .Release.Namespace }}/{{ $name -}} }
+        # The alerts need one job for each cluster.
+        - {targetLabel: job, replacement: {{ $job -}} }
         - {targetLabel: instance, sourceLabels: [__meta_kubernetes_pod_name]}
 {{- end }}
 {{- if .Values.monitoring.alerts }}
@@ -24,7 +25,10 @@ kind: PrometheusRule
 metadata:
   name: {{ $name }}
   labels: {{ merge (dict) .Values.monitoring.labels $common | toJson }}
-spec: {{- .Files.Get "alerts.yml" | nindent 2 }}
+{{- $rules := .Files.Get "alerts.yml" }}
+{{- /* Otherwise OpConductorClusterDown would keep firing for another release that was uninstalled. */}}
+{{- if .Values.monitoring.serviceMonitor }}{{ $rules = replace `job!=""` (printf "job=%q" $job) $rules }}{{ end }}
+spec: {{- $rules | nindent 2 }}
 {{- end }}
 {{- if .Values.monitoring.dashboard }}
 ---
