@@ -69,6 +69,14 @@ def rotation(r):
     require(uids(r) == before, "a pod was replaced")
 
 
+def issued_later(r):
+    """the settings check passes before cert-manager has issued any certificate"""
+    r.values["certManager"] = {"issuerRef": {"name": "members"}, "rpcIssuerRef": {"name": "rpc"}}
+    job = r.helm("template", "--kube-version=1.29.0", "--show-only=templates/check.yaml")
+    r.kubectl("create", "--filename=-", stdin=job)
+    r.kubectl("wait", "jobs", "--all", "--for=condition=Complete", "--timeout=90s")
+
+
 def subchart(r):
     """a parent chart adds containers, variables, files, labels and a service account"""
     def install(label):
@@ -103,4 +111,4 @@ def subchart(r):
     require(shell(r, PODS[1], "cat /data/extra").strip() == PODS[1], "the extra container did not run")
 
 
-PLAYS = {play.__name__: play for play in (rotation, subchart)}
+PLAYS = {play.__name__: play for play in (rotation, issued_later, subchart)}

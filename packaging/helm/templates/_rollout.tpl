@@ -81,7 +81,7 @@ metadata:
   labels: {{ include "op-conductor.labels" .root }}
   annotations:
     {{- include "op-conductor.hook" .weight | nindent 4 }}
-    helm.sh/hook-output-log-policy: hook-failed
+    helm.sh/hook-output-log-policy: hook-failed,hook-succeeded
 spec:
   backoffLimit: 0
   activeDeadlineSeconds: {{ (.root.Values.rollout).timeoutSeconds | default 180 }}

@@ -42,6 +42,7 @@ It sees the existing Secrets and ConfigMaps. Files that appear only later, or on
           (
               cd /run/op-conductor
               conductorctl pki init .
+              conductorctl pki issue "$POD_NAME" .
               conductorctl pki issue "$POD_NAME,localhost" .
               printf '%064d\n' 1 > jwt.hex
               touch empty
