@@ -47,11 +47,15 @@ class Job:
         return [host for host in self.hosts if not host.ssh_error]
 
     def survey(self) -> None:
-        for host in self.reached:
+        asked = self.reached
+        for host in asked:
             survey(host, self.release.reader)
             if host.ssh_error:
                 say(f"{host.name}: is unreachable. {host.ssh_error}")
         self.had_leader |= any(host.leader for host in self.hosts)
+        if self.reached != asked:  # That host may have died after the leader reported it as alive.
+            time.sleep(rules.CONTACT_MS / 1000)
+            self.survey()
 
     def install(self, host: Host, *flags: str, reload_only: bool = False) -> str:
         answers = [*((name, value) for name, value in host.values.items() if name in ANSWERS),
@@ -149,6 +153,8 @@ def change_membership(hosts: list[Host]) -> str:
     Returns what is left to do, or "". The version makes the leader reject a change that is based on an old membership.
     """
     observer = rules.find_observer(hosts)
+    if not any(host.has_cluster for host in hosts):
+        return f"the hosts have not formed a cluster. {rules.obstacle_to_finish(hosts, False)}"
     if observer is None:
         return "there is no leader. If a quorum is lost for good, follow docs/emergencies.md#permanent-quorum-loss"
     joiners = rules.find_joiners(hosts)

@@ -3,10 +3,11 @@ import json
 import pathlib
 import sys
 import tempfile
+from unittest import mock
 
 PACKAGING = pathlib.Path(__file__).resolve().parents[2] / "packaging"
 sys.path.insert(0, str(PACKAGING))
-from deploying import rules  # noqa: E402
+from deploying import rules, steps  # noqa: E402
 from deploying.hosts import Failure, Host, read_hosts  # noqa: E402
 
 
@@ -128,6 +129,11 @@ def check_start():
         assert words in obstacle and bool(words) == bool(obstacle), (hosts, obstacle)
 
 
+def check_no_leader():
+    assert "have not formed a cluster. a:" in steps.change_membership(cluster(WAITING, WAITING))
+    assert "permanent-quorum-loss" in steps.change_membership(cluster("", WAITING, WAITING))
+
+
 def check_joining():
     """Each joiner, the member that it replaces, and whether it will vote."""
     for hosts, expected in (
@@ -157,10 +163,25 @@ def check_initial_members():
         assert rules.has_stale_list(hosts[0], hosts) == is_stale, listed
 
 
+def check_death_during_survey():
+    job = steps.Job(cluster("ready", "ready", "ready"), mock.Mock(), None, 0, False)
+    answers = cluster("ready", "ready", "ready")[:2] + 2 * cluster("ready", "ready", DEAD)
+    del answers[2:4]  # c dies after a and b have answered.
+
+    def survey(host, _reader):
+        vars(host).update(vars(answers.pop(0)))
+
+    with mock.patch.object(steps, "survey", survey), mock.patch.object(steps.time, "sleep"):
+        job.survey()
+    assert "no majority without c" in rules.obstacle_to_restart(job.hosts[1], job.hosts, True)
+
+
 if __name__ == "__main__":
     check_lists()
     check_contradictions()
     check_order()
     check_start()
+    check_no_leader()
     check_joining()
     check_initial_members()
+    check_death_during_survey()
