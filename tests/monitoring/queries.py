@@ -112,7 +112,7 @@ def check_query(where, expression, known):
 
 
 def check_texts(rules):
-    tested = (ROOT / "tests/monitoring/alerts_test.yml").read_text()
+    tested = "".join(path.read_text() for path in (ROOT / "tests/monitoring").glob("*alerts_test.yml"))
     explained = "".join(page.read_text() for page in (ROOT / "docs").rglob("*.md"))
     for name, _ in rules:
         # Once in the cluster without trouble, once where it fires, once where it does not yet.
