@@ -1,0 +1,150 @@
+"""Faults, the alerts that they raise, and their repair."""
+import signal
+
+from watched_cluster import LONGEST_RANGE_S, scene
+
+scenario = scene.scenario
+STALL = ("NobodySequences", "HeadStandsStill")
+STALE_HEADS = ("Unhealthy", "NoSpare")
+
+
+@scenario()
+def total_outage(s):
+    for node in s.c.nodes:
+        node.kill_tree()
+    s.expect("all scrapes fail", "ClusterDown", within_s=60, may=["Gone"])
+    s.expect("the outage lasts", "ClusterDown", "Gone")
+    s.bring_back(*s.c.nodes)
+    s.expect_clear()
+    s.discover([])
+    s.c.stop()
+    # Prometheus forgets a series after five minutes.
+    s.expect("all targets vanish", "ClusterDown", within_s=90, hold_s=330, may=["NoLeader", *STALL])
+    s.bring_back(*s.c.nodes)
+    s.discover(s.c.nodes)
+
+
+@scenario()
+def lost_members(s):
+    leader, second, third = s.roles()
+    s.discover(s.c.nodes, unreachable=leader)
+    s.expect("the leader cannot be scraped", "Gone", hold_s=30)
+    s.discover(s.c.nodes)
+    s.expect_clear()
+    leader.kill_tree()
+    s.expect("the leader's host fails", "Gone", "PeerLost")
+    assert s.total("op_conductor_failovers_total") == 1
+    second.kill_tree(signal.SIGSTOP)
+    s.expect("a second host freezes", "NoLeader", within_s=45, may=[*STALL, "CommitsFail"])
+    s.expect("quorum stays lost", "NoLeader", "HeadStandsStill", *STALE_HEADS)
+    third.kill_tree()
+    s.start(third)
+    s.expect("the last member restarts", "HeadStandsStill", hold_s=30)
+    s.expect("it has never heard from the others", "NoLeader", "PeerLost")
+    second.kill_tree()
+    s.bring_back(leader, second)
+    s.expect_clear(LONGEST_RANGE_S)
+
+
+@scenario()
+def crashes(s):
+    for count, child in enumerate(("op-node", "consensus", "op-node", "consensus"), 1):
+        leader = s.roles()[0]
+        leader.kill_child(child)
+        s.expect(f"the leader's {child} crashes", "WorkerRestarted", may=["LeadershipUnsettled"] if count > 3 else [])
+        s.wait_available(leader)
+    s.expect("four failovers", "LeadershipUnsettled")
+    node = s.roles()[1]
+    data = node.dir / "node"
+    aside = data.rename(node.dir / "aside")
+    data.touch()
+    node.kill_child("op-node")
+    s.expect("a follower's op-node cannot start", "WorkerDown", "Unhealthy", hold_s=0)
+    node.ctl("--yes", "node", "stop")
+    data.unlink()
+    aside.rename(data)
+    node.ctl("node", "start")
+    s.expect_clear(LONGEST_RANGE_S + 60)
+
+
+@scenario(nodes=4, kinds={3: scene.WitnessNode})
+def no_spare(s):
+    _, spare, standby, _ = s.roles()
+    s.ctl("demote", standby.name)
+    s.expect("two sequencers, a witness and a standby", hold_s=80)
+    s.expect_pending()
+    s.ctl("drain", spare.name, "--force")
+    s.expect("the other sequencer is drained", "NoSpare")
+    s.ctl("undrain", spare.name)
+    s.expect_clear()
+    s.switch(spare, peers_connected=0)
+    s.expect("the other sequencer is unhealthy", "NoSpare", "Unhealthy")
+    s.switch(spare, peers_connected=5)
+
+
+@scenario()
+def stalled_clients(s):
+    s.switch_all(el_hang=1)
+    s.expect("all execution clients hang", "HeadStandsStill", *STALE_HEADS, may=[*STALL, "LeadershipUnsettled"])
+    s.switch_all(el_hang=0)
+    s.expect_clear(LONGEST_RANGE_S + 60)
+
+
+@scenario()
+def crash_loop(s):
+    """No state lasts long enough for OpConductorClusterDown or OpConductorNoLeader, but the stall must still page."""
+    for node in s.c.nodes:
+        node.kill_tree()
+    for node in s.c.nodes * 2:
+        s.start(node)
+        s.expect(f"only {node.name} runs", hold_s=5, may=["Gone", "NoLeader", "NoSpare", *STALL])
+        node.kill_tree()
+        s.expect("it crashes again", hold_s=8)
+    s.expect("the chain is stalled", "HeadStandsStill", within_s=0, hold_s=0)
+    s.bring_back(*s.c.nodes)
+
+
+@scenario(sim=["--sim=safe_after_blocks=45"])
+def invalid_block(s):
+    leader = s.roles()[0]
+    s.switch(leader, build_invalid=1)
+    s.expect("the followers reject a block", "BlockRefused", hold_s=0,
+             may=[*STALE_HEADS, "Forked", "UnsafeReorg", "CommitsFail"])
+    s.switch(leader, build_invalid=0)
+    s.switch_all(refuse_invalid=0)
+    s.expect_clear(LONGEST_RANGE_S + 120)
+
+
+@scenario(sim=["--sim=no_sync=1"])  # a real op-node asks its peers for blocks only after it has received a later one
+def failed_signers(s):
+    s.switch_all(gossip_drop_out=100)
+    s.expect("no signer works", "BlocksNotPublished", may=["PublishingSuspected", "LeadershipUnsettled"])
+    s.switch_all(gossip_drop_out=0)
+    s.expect_clear(LONGEST_RANGE_S + 60)
+
+
+@scenario(flashblocks=True)
+def flashblocks_source_down(s):
+    node = s.roles()[1]
+    assert node.stop() == 0
+    s.node_flags[node.index].append(f"--rollupboost.ws-url=ws://127.0.0.1:{s.closed_port}")
+    s.bring_back(node)
+    s.expect("a follower has no source", "FlashblocksSourceDown", within_s=360)
+    s.ctl("transfer", node.name)
+    s.expect("the leader has no source", "NoFlashblocks")
+    assert node.stop() == 0
+    s.node_flags[node.index].pop()
+    s.bring_back(node)
+
+
+@scenario(l1_rpc=True)
+def l1_faults(s):
+    s.c.reorg_l1(2)
+    s.expect("an L1 reorg", "UnsafeReorg", may=["CommitsFail"])
+    node = s.roles()[1]
+    s.switch(node, l1_rpc_stuck=1)
+    s.expect("--l1.rpc is stuck", "L1EndpointBehind", within_s=300)
+    s.switch(node, l1_rpc_stuck=0, no_l1=1)
+    s.expect("an op-node loses L1", "L1StandsStill", within_s=300)
+    s.switch(node, no_l1=0)
+    s.expect_clear(LONGEST_RANGE_S)
