@@ -90,6 +90,8 @@ static bool load_use(struct load *l)
     const int64_t now_s = (int64_t)(clock_wall_ns() / 1000000000);
     if (l->certificates == NULL || !is_only_ours(l))
         return false;
+    if (n->peers != NULL && !peers_check_renewal(n->peers, l->certificates, l->error, sizeof l->error))
+        return false;
     const char *problem = certificates_check_time(l->certificates, now_s);
     if (problem != NULL && n->certificate_expires_s > now_s) {
         snprintf(l->error, sizeof l->error, "%s", problem);

@@ -62,6 +62,25 @@ bool conn_check_certificate(const struct conn *c, char *text, size_t text_size)
     return false;
 }
 
+/* Only accepted connections show a member's current certificate: after a renewal it dials again, but we do not. */
+bool peers_check_renewal(const struct peers *p, const struct certificates *certificates, char *text, size_t text_size)
+{
+    char reason[NAMES_REASON_SIZE];
+    struct member_names names;
+    peers_find_names(p, &names);
+    for (const struct conn *c = p->conns; c != NULL; c = c->next) {
+        if (c->dialed || !c->is_up || c->tls == NULL || identity_find_id(&p->membership, c->hello.raft_id) == NULL ||
+            tls_stream_keeps_names(c->tls, certificates, c->hello.name, &names, reason))
+            continue;
+        snprintf(text, text_size,
+                 "they would disconnect this member from %s: one certificate is %s. First give every member a "
+                 "certificate with both its old and its new name",
+                 c->hello.name, reason);
+        return false;
+    }
+    return true;
+}
+
 void peers_close_misnamed(struct peers *p)
 {
     char reason[NAMES_REASON_SIZE];

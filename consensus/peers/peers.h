@@ -62,6 +62,8 @@ void peers_set_certificates(struct peers *p, struct certificates *certificates, 
 void peers_set_listed(struct peers *p, const struct member_list *listed);
 /* The names of this server, of the members, and of the listed servers. */
 void peers_find_names(const struct peers *p, struct member_names *ret);
+/* Whether the names in new certificates let every connected member stay connected. If not, `text` says why. */
+bool peers_check_renewal(const struct peers *p, const struct certificates *certificates, char *text, size_t text_size);
 /* How many connections were refused because of TLS. */
 uint64_t peers_tls_refused_total(const struct peers *p);
 /* is_announced: hellos contain the cluster id. */

@@ -33,6 +33,14 @@ bool certificates_check_own_name(const struct certificates *c, const struct memb
     return certificates_check_name(c, SSL_CTX_get0_certificate(c->context), c->own_name, members, reason);
 }
 
+bool certificates_check_both_names(const struct certificates *c, const X509 *certificate, const char *name,
+                                   const struct member_names *members, char reason[NAMES_REASON_SIZE])
+{
+    const struct names_judge member = {certificate, name, members};
+    return names_check(&member, SSL_CTX_get0_certificate(c->context), c->own_name, reason) &&
+           certificates_check_name(c, certificate, name, members, reason);
+}
+
 /* ---- trust ---- */
 
 static void note_times(struct certificates *c, const STACK_OF(X509) * way)

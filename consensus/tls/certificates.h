@@ -41,6 +41,9 @@ bool certificates_check_name(const struct certificates *c, const X509 *certifica
 /* The same for our own certificate and name. */
 bool certificates_check_own_name(const struct certificates *c, const struct member_names *members,
                                  char reason[NAMES_REASON_SIZE]);
+/* Whether we accept the names in a member's certificate, and that member would accept the names in ours. */
+bool certificates_check_both_names(const struct certificates *c, const X509 *certificate, const char *name,
+                                   const struct member_names *members, char reason[NAMES_REASON_SIZE]);
 /* Whether our CAs vouch for a certificate that another conductor showed with this chain. Ignores the time. */
 bool certificates_trust(const struct certificates *c, X509 *certificate, STACK_OF(X509) * chain);
 

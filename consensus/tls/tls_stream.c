@@ -16,6 +16,13 @@ bool tls_stream_is_with(const struct tls_stream *s, const struct certificates *c
     return certificate != NULL && certificates_check_name(c, certificate, name, members, reason);
 }
 
+bool tls_stream_keeps_names(const struct tls_stream *s, const struct certificates *c, const char *name,
+                            const struct member_names *members, char reason[NAMES_REASON_SIZE])
+{
+    const X509 *certificate = SSL_get0_peer_certificate(tls_stream_ssl(s));
+    return certificate == NULL || certificates_check_both_names(c, certificate, name, members, reason);
+}
+
 bool tls_stream_is_trusted(const struct tls_stream *s, const struct certificates *c)
 {
     X509 *certificate = SSL_get0_peer_certificate(tls_stream_ssl(s));

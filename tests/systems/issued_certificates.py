@@ -115,10 +115,30 @@ def cluster(c, root, issuing):
     second.kill_child("consensus")  # it must get the bundle again
     cl.wait_for(lambda: second.log_text().count("Consensus is listening") == 2, 20, "a new consensus")
 
-    foreign = issuing.issue(f"{third.name}.other-team.example")
-    mount(third.dir / "tls", foreign.text, foreign.key, issuing.text)
-    reload(third, "Using the new certificates")
-    cl.wait_for(lambda: "in another domain" in first.log_text() + second.log_text(), 20, "a refusal")
+    def renew(n, text, *names):
+        own = issuing.issue(*names)
+        flags = mount(n.dir / "tls", own.text + issuing.text, own.key, issuing.text)
+        reload(n, text)
+        return flags
+
+    def are_connected():
+        return all(s["connected"] or s["id"] == n.name for n in c.nodes for s in n.call("conductor_status")["servers"])
+
+    for name in (f"{third.name}.new.example", third.name):  # The others would reject it, or it would reject them.
+        renew(third, "would disconnect this member", name)
+        cl.wait_for(are_connected, 20, "all members to be connected")
+    for domains in ((DOMAIN, "new.example"), ("new.example",)):
+        for n in c.nodes:
+            renew(n, "Using the new certificates", *(f"{n.name}.{domain}" for domain in domains))
+            cl.wait_for(are_connected, 20, "all members to be connected")
+
+    flags = renew(third, "would disconnect this member", f"{third.name}.other-team.example")
+    third.stop()
+    third.start(extra=flags)
+    cl.wait_for(lambda: "other-team.example, which is in another domain" in first.log_text() + second.log_text(), 20,
+                "a refusal")
+    renew(third, "Using the new certificates", f"{third.name}.new.example")
+    cl.wait_for(are_connected, 20, "the member to return")
     assert c.stop() == [0] * 3
 
 

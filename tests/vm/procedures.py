@@ -182,6 +182,25 @@ def enable_https(c, reader):
         assert (http_status(vm, token_of(vm)), http_status(vm, token_of(vm), keys / "ca.crt")) == (403, 200)
 
 
+def renew_to_other_names(c, reader, put, invite):
+    """The members change to fully qualified names. Then one gets certificates that do not fit those of the others."""
+    def issue(vm, *names):
+        reader.at_workstation([
+            f"openssl req -new -key keys/NAME.key -subj /O=team -addext subjectAltName=DNS:{',DNS:'.join(names)} | "
+            "openssl x509 -req -copy_extensions copy -CA keys/ca.crt -CAkey keys/ca.key -out keys/NAME.crt",
+            f"scp keys/NAME.crt keys/NAME.key keys/ca.crt {vm.address}:"], NAME=vm.name)
+        reader.on(vm, [*put, "sudo conductorctl reload", "sleep 1"])
+        return not vm.status()["certificates_refused"]
+
+    assert all(issue(vm, "NAME", "NAME.a.example") for vm in c.vms) and all(issue(vm, "NAME.a.example") for vm in c.vms)
+    vm, before = c.vms[1], looks(c)
+    said = reader.on(vm, [f"! {invite[0]}"])
+    assert "would disconnect" in said and "went back" in said, said
+    assert not issue(vm, "NAME.b.example")
+    assert "a restart could cut" in vm.shell("! op-conductor-install --yes --set raft.snapshot-threshold=300")
+    assert looks(c) == before and vm.status()["ready_reason"] == "ready"
+
+
 def play_access(c, archive):
     operator, reader = deploy_cluster(c, archive)
     issue, put, check, invite = blocks("access.md#issue-or-renew-a-certificate")
@@ -203,7 +222,7 @@ def play_access(c, archive):
     misses_no_block(c, "HTTPS", lambda: enable_https(c, reader))
 
     c.vms[0].shell(f"install -m 600 /dev/stdin {ETC}/tls/ca.key", text_in=(operator.home / "keys/ca.key").read_text())
-    standby = leader_last(c)[0]
+    standby = next(vm for vm in leader_last(c) if vm is not c.vms[0])
     standby.shell(f"conductorctl --yes demote {standby.name}")
     members = standby.shell("sleep 1; conductorctl members")
     for vm in c.vms:
@@ -215,6 +234,7 @@ def play_access(c, archive):
     standby.shell(f"conductorctl add-voter {standby.name}")
     standby.shell(f"op-conductor-install --uninstall && rm -r {ETC} /var/lib/op-conductor")
     misses_no_block(c, "deploy sets a host up with the rotated keys", operator.deploy)
+    misses_no_block(c, "certificates for another domain", lambda: renew_to_other_names(c, reader, put, invite))
 
 
 def play_plaintext(c, archive):
