@@ -6,15 +6,14 @@
 #include "shared/base/err.h"
 #include "shared/base/fd.h"
 #include "shared/base/log.h"
+#include "shared/tls/expiry.h"
 
 #include <fcntl.h>
 #include <openssl/crypto.h>
+#include <openssl/sha.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#define DAY_S 86400
-#define SOON_DAYS 14 /* as in conductorctl doctor and the alert */
 
 /* One set of files on its way into use. */
 struct load {
@@ -24,6 +23,7 @@ struct load {
     char own_name[SERVER_ID_SIZE];
     struct config_tls *tls;            /* the authorities follow it */
     struct certificates *certificates; /* NULL: see `error` */
+    uint8_t digest[SHA256_DIGEST_LENGTH];
     char error[CERTIFICATES_ERROR_SIZE];
 };
 
@@ -65,6 +65,11 @@ static void load_parse(struct load *l)
                                  .ca = (const char *)(tls + 1),
                                  .ca_bytes = tls->ca_bytes};
     l->certificates = certificates_new(&pem, l->own_name, l->error);
+    if (SHA256((const uint8_t *)tls, sizeof *tls + tls->ca_bytes, l->digest) != NULL)
+        return;
+    certificates_free(l->certificates);
+    l->certificates = NULL;
+    snprintf(l->error, sizeof l->error, "out of memory");
 }
 
 /* A check of the settings has no peers. */
@@ -97,13 +102,15 @@ static bool load_use(struct load *l)
         snprintf(l->error, sizeof l->error, "%s", problem);
         return false;
     }
-    int64_t days = (certificates_expire_s(l->certificates) - now_s) / DAY_S;
+    int64_t days = (certificates_expire_s(l->certificates) - now_s) / TLS_DAY_S;
     if (problem != NULL) /* there is nothing better: run, and wait for a new one */
         LOG_ERROR("Other conductors will reject this node's mTLS certificate", LOG_S("reason", problem));
-    else if (days < SOON_DAYS)
+    else if (tls_needs_renewal(certificates_expire_s(l->certificates), now_s))
         LOG_WARN("The certificate expires soon: renew it", LOG_I("days", days));
     n->certificate_expires_s = certificates_expire_s(l->certificates);
-    if (n->peers != NULL) {
+    /* Every reload reads the files again. New certificates close all connections, which fails the calls on them. */
+    if (n->peers != NULL && memcmp(n->certificates_digest, l->digest, sizeof l->digest) != 0) {
+        memcpy(n->certificates_digest, l->digest, sizeof l->digest);
         peers_set_certificates(n->peers, l->certificates, l->tls->allow_plain != 0);
         l->certificates = NULL;
     }

@@ -36,6 +36,7 @@ struct node {
     uint64_t raft_id;
     char advertised[SERVER_ADDR_SIZE]; /* host:port */
     int64_t certificate_expires_s;     /* unix time; 0: no TLS */
+    uint8_t certificates_digest[32];   /* SHA-256 of the files in use */
     struct storage *storage;
     struct state_machine *state;
     struct head_watch head_watch;

@@ -1,4 +1,5 @@
 """Certificates change on a running cluster, and nobody misses a block."""
+import pathlib
 import shutil
 import time
 
@@ -44,6 +45,13 @@ def wait_logged(nodes, text, before):
         cl.wait_for(lambda n=n: n.log_text().count(text) > before[n], 15, f"{n.name} to log: {text}")
 
 
+def peer_connections(s):
+    """The established TCP connections to the consensus ports."""
+    ports = {int(n.consensus_addr.rsplit(":", 1)[1]) for n in s.c.nodes}
+    rows = [line.split() for line in pathlib.Path("/proc/net/tcp").read_text().splitlines()[1:]]
+    return {(row[1], row[2]) for row in rows if row[3] == "01" and int(row[2][-4:], 16) in ports}
+
+
 @scenario(block_time_ms=500)
 def plain_to_tls(s):
     """A running cluster changes over to TLS, gets certificates that replace expiring ones, and changes to another
@@ -69,6 +77,9 @@ def plain_to_tls(s):
 
     no_slot_missed(s, "certificates are renewed", lambda: change(lambda f: f.write(old, [old])))
     assert all(n.status()["certificate_expires_s"] > time.time() + 300 * 86400 for n in s.c.nodes)
+    before = cl.wait_for(lambda: len(found := peer_connections(s)) == 12 and found, 10, "two connections per direction")
+    change(lambda f: f.node.ctl("reload"))
+    assert peer_connections(s) == before, "a reload of unchanged certificates closed connections"
     no_slot_missed(s, "both authorities are trusted", lambda: change(lambda f: f.trust(old, new)))
     no_slot_missed(s, "the new one signs", lambda: change(lambda f: f.write(new, [old, new])))
     lead = s.c.leader()
