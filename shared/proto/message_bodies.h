@@ -5,6 +5,7 @@
 
 #include "shared/base/time_limits.h"
 #include "shared/proto/chain_facts.h"
+#include "shared/proto/client_report.h"
 #include "shared/proto/failover_report.h"
 #include "shared/proto/orders.h"
 
@@ -321,34 +322,6 @@ enum health_reason {
 #define HEALTH_BITS_OF_PROGRESS (HEALTH_BITS_BUILDER | HEALTH_BIT(HEALTH_UNSAFE_LAG) | HEALTH_BIT(HEALTH_SAFE_LAG))
 
 enum node_tristate { NODE_NO, NODE_YES, NODE_DONT_KNOW };
-
-/* What keeps op-node from going on, until it is restarted or an operator acts. */
-enum client_trouble {
-    TROUBLE_NONE,
-    TROUBLE_WEDGED,    /* it has answered neither of two stops: its sequencer holds on to a block */
-    TROUBLE_NO_HEAD,   /* it has no head, and consensus has no block that would give it one */
-    TROUBLE_TOO_LARGE, /* it lacks a block that does not fit into a request */
-    TROUBLE_UNAWARE,   /* its execution client has got that block by the Engine API, but op-node does not look there */
-    TROUBLE_STUCK,     /* it has got blocks, and has not moved: see HABIT_STICKS */
-    TROUBLE_GAP,       /* its execution client lacks the blocks below its head, and does not get them */
-    TROUBLE_COUNT
-};
-
-/* The result of the last check of --engine.rpc. */
-enum engine_state { ENGINE_UNCHECKED, ENGINE_OK, ENGINE_UNREACHABLE, ENGINE_UNAUTHORIZED, ENGINE_WRONG_API };
-
-struct client_report {
-    uint32_t kind;    /* enum client_kind; CLIENT_AUTO: not asked yet */
-    uint32_t trouble; /* enum client_trouble */
-    /* op-node has no head, or one that its execution client lacks. Blocks from this one on would help. 0: not so. */
-    uint64_t needs_from;
-    struct block_id block; /* that is too large … */
-    uint64_t block_bytes;  /* … and its size */
-    uint64_t gas_limit;    /* of the newest block; 0: not known */
-    uint64_t status_ms;    /* how long a status takes; 0: it is answered from memory */
-    uint32_t has_engine;
-    uint32_t engine; /* enum engine_state */
-};
 
 struct msg_health {
     uint32_t healthy;
