@@ -9,7 +9,6 @@ static const struct expected_failure {
     uint64_t seed;
     const char *message;
 } EXPECTED[] = {
-    {"kona", 151, "can never become safe: the head is good"},
     {"kona", 450, "after the last fault: the head is good"},
     {"kona", 483, "the link loses large packets"},
     {"base", 143, "an op-node holds on to a refused block"},

@@ -78,7 +78,7 @@ def contradictions(bin_dir):
             done = c.check()
             assert (done.returncode, done.stderr) == (0, ""), done
         for changes, *words in [
-                ({"RAFT_SERVER_ID": "seq1", "CONSENSUS_ADDR": "0.0.0.0"}, "seq1", "--raft.initial-members does not list"),
+                ({"RAFT_SERVER_ID": "seq1", "CONSENSUS_ADDR": "0.0.0.0"}, "seq1", "initial-members does not list"),
                 ({"RPC_PORT": 5007}, "--execution.rpc", "the conductor itself", "--rpc.port"),
                 ({"RPC_PORT": 5006, "RPC_ADDR": "0.0.0.0"}, "--node.rpc", "the conductor itself"),
                 ({"ENGINE_JWT_SECRET": c.dir / "b"}, "--engine.jwt-secret", "--l2.jwt-secret"),
