@@ -37,6 +37,10 @@ groups:
       - record: instance:op_conductor_maintenance
         expr: group by (job, instance) (op_conductor_drained == 1 or op_conductor_node_stopped == 1 or op_conductor_removed == 1 or instance:op_conductor_node_restarting)
 
+      # A member that has sent nothing since this conductor started has no contact age, so the uptime stands in for it.
+      - record: instance_server:op_conductor_silence_seconds
+        expr: op_conductor_peer_contact_age_seconds or 0 * op_conductor_peer_queued_bytes + ignoring (server) group_left () (time() - process_start_time_seconds)
+
       # The second operand covers a Prometheus that lost its data during the outage, and has only the job name to go by.
       # Replace job!="" to restrict this copy of the alert to one cluster.
       - alert: OpConductorClusterDown
@@ -269,10 +273,6 @@ groups:
           summary: "op-node on {{ $labels.instance }} is unhealthy"
           description: "`conductorctl doctor` and the `error` label of op_conductor_healthchecks_count name the failing health check."
           runbook: docs/runbooks.md#opconductorunhealthy
-
-      # A member that has sent nothing since this conductor started has no contact age, so the uptime stands in for it.
-      - record: instance_server:op_conductor_silence_seconds
-        expr: op_conductor_peer_contact_age_seconds or 0 * op_conductor_peer_queued_bytes + ignoring (server) group_left () (time() - process_start_time_seconds)
 
       - alert: OpConductorPeerLost
         expr: instance_server:op_conductor_silence_seconds > 5 unless (instance_server:op_conductor_silence_seconds < 1800 and op_conductor_peer_drained == 1) unless on (job, instance) op_conductor_removed == 1
