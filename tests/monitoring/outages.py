@@ -1,7 +1,8 @@
 """Faults, the alerts that they raise, and their repair."""
+import resource
 import signal
 
-from watched_cluster import LONGEST_RANGE_S, scene
+from watched_cluster import LONGEST_RANGE_S, cl, links, scene
 
 scenario = scene.scenario
 STALL = ("NobodySequences", "HeadStandsStill")
@@ -46,6 +47,58 @@ def lost_members(s):
     s.expect_clear(LONGEST_RANGE_S)
 
 
+@scenario(form=False)
+def partitions(s):
+    """Prometheus still reaches every member, so it also sees the minority's view."""
+    network = links.ProxyLinks(s.c, cl.free_ports(len(s.c.nodes)))
+    s.cleanup.callback(network.close)
+    s.begin()
+    leader, second, _ = s.roles()
+    network.set_around(leader.name, blocked=True)
+    s.cut_gossip(leader)
+    s.expect("the leader is isolated", "PeerLost", "Unhealthy", hold_s=30, may=["CommitsFail"])
+    network.set_around(second.name, blocked=True)
+    s.expect("all members are isolated", "NoLeader", within_s=45, may=[*STALL, "NoSpare"])
+    s.expect("the partition lasts", "NoLeader", *STALL)
+    network.heal()
+    s.join_gossip(leader)
+    s.expect_clear(LONGEST_RANGE_S)
+
+
+@scenario(nodes=4, form=False)
+def standby_replaces_a_voter(s):
+    s.flags.append("--raft.replace-voter-after=20s")
+    s.begin()
+    leader, second, _, standby = s.roles()
+    s.ctl("demote", standby.name)
+    leader.kill_tree()
+    s.expect("the replaced voter is still reported", "Gone", "PeerLost")
+    assert s.total("op_conductor_ready") == 3
+    second.kill_tree()
+    s.expect("a second failure does not page", "Gone", "PeerLost", hold_s=90)
+    s.expect_pending()
+    s.bring_back(leader, second)
+
+
+def limit_file_size(node, size):
+    """A restarted consensus worker inherits the supervisor's limit."""
+    for pid in filter(None, (node.process.pid, node.child_pid("consensus"))):
+        resource.prlimit(pid, resource.RLIMIT_FSIZE, (size, resource.RLIM_INFINITY))
+
+
+@scenario(payload_bytes=100_000)
+def unwritable_raft_logs(s):
+    """A file size limit stands in for full disks, which would need root."""
+    for node in s.c.nodes:
+        limit_file_size(node, 1 << 20)
+    s.expect("no member can append to its log", "HeadStandsStill", "WorkerRestarted", hold_s=45,
+             may=[*STALL, *STALE_HEADS, "NoLeader", "WorkerDown", "PeerLost", "CommitsFail", "LeadershipUnsettled"])
+    for node in s.c.nodes:
+        node.kill_tree()
+    s.bring_back(*s.c.nodes)
+    s.expect_clear(LONGEST_RANGE_S + 60)
+
+
 @scenario()
 def crashes(s):
     for count, child in enumerate(("op-node", "consensus", "op-node", "consensus"), 1):
@@ -88,6 +141,14 @@ def stalled_clients(s):
     s.expect("all execution clients hang", "HeadStandsStill", *STALE_HEADS, may=[*STALL, "LeadershipUnsettled"])
     s.switch_all(el_hang=0)
     s.expect_clear(LONGEST_RANGE_S + 60)
+
+
+@scenario(sim=["--sequencer.max-safe-lag=15", "--sim=safe_after_blocks=5"])
+def safe_lag_limit(s):
+    """The batcher is down. The leader stays and its sequencer is active, but it builds no blocks."""
+    s.switch_all(safe_after_blocks=10**9)
+    s.expect("op-node has reached its limit", "HeadStandsStill", may=STALE_HEADS)
+    s.switch_all(safe_after_blocks=5)
 
 
 @scenario()

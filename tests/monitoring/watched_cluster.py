@@ -1,4 +1,5 @@
 """A Prometheus server with the shipped rules, and clusters of real conductors that it scrapes."""
+import collections
 import contextlib
 import importlib
 import json
@@ -11,12 +12,15 @@ import time
 
 from queries import ALERTS, ROOT, ask, cl
 
-sys.path += [str(ROOT / "tests/scenarios"), str(ROOT / "tests/upgrade")]
-scene, certificates, releases = map(importlib.import_module, ("scene", "certificates", "releases"))
+sys.path += [str(ROOT / "tests" / name) for name in ("scenarios", "upgrade", "chaos")]
+scene, certificates, releases, links = map(importlib.import_module, ("scene", "certificates", "releases", "links"))
 
 INTERVAL_S = 5  # as in the chart
 SETTLE_S = 3 * INTERVAL_S  # until a change has been scraped and evaluated
 LONGEST_RANGE_S = 600  # alerts on counters clear only after this time
+
+# Never reuse a port: an early scenario has its nodes down while the last ones still pick theirs.
+cl.ports_given = collections.deque()
 
 
 class Prometheus:
@@ -68,6 +72,7 @@ class WatchedCluster(scene.Scene):
                          flags=["--raft.heartbeat-timeout=2s", "--metrics.enabled", "--metrics.addr=127.0.0.1"],
                          **options)
         self.prometheus = prometheus
+        self.cleanup = contextlib.ExitStack()
         self.allowed, self.checked_s = set(), time.monotonic()
         self.closed_port, *self.metrics_ports = cl.free_ports(1 + len(self.c.nodes))
         for node, port in zip(self.c.nodes, self.metrics_ports):
