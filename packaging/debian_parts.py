@@ -9,8 +9,6 @@ import urllib.parse
 from collections.abc import Iterable
 from typing import Any
 
-SOURCE_ARCHIVE = "https://snapshot.debian.org/package"  # Debian's mirrors delete a version once it is superseded.
-
 
 def output_of(*command: str | pathlib.Path) -> str:
     return subprocess.run(command, stdout=subprocess.PIPE, text=True, check=True, timeout=120).stdout.strip()
@@ -47,9 +45,8 @@ def describe(package: str) -> dict[str, Any]:
     name, version, arch, source, source_version = output_of("dpkg-query", "-Wf", fields, package).split()
     distro = "debian-" + platform.freedesktop_os_release()["VERSION_ID"]
     where = urllib.parse.urlencode({"arch": arch, "distro": distro, "upstream": source})
-    sources = {"type": "distribution", "comment": f"Debian source package {source}={source_version}",
-               "url": f"{SOURCE_ARCHIVE}/{urllib.parse.quote(source)}/{urllib.parse.quote(source_version)}/"}
-    return {"type": "library", "name": name, "version": version, "externalReferences": [sources],
+    sources = {"name": "op-conductor:debian-source", "value": f"{source}={source_version}"}
+    return {"type": "library", "name": name, "version": version, "properties": [sources],
             "purl": f"pkg:deb/debian/{urllib.parse.quote(name)}@{urllib.parse.quote(version, safe=':~')}?{where}"}
 
 

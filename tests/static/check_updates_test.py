@@ -118,11 +118,10 @@ class CheckUpdates(unittest.TestCase):
 
 
 class Sources(unittest.TestCase):
-    def test_a_binary_rebuild_links_to_the_version_of_its_source(self):
+    def test_a_binary_rebuild_names_the_version_of_its_source(self):
         with mock.patch.object(debian_parts, "output_of", return_value="libgmp10 2:6+dfsg-1+b2 arm64 gmp 2:6+dfsg-1"):
-            [source] = debian_parts.describe("libgmp10")["externalReferences"]
-        self.assertEqual(source["comment"], "Debian source package gmp=2:6+dfsg-1")
-        self.assertTrue(source["url"].endswith("/package/gmp/2%3A6%2Bdfsg-1/"), source)
+            [source] = debian_parts.describe("libgmp10")["properties"]
+        self.assertEqual(source, {"name": "op-conductor:debian-source", "value": "gmp=2:6+dfsg-1"})
 
 
 if __name__ == "__main__":
