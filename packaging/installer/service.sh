@@ -5,6 +5,7 @@ was_active=0 pid_before='' began=''
 # How far a node is up: 0 not at all, 1 op-node answers, 2 it does its part in a cluster.
 grade_before=0
 NEEDS_RESTART=75
+CERTIFICATE_RELOAD_S=5 # The conductor has tried changed certificate files after this time.
 
 ctl() { OP_CONDUCTOR_RPC_JWT_SECRET=$(configured RPC_JWT_SECRET) CONDUCTORCTL_RPC='' /usr/bin/conductorctl "$@"; }
 text_of() { printf '%s\n' "$status" | sed -n 's/^[[:space:]]*"'"$1"'":[[:space:]]*"\{0,1\}\([^",]*\).*/\1/p' | head -n 1; }
@@ -30,11 +31,25 @@ look_at_service() {
     is_active || return 0
     look
     was_active=1 pid_before=$(main_pid) grade_before=$grade level_before=$(level)
-    # The running conductor has kept its old certificates, but a restart would load the rejected ones.
-    if [ $keep -eq 0 ] && has_refused_certificates && ! changes_certificates; then
-        show_refusal
-        die "the conductor has rejected its certificate files, so a restart could cut $ID off: fix them first, or give --keep"
-    fi
+    printf '%s\n' "$(configured CONSENSUS_TLS_CA)" "$(configured CONSENSUS_TLS_CERT)" "$(configured CONSENSUS_TLS_KEY)" > "$work/certificate-paths"
+    # New programs restart the service by themselves.
+    [ -z "$incoming$rpm" ] || is_installed_already || check_certificates_survive_restart
+}
+# The running conductor keeps its old certificates if it rejects the files. A restart would load those files, and so
+# would the rollback of a change to other paths.
+check_certificates_survive_restart() {
+    [ $keep -eq 0 ] || return 0
+    is_recent=0
+    while read -r file; do
+        [ -n "$file" ] || continue
+        [ -e "$file" ] || ! changes_certificates || return 0 # The files were moved, so only a restart can find them.
+        [ ! -e "$file" ] || [ $(($(date +%s) - $(stat -Lc %Z "$file"))) -gt $CERTIFICATE_RELOAD_S ] || is_recent=1
+    done < "$work/certificate-paths"
+    [ $is_recent -eq 0 ] || sleep $CERTIFICATE_RELOAD_S
+    look
+    has_refused_certificates || return 0
+    show_refusal
+    fail "the conductor has rejected its certificate files, so a restart could cut $ID off: fix them first, or give --keep"
 }
 has_refused_certificates() { [ "$(text_of certificates_refused)" = true ]; }
 changes_certificates() { case $drafted$set_names in *tls/*|*_TLS_*) ;; *) false ;; esac; }
@@ -124,6 +139,7 @@ bring_into_effect() {
         complain "the configuration needs a restart, which --no-restart forbids. The earlier settings stay"
         exit $NEEDS_RESTART
     else
+        check_certificates_survive_restart
         say "restarting with the changed configuration (the conductor hands leadership over first)"
         restart
     fi

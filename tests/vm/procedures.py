@@ -197,7 +197,13 @@ def renew_to_other_names(c, reader, put, invite):
     said = reader.on(vm, [f"! {invite[0]}"])
     assert "would disconnect" in said and "went back" in said, said
     assert not issue(vm, "NAME.b.example")
-    assert "a restart could cut" in vm.shell("! op-conductor-install --yes --set raft.snapshot-threshold=300")
+    own, copy = f"{ETC}/tls/{vm.name}.crt", f"{ETC}/tls/copy.crt"
+    vm.shell(f"cp -p {own} {copy}")
+    restart = "! op-conductor-install --yes --set raft.snapshot-threshold=333"
+    for flags in ("", "--set consensus.tls.allow-plain=true", f"--set consensus.tls.cert={copy}"):
+        assert "a restart could cut" in vm.shell(f"{restart} {flags}")
+    assert issue(vm, "NAME.a.example")
+    assert "a restart could cut" in vm.shell(f"cp {copy} {own} && {restart}")  # before the conductor notices the file
     assert looks(c) == before and vm.status()["ready_reason"] == "ready"
 
 
