@@ -30,6 +30,7 @@ class Host:
     ssh_error: str = ""  # If set, the host has no facts, and is skipped for the rest of the run.
     changes: set[str] = dataclasses.field(default_factory=set)  # the variables that the installer would set
     needs_restart: bool = True
+    warnings: set[str] = dataclasses.field(default_factory=set)
 
     def setting(self, flag: str) -> str | None:
         return next((text[len(flag) + 1:] for text in reversed(self.settings) if text.startswith(f"{flag}=")), None)
@@ -140,7 +141,8 @@ def check_contradictions(host: Host, common: Host, own: Host) -> None:
     witness = host.setting("raft.witness")
     if witness is not None and (witness.lower() in TRUE) != (host.role == "witness"):
         raise Failure(f"{host.name}: ROLE={host.role} contradicts SET=raft.witness: remove one of them")
-    if host.role == "witness" and (own.values.get("NODE_COMMAND") or own.env_files or any(own.variables.values())):
+    has_command = own.values.get("NODE_COMMAND") and host.setting("node.command") != ""
+    if host.role == "witness" and (has_command or own.env_files or any(own.variables.values())):
         raise Failure(f"{host.name} is a witness, which runs no op-node: remove NODE_COMMAND, NODE_ENV_FILE and "
                       "op-node's variables from its section")
     if host.setting("raft.server.id") not in (None, host.name):
@@ -148,8 +150,8 @@ def check_contradictions(host: Host, common: Host, own: Host) -> None:
     for name, flag in ANSWERS.items():
         for value, setting in ((common.values.get(name), common.setting(flag)),
                                (own.values.get(name), host.setting(flag))):
-            if value and setting not in (None, value):
-                raise Failure(f"{host.name}: {name} contradicts SET={flag}: remove one of them")
+            if value and setting not in (None, value):  # Not an error, because 0.2.0 accepts such a file.
+                host.warnings.add(f"{name} contradicts SET={flag}, which takes precedence: remove one of them")
 
 
 def read_hosts(path: pathlib.Path) -> list[Host]:
@@ -188,3 +190,7 @@ def read_env_files(host: Host) -> None:
             host.variables[name] = value
     if host.role == "witness":  # An empty value deletes the variable, which a former sequencer still has.
         host.variables = dict.fromkeys(host.variables, "")
+    elif host.env_files and set(host.variables) == listed:
+        host.warnings.add("NODE_ENV_FILE sets no variable. Is the sequencer key missing?")
+    elif any(name.endswith("_SEQUENCER_KEY") and not value for name, value in host.variables.items()):
+        host.warnings.add("the sequencer key is empty, which deletes it from the host")

@@ -8,6 +8,9 @@ import pathlib
 import re
 
 QUOTED = r"""\\.|"(?:\\.|[^"\\])*"|'[^']*'"""
+HOOK = r"SET\s*=\s*hook\."  # A hook is a shell command.
+OWN_ENTRY = (r"(SET|ID|ADDRESS|SSH|SSH_OPTIONS|ROLE|KEYS|MEMBERS|JOIN|BOOTSTRAP|NODE_COMMAND|NODE_ENV_FILE|"
+             r"(NODE|EXECUTION|L1)_RPC|RPC_PORT|CONSENSUS_(ADDR|PORT)|MIN_PEER_COUNT)[ \t]*=|\[[^ ]*\]([ \t]|$)")
 
 
 class Failure(Exception):
@@ -16,13 +19,19 @@ class Failure(Exception):
 
 def strip_comment(line: str) -> tuple[str, bool]:
     """Also returns whether the line may have a comment inside an unclosed quote."""
-    marks = "#" if re.match(r"SET\s*=\s*hook\.", line) else "#;"  # A hook is a shell command.
+    marks = "#" if re.match(HOOK, line) else "#;"
     for token in re.finditer(rf"""(?P<comment>\\?[ \t][{marks}])|{QUOTED}|(?P<open>["'])""", line):
         if token["comment"]:
             return line[:token.end() - 1].rstrip(), False
         if token["open"]:
             return line, re.search(rf"[ \t][{marks}]", line[token.end():]) is not None
     return line, False
+
+
+def is_next_entry(held: str, line: str) -> bool:
+    """Whether a stray backslash has joined two entries. In a shell command or after env, NAME=VALUE is an argument."""
+    takes_variables = re.match(HOOK, held) or re.search(r"""[=/ "'](env|sh|bash)[ \t]""", held)
+    return re.match(OWN_ENTRY if takes_variables else rf"{OWN_ENTRY}|[A-Z][A-Z0-9_]*[ \t]*=", line) is not None
 
 
 def read_lines(path: pathlib.Path) -> list[tuple[str, str]]:
@@ -35,9 +44,9 @@ def read_lines(path: pathlib.Path) -> list[tuple[str, str]]:
         raise Failure(f"cannot read {path}: {e.strerror}") from None
     lines, held, where = [], "", ""
     for number, line in enumerate([*text.split("\n"), ""], 1):
-        if line.lstrip().startswith(("#", ";")):
+        if line.lstrip().startswith("#" if re.match(HOOK, held) else ("#", ";")):
             continue
-        if held and re.match(r"[A-Z][A-Z0-9_]*[ \t]*=|\[[^ ]*\]([ \t]|$)", line):
+        if held and is_next_entry(held, line):
             raise Failure(f"{where} continues into line {number}: remove the last backslash, or indent that line")
         where = where if held else f"line {number} of {path}"
         line, is_ambiguous = strip_comment((held + line).strip())

@@ -29,8 +29,13 @@ logical_lines() {
             held = ""
             exit 1
         }
+        function is_hook(line) { return line ~ /^SET[ \t]*=[ \t]*hook\./ } # A hook is a shell command.
+        function is_next_entry(line) {
+            if (!is_hook(held) && held !~ /[=\/ "\047](env|sh|bash)[ \t]/) return line ~ /^[A-Z][A-Z0-9_]*[ \t]*=/
+            return line ~ /^(SET|ID|KEYS|MEMBERS|JOIN|BOOTSTRAP|NODE_COMMAND|NODE_ENV_FILE|(NODE|EXECUTION|L1)_RPC|RPC_PORT|CONSENSUS_(ADDR|PORT)|MIN_PEER_COUNT)[ \t]*=/
+        }
         function strip_comment(line,   i, c, quote, comment) {
-            comment = line ~ /^SET[ \t]*=[ \t]*hook\./ ? "^[ \t]#" : "^[ \t][#;]" # A hook is a shell command.
+            comment = is_hook(line) ? "^[ \t]#" : "^[ \t][#;]"
             for (i = 1; i <= length(line); i++) {
                 c = substr(line, i, 1)
                 if (substr(line, i, 2) ~ comment) { if (quote == "") return substr(line, 1, i); is_ambiguous = 1 }
@@ -51,9 +56,9 @@ logical_lines() {
             print first, line
         }
         NR == 1 { sub(/^\357\273\277/, "") }
-        /^[ \t]*[#;]/ { next }
+        /^[ \t]*#/ || (/^[ \t]*;/ && !is_hook(held)) { next }
         held == "" { first = NR }
-        held != "" && /^[A-Z][A-Z0-9_]*[ \t]*=/ { refuse("continues into line " NR ": remove the last backslash, or indent that line") }
+        held != "" && is_next_entry($0) { refuse("continues into line " NR ": remove the last backslash, or indent that line") }
         { take(held $0) }
         END { take(held) }'
 }
@@ -77,7 +82,7 @@ read_node_env_file() {
     esac
     (umask 077 && logical_lines --node-env-file < "$NODE_ENV_FILE" > "$work/variables")
     while read -r number line; do
-        split_entry "${line#export }"
+        split_entry "${line#export[[:blank:]]}"
         is_node_variable "$name" ||
             die "line $number of --node-env-file is not a variable of op-node, such as OP_NODE_P2P_SEQUENCER_KEY=KEY"
         add_node_variable "$name" "$value"

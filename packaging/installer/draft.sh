@@ -47,6 +47,12 @@ draft_settings() {
         line=${rest%%"$NEWLINE"*} rest=${rest#*"$NEWLINE"}
         set_option "$(env_name "${line%%=*}")" "${line#*=}"
     done
+    if is_given raft.witness; then case $(wanted raft.witness) in 1|[tT]*) delete_sequencer_key ;; esac; fi
+}
+delete_sequencer_key() {
+    for name in $(with_entry "$draft_env" '' 'for (key in values) if (key ~ /_NODE_P2P_SEQUENCER_KEY$/) print key'); do
+        ! is_node_variable "$name" || set_option "$name" ''
+    done
 }
 
 check_draft() {

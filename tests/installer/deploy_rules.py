@@ -38,10 +38,15 @@ def check_contradictions():
     for common, own, words in (("", "ROLE=leader", "must be one of"),
                                ("", "ROLE=witness\nNODE_COMMAND=hidden", "runs no op-node"),
                                ("SET=raft.witness=true", "ROLE=standby", "contradicts SET=raft.witness"),
-                               ("SET=raft.server.id=b", "", "contradicts [a]"),
-                               ("SET=l1.rpc=hidden", "L1_RPC=none", "L1_RPC contradicts SET=l1.rpc")):
+                               ("SET=raft.server.id=b", "", "contradicts [a]")):
         said = read(f"{common}\n[a]\nADDRESS=x\n{own}")
         assert words in said and "hidden" not in said, said
+    # These files work with 0.2.0.
+    [host] = read("SET=l1.rpc=hidden\n[a]\nADDRESS=x\nL1_RPC=none")
+    [warning] = host.warnings
+    assert "L1_RPC contradicts SET=l1.rpc" in warning and "hidden" not in warning
+    [host] = read("[a]\nADDRESS=x\nNODE_COMMAND=x\nSET=raft.witness=true\nSET=node.command=")
+    assert host.role == "witness" and "NODE_COMMAND" not in host.values
 
 
 SSH_DOWN, DEAD, NEW, WAITING = "ssh is down", "dead", "not installed", "installed, but not added"

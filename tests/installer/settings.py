@@ -141,6 +141,12 @@ def node_variables(file):
     install("--answers", file)
     assert "SEQUENCER_KEY=" not in FILE.read_text() and "\nOP_NODE_X=" in FILE.read_text()
     assert "would set" not in install("--dry-run", "--answers", file, "--set", "rpc.port=1", "--set", "rpc.port=8547")
+    before = FILE.read_text()
+    file.write_text(f"export\tOP_NODE_P2P_SEQUENCER_KEY={KEY}")
+    install("--node-env-file", file)
+    install("--set", "raft.witness=true", "--set", "node.command=")
+    assert KEY not in FILE.read_text(), "a sequencer has kept its key as a witness"
+    FILE.write_text(before)
 
 
 def appended_secrets():

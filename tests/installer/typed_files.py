@@ -23,8 +23,11 @@ VALUES = (
     ("A=x \\ # one\n# --old \\\n --y # two", "x  --y"),
     ('A="x #1 \\\n y" # z', "x #1  y"),
     ("A=env \\\n B=1 x \\\n", "env  B=1 x"),
+    ("A=/usr/bin/env \\\nGOGC=5 \\\nOP_NODE_B=1 x", "/usr/bin/env GOGC=5 OP_NODE_B=1 x"),
+    ("SET=hook.leader-change=x \\\n; \\\nB=1 y", "hook.leader-change=x ; B=1 y"),
 )
-MISTAKES = (("A=hidden's # paris", "comment"), ("A=hidden \\\n# --last\nSET=x=1", "continues into line 3"))
+MISTAKES = (("A=hidden's # paris", "comment"), ("A=hidden \\\n# --last\nSET=x=1", "continues into line 3"),
+            ("A=env hidden \\\nSET=x=1", "continues into"), ("A=x \\\nOP_NODE_B=hidden", "continues into"))
 
 
 def read_as_both(path, text):
@@ -58,6 +61,12 @@ def check_template(path):
         read_env_files(host)
         assert ("NODE_COMMAND" in host.values) == (host.role != "witness")
         assert host.variables == {"OP_NODE_P2P_SEQUENCER_KEY": "" if host.role == "witness" else "1"}
+        assert not host.warnings
+    for text in ("", "OP_NODE_P2P_SEQUENCER_KEY="):
+        path.with_name("op-node.env").write_text(text)
+        for host in read_hosts(path):
+            read_env_files(host)
+            assert ("sequencer key" in str(host.warnings)) == (host.role != "witness")
 
 
 if __name__ == "__main__":
