@@ -12,7 +12,7 @@ struct node;
 
 struct member_sync {
     uint64_t id;
-    uint64_t in_sync_ms; /* when it was last reachable and caught up, or came to this position in the membership */
+    uint64_t in_sync_ms; /* when it was last reachable and caught up, or joined */
 };
 
 struct formation {

@@ -24,12 +24,16 @@ static bool is_in_sync(const struct node *n, uint64_t id, uint64_t now_ms)
 void formation_track_members(struct node *n, uint64_t now_ms)
 {
     const struct membership *all = node_membership(n);
-    for (unsigned i = 0; i < CLUSTER_SERVERS_MAX; i++) {
-        struct member_sync *sync = &n->formation.sync[i];
-        const uint64_t id = i < all->count ? all->members[i].id : 0;
-        if (sync->id != id || (id != 0 && is_in_sync(n, id, now_ms)))
-            *sync = (struct member_sync){id, now_ms};
+    struct member_sync next[CLUSTER_SERVERS_MAX] = {0};
+    for (unsigned i = 0; i < all->count; i++) {
+        next[i] = (struct member_sync){all->members[i].id, now_ms};
+        if (is_in_sync(n, next[i].id, now_ms))
+            continue;
+        for (unsigned k = 0; k < CLUSTER_SERVERS_MAX; k++) /* a removal shifts the positions */
+            if (n->formation.sync[k].id == next[i].id)
+                next[i] = n->formation.sync[k];
     }
+    memcpy(n->formation.sync, next, sizeof next);
 }
 
 static void describe_member(const struct node *n, unsigned position, uint64_t now_ms, struct member_condition *ret)

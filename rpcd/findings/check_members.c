@@ -6,13 +6,18 @@
 #include <stdio.h>
 #include <string.h>
 
-static const char *find_connection_fix(enum reason_code refusal)
+static const char *find_connection_fix(const struct member_status *m)
 {
+    const enum reason_code refusal = m->refusal_reason;
     if (refusal == REASON_INCOMPATIBLE_RELEASE)
         return "upgrade that node: see upgrading.md";
     if (refusal == REASON_OTHER_CLUSTER)
         return "compare conductorctl status on both nodes. Stop the one whose cluster lacks the chain's newest blocks, "
                "and move its storage directory away";
+    if (m->suffrage == SUFFRAGE_NONVOTER && refusal == REASON_NONE)
+        return "this member is a standby, so the quorum does not need it. Start it, or run conductorctl remove if it "
+               "will not return. If its "
+               "address has changed, run conductorctl add-nonvoter";
     return "check that op-conductor is running there, and that the consensus ports are open in both directions. If its "
            "address has changed, or it does not rejoin after losing its storage, run conductorctl add-voter. If mTLS "
            "fails, run conductorctl invite";
@@ -27,8 +32,8 @@ static void report_absence(struct doctor_report *r, const struct member_status *
                    "wait if it has just started. Otherwise its supervisor process hangs: restart op-conductor there",
                    "%s at %s is reachable, but %s", m->id, m->addr, absence);
     else
-        doctor_add(r, DOCTOR_ERROR, FINDING_MEMBER_UNREACHABLE, find_connection_fix(m->refusal_reason),
-                   "%s at %s is %s%s%s", m->id, m->addr, absence, m->refusal[0] != '\0' ? ": " : "", m->refusal);
+        doctor_add(r, DOCTOR_ERROR, FINDING_MEMBER_UNREACHABLE, find_connection_fix(m), "%s at %s is %s%s%s", m->id,
+                   m->addr, absence, m->refusal[0] != '\0' ? ": " : "", m->refusal);
 }
 
 static void check_clock(struct doctor_report *r, const struct conductor_status *s, const struct member_status *m)

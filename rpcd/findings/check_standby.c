@@ -33,7 +33,7 @@ void doctor_check_standby(struct doctor_report *r, const struct conductor_status
     FOR_EACH_MEMBER (m, s) {
         if (!m->is_voter)
             continue;
-        if (can_take_over(s, m))
+        if (can_take_over(s, m) || (m->is_current && m->readiness == READY_PAUSED)) /* a resume is the simpler fix */
             ready++;
         else if (!m->is_reachable)
             unreachable = m;
@@ -48,11 +48,13 @@ void doctor_check_standby(struct doctor_report *r, const struct conductor_status
         doctor_add(r, DOCTOR_WARNING, FINDING_STANDBY_AVAILABLE, fix, "standby %s could become voter number %u",
                    standby->id, s->voters + 1);
     } else if (unreachable != NULL) {
-        snprintf(
-            fix, sizeof fix,
-            "unless that voter returns soon, run conductorctl demote %.128s && conductorctl add-voter %.128s. With "
-            "--raft.replace-voter-after, the leader does this automatically",
-            unreachable->id, standby->id);
+        snprintf(fix, sizeof fix,
+                 "%srun conductorctl demote %.128s && conductorctl add-voter %.128s. From feature level 5 on, "
+                 "--raft.replace-voter-after does this automatically",
+                 !s->is_leader ? "if the leader cannot reach that voter either, "
+                 : ready > 0   ? "unless that voter returns soon, "
+                               : "",
+                 unreachable->id, standby->id);
         doctor_add(r, DOCTOR_WARNING, FINDING_STANDBY_AVAILABLE, fix,
                    "standby %s could replace the unreachable voter %s", standby->id, unreachable->id);
     } else if (ready < 2 && unready != NULL) {

@@ -75,6 +75,23 @@ def an_optional_member_returns_its_vote(s):
     wait_voters(lead, second, first)
 
 
+@scenario(nodes=5, flags=["--raft.replace-voter-after=12s"])
+def a_removal_does_not_restart_the_delay(s):
+    """The dead voter moves up in the membership, and the reported outage still counts from its death."""
+    lead = s.c.wait_sequencer()
+    order = [m["id"] for m in lead.status()["servers"]]
+    removed, standby, second, dead = sorted(s.others(lead), key=lambda n: order.index(n.name))
+    for n in (removed, standby):
+        lead.ctl("--yes", "demote", n.name)
+    dead.kill_tree()
+    died = time.monotonic()
+    time.sleep(8)
+    lead.ctl("--yes", "remove", removed.name)
+    wait_voters(lead, second, standby)
+    assert time.monotonic() - died < int(re.search(r"lagging for (\d+) s", lead.ctl("events"))[1]) + 7
+    assert "this member is a standby" in " ".join(lead.ctl("doctor", code=4).split())
+
+
 def advice(node):
     findings = json.loads(node.ctl("--json", "doctor", code=None))
     return next((f["fix"] for f in findings if f["code"] == "standby_available"), None)

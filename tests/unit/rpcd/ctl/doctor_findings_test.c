@@ -79,6 +79,7 @@ static void a_standby_is_named_when_it_would_help(void **state)
 #define WITNESS(id) VOTER(id, "", "'ready_reason':'witness'")
     static const char *const rows[][2] = {
         {WITH_STANDBY(READY("a"), READY("c"), "ready"), ""},
+        {WITH_STANDBY(WITNESS("a"), PAUSED("c"), "ready"), ""},
         {WITH_STANDBY(READY("a"), PAUSED("c"), "ready"), ""},
         {WITH_STANDBY(READY("a"), SILENT("c"), "el_syncing"), ""},
         {WITH_STANDBY(WITNESS("a"), SILENT("c"), "witness"), ""},
