@@ -10,6 +10,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#define OP_NODE_METRICS_PORT 7300 /* its default, and ours */
+
 static bool is_same_server(const char *a_url, const char *b_url)
 {
     const struct url_server a = url_find_server(a_url), b = url_find_server(b_url);
@@ -39,6 +41,32 @@ static void warn_about_membership(const struct options *o)
                  LOG_S("advertised", o->consensus_advertised));
 }
 
+/* A boolean flag without a value is true, and does not take the next argument. */
+static bool is_switched(const struct options *o, char *const envp[], const char *flag, const char *variable, bool to)
+{
+    for (char *const *arg = o->node_argv; arg != NULL && *arg != NULL; arg++)
+        if (**arg == '-' && strcmp(*arg + strspn(*arg, "-"), flag) == 0)
+            return to;
+    const char *text = options_find_node_setting(o, envp, flag, variable);
+    bool value;
+    return text != NULL && go_parse_bool(text, &value) == 0 && value == to;
+}
+
+static void warn_about_switches(const struct options *o, char *const envp[])
+{
+    static const struct {
+        const char *flag, *variable;
+        bool wrong;
+    } switches[] = {{"conductor.enabled", "OP_NODE_CONDUCTOR_ENABLED", false},
+                    {"sequencer.enabled", "OP_NODE_SEQUENCER_ENABLED", false},
+                    {"rpc.enable-admin", "OP_NODE_RPC_ENABLE_ADMIN", false},
+                    {"p2p.disable", "OP_NODE_P2P_DISABLE", true}};
+    for (size_t i = 0; i < sizeof switches / sizeof *switches; i++)
+        if (is_switched(o, envp, switches[i].flag, switches[i].variable, switches[i].wrong))
+            LOG_WARN("With this setting, op-node never becomes ready to sequence", LOG_S("flag", switches[i].flag),
+                     LOG_S("variable", switches[i].variable), LOG_S("value", switches[i].wrong ? "true" : "false"));
+}
+
 /* Returns 0 if op-node's setting is absent or no number. */
 static uint64_t find_node_port(const struct options *o, char *const envp[], const char *flag, const char *variable)
 {
@@ -55,14 +83,17 @@ static void warn_about_clients(const struct options *o, char *const envp[])
         options_find_node_setting(o, envp, "conductor.rpc", client_of(CLIENT_OP_NODE)->conductor_variable);
     if (strcmp(o->node_rpc, o->execution_rpc) == 0)
         LOG_WARN("--node.rpc and --execution.rpc name the same server, but op-node and the execution client are two");
+    if (strcmp(o->l1_rpc, o->execution_rpc) == 0)
+        LOG_WARN("--l1.rpc is the same as --execution.rpc, which serves L2");
     if (rpc_port != 0 && !url_is_ipc(o->node_rpc) && rpc_port != url_find_server(o->node_rpc).port)
         LOG_WARN("The port of --node.rpc is not op-node's --rpc.port",
                  LOG_U("node.rpc", url_find_server(o->node_rpc).port), LOG_U("op-node", rpc_port));
     if (conductor != NULL && url_find_server(conductor).port != o->rpc_port)
         LOG_WARN("op-node's --conductor.rpc does not lead to --rpc.port. Remove it: the conductor sets it",
                  LOG_U("rpc.port", o->rpc_port));
-    if (o->metrics_enabled && metrics_port != 0 && metrics_port == o->metrics_port)
-        LOG_WARN("The conductor and op-node have the same --metrics.port", LOG_U("port", metrics_port));
+    if (o->metrics_enabled && is_switched(o, envp, "metrics.enabled", "OP_NODE_METRICS_ENABLED", true) &&
+        (metrics_port != 0 ? metrics_port : OP_NODE_METRICS_PORT) == o->metrics_port)
+        LOG_WARN("The conductor and op-node have the same --metrics.port", LOG_U("port", o->metrics_port));
 }
 
 /* The secrets may differ if op-node uses another endpoint, such as rollup-boost. healthd tries the secret at startup.
@@ -78,23 +109,13 @@ static bool has_wrong_engine_secret(const struct options *o, char *const envp[])
            memcmp(secret, o->engine_secret, sizeof secret) != 0;
 }
 
-static bool is_turned_off(const struct options *o, char *const envp[], const char *flag, const char *variable)
-{
-    const char *text = options_find_node_setting(o, envp, flag, variable);
-    bool is_on;
-    return text != NULL && go_parse_bool(text, &is_on) == 0 && !is_on;
-}
-
 int check_contradictions(const struct options *opts, char *const envp[], char *error, size_t error_size)
 {
     warn_about_membership(opts);
     if (opts->raft_witness)
         return 0;
     warn_about_clients(opts, envp);
-    if (is_turned_off(opts, envp, "conductor.enabled", client_of(CLIENT_OP_NODE)->enabled_variable) ||
-        is_turned_off(opts, envp, "sequencer.enabled", "OP_NODE_SEQUENCER_ENABLED"))
-        LOG_WARN("OP_NODE_CONDUCTOR_ENABLED or OP_NODE_SEQUENCER_ENABLED is false, but a managed op-node needs both to "
-                 "sequence");
+    warn_about_switches(opts, envp);
     if (!has_wrong_engine_secret(opts, envp))
         return 0;
     snprintf(error, error_size,

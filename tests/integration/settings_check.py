@@ -94,7 +94,9 @@ def contradictions(bin_dir):
                 ({"NODE_RPC": good["EXECUTION_RPC"]}, "the same server"),
                 ({"NODE_COMMAND": node + " --rpc.port 5009"}, "op-node's --rpc.port"),
                 ({"NODE_COMMAND": node + " --conductor.rpc=http://127.0.0.1:5009"}, "--conductor.rpc"),
-                ({"NODE_COMMAND": node + " --metrics.port=7300", "METRICS_ENABLED": "true"}, "--metrics.port"),
+                ({"NODE_COMMAND": node + " --metrics.enabled", "METRICS_ENABLED": "true"}, "--metrics.port"),
+                ({"NODE_COMMAND": node + " --p2p.disable"}, "p2p.disable"),
+                ({"L1_RPC": good["EXECUTION_RPC"]}, "serves L2"),
                 ({"first": "OP_NODE_CONDUCTOR_ENABLED=false\n"}, "OP_NODE_CONDUCTOR_ENABLED"),
                 ({"RAFT_REPLACE_VOTER_AFTER": "5m", "RAFT_MAX_LEVEL": 4}, "--raft.max-level")]:
             c.write(**good | changes)
