@@ -82,5 +82,5 @@ def table_row(rule: str) -> str:
 
 
 def render(rules: str) -> str:
-    rows = [table_row(rule) for rule in rules.split("- alert: ")[1:]]
+    rows = [table_row(rule.split("- record: ")[0]) for rule in rules.split("- alert: ")[1:]]
     return "\n".join([INTRODUCTION, *sorted(rows, key=lambda row: "| critical |" not in row)])
