@@ -95,7 +95,8 @@ def mistakes():
     refused("quotes", "--node-command", "true", KEY)
     refused("unknown option", "--node-command", "true", f"--p2p.sequencer.key={KEY}")
     refused("consensus.tls", "--set", f"consensus.tls.key={ETC}/tls/ca.crt")
-    refused("--rpc-port contradicts --set rpc.port", "--rpc-port", "1", "--set", "rpc.port=2")
+    said = install("--dry-run", "--rpc-port", "5001", "--set", "rpc.port=5002")
+    assert "--rpc-port contradicts --set rpc.port" in said and "5002" in said and "5001" not in said, said
     refused("witness runs no op-node", "--node-command", "true", "--set", "raft.witness=true")
     said = install("--dry-run", "--node-command", f"true --key={KEY}", "--node-rpc", f"http://127.0.0.1:1/{KEY}",
                    "--execution-rpc", "http://a:b@el", "--set", "hook.leader-change=curl -u a:b pager")
