@@ -1,5 +1,6 @@
 """Plays for helm upgrade, helm rollback and the rollout guard."""
 import json
+import re
 import time
 
 from plays import delete, form, lead, stop_all
@@ -130,6 +131,23 @@ def bad_updates(r):
         r.wait_whole()
 
 
+def eviction(r):
+    """a pod disappears without terminating, while a bad update is stuck at another pod"""
+    form(r)
+    for broken in (2, 1):
+        with r.step(f"the update breaks pods 0 and {broken}", has_majority=False):
+            before = uids(r)
+            r.install(initContainers=[container(r, "fail", f"[ $POD_INDEX = {3 - broken} ]")])
+            wait_replaced(r, PODS[broken], before)
+            require_kept(r, PODS[:1], before)
+            r.kubectl("delete", "pod", PODS[0], "--force", "--grace-period=0")
+            r.wait(lambda: r.ctl(PODS[0], "wait-ready"))
+            r.wait_block()
+    with r.step("correct the update"):
+        r.install(initContainers=[])
+        r.wait_whole()
+
+
 def all_down(r):
     """updates when all pods are broken, and when none exists"""
     form(r, initContainers=gate(r, "a"))
@@ -208,6 +226,33 @@ def previous_chart(r):
         r.wait_whole()
 
 
+def prerequisites(r):
+    """upgrades from 0.2.0 that cannot install a working guard change nothing, and name the value to set"""
+    def snapshot():
+        return r.kubectl("get", "statefulset,deployment,networkpolicy", "-o", "jsonpath={.items[*].spec}")
+
+    install_earlier(r, EARLIER_CHARTS[-1])
+    r.kubectl("create", "rolebinding", "operator", "--clusterrole=admin", "--user=operator")
+    r.create("ConfigMap", {"name": "empty"}, data={"ca.crt": ""})
+    with r.step("refused upgrades"):
+        before, options = snapshot(), r.chart_options
+        require_refused(r, "rollout.guard", "--kube-as-user=operator")
+        if r.previous_image:
+            require_refused(r, "rollout.image", image=r.previous_image)
+        r.chart_options = ["--set=rollout.apiCaConfigMap=empty"]
+        require_refused(r, "Set rollout.apiCaConfigMap")
+        r.chart_options = options
+        require(snapshot() == before, "a refused upgrade changed the release")
+    with r.step("the namespace's admin upgrades without the guard"):
+        r.helm("upgrade", "--kube-as-user=operator", "--set=rollout.guard=false")
+        r.wait_whole()
+    with r.step("and with it, after the commands of docs/containers.md"):
+        page = (ROOT / "docs/containers.md").read_text(encoding="utf-8")
+        for line in re.findall(r"^    kubectl (create role.*)", page, re.M):
+            r.kubectl(*line.replace("USER", "operator").split())
+        r.helm("upgrade", "--kube-as-user=operator", "--wait")
+
+
 def first_chart(r):
     """an upgrade from the first chart, which has no guard, while the op-node of pod 0 is down"""
     healthy = r.values["opNode"]
@@ -220,5 +265,5 @@ def first_chart(r):
         r.wait_whole()
 
 
-PLAYS = {play.__name__: play for play in (waiting, pod_down, bad_updates, all_down, not_ready, shrinking,
-                                          previous_chart, first_chart)}
+PLAYS = {play.__name__: play for play in (waiting, pod_down, bad_updates, eviction, all_down, not_ready, shrinking,
+                                          previous_chart, prerequisites, first_chart)}

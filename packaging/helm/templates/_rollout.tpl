@@ -52,6 +52,10 @@ resources: {{ .Values.toolResources | default $default | toJson }}
         - sh
         - -c
         - |
+          if [ ! -s /var/run/secrets/kubernetes.io/serviceaccount/ca.crt ]; then
+              echo "The Kubernetes API's CA is missing. Set rollout.apiCaConfigMap to a ConfigMap that has it as ca.crt."
+              exit 1
+          fi
           conductorctl help rollout guard 2> /dev/null | grep -q STATEFULSET && exec {{ .command }}
           echo "This image has no rollout guard. Set rollout.image to op-conductor 0.3.0 or later."
           exit 1

@@ -18,6 +18,22 @@ spec:
 ---
 {{- /* Helm updates the StatefulSet without waiting for the guard, which may be down or not yet installed. */}}
 {{ include "op-conductor.hookJob" (dict "root" . "tool" "prepare" "weight" 2 "pod" (include "op-conductor.guardPod" $prepare)) }}
+---
+{{- /*
+The built-in admin role cannot grant this right. Helm would fail at the guard's Role, half way through an upgrade and perhaps
+with the rollout held. This unbound Role fails before any change. Its name is the only advice that the error can show.
+*/}}
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: {{ $name }}-needs-this-right-or-rollout.guard-false
+  labels: {{ include "op-conductor.labels" . }}
+  annotations:
+    helm.sh/hook: pre-install,pre-upgrade,pre-rollback
+    helm.sh/hook-weight: "-1"
+    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+rules:
+  - {apiGroups: [apps], resources: [statefulsets/status], resourceNames: [{{ $name }}], verbs: [patch]}
 {{- range list $guard $prepare }}
 ---
 apiVersion: v1

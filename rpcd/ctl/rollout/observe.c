@@ -45,6 +45,13 @@ static struct rollout_pod read_pod(const cJSON *metadata, const cJSON *status)
     return pod;
 }
 
+/* The chart raised this threshold when it introduced the guard. */
+static bool predates_guard(const cJSON *spec)
+{
+    const cJSON *container = find_item(field_get(spec, "containers"), "name", "op-conductor");
+    return field_number(field_get(container, "readinessProbe"), "successThreshold") <= 1;
+}
+
 /* The Ready condition is not enough: it gives no reason, and outlives a dead Kubernetes node by most of a minute.
  * Returns whether the conductor answered. */
 static bool probe(struct kube_client *c, struct rollout_pod *pod, const cJSON *status)
@@ -79,6 +86,7 @@ static void read_pods(struct kube_client *c, struct observation *o)
         if (ordinal >= ROLLOUT_PODS_MAX || find_item(field_get(metadata, "ownerReferences"), "name", o->name) == NULL)
             continue;
         pods[ordinal] = read_pod(metadata, status);
+        pods[ordinal].predates_guard = predates_guard(field_get(item, "spec"));
         has_answer |= probe(c, &pods[ordinal], status);
     }
     /* A network policy may block all probes, as that of chart 0.2.0 does. */

@@ -75,6 +75,23 @@ static const struct rollout_pod *find_highest_outdated(const struct rollout *r)
     return NULL;
 }
 
+/* A working pod without the update, if a pod with the update does not work. Kubernetes recreates an evicted or force
+ * deleted pod before the guard sees it terminate, so this pod's revision must be selected in advance. */
+static const struct rollout_pod *find_fallback(const struct rollout *r)
+{
+    const struct rollout_pod *fallback = NULL;
+    bool is_update_suspect = false;
+    for (const struct rollout_pod *pod = r->pods; pod < r->pods + r->replicas; pod++) {
+        if (pod->name == NULL || pod->is_terminating)
+            return NULL;
+        if (!rollout_is_outdated(r, pod))
+            is_update_suspect |= pod->state < POD_IDLE;
+        else if (fallback == NULL && pod->state >= POD_IDLE)
+            fallback = pod;
+    }
+    return is_update_suspect ? fallback : NULL;
+}
+
 static bool is_awaited_by_kubernetes(const struct rollout *r, const struct rollout_pod *pod)
 {
     if (pod == &r->pods[r->replicas - 1])
@@ -168,7 +185,12 @@ struct rollout_plan rollout_decide(const struct rollout *r, int64_t now_s)
     if (!is_busy && !are_all_ready)
         plan.replace = choose_pod(r, now_s);
     plan.is_held |= plan.replace != NULL;
-    if (plan.is_held)
-        plan.current_revision = plan.replace != NULL ? r->update_revision : choose_revision(r);
+    /* The fallback takes effect only during a hold, which would outlast a rollback to a chart without a guard. */
+    const struct rollout_pod *fallback = is_busy ? NULL : find_fallback(r);
+    plan.is_held |= fallback != NULL && !fallback->predates_guard;
+    if (plan.replace != NULL)
+        plan.current_revision = r->update_revision;
+    else if (plan.is_held)
+        plan.current_revision = fallback != NULL ? fallback->revision : choose_revision(r);
     return plan;
 }

@@ -29,6 +29,7 @@ struct rollout_pod {
     bool is_terminating;
     bool may_be_sequencing;
     bool has_ready_condition; /* Kubernetes' view, which lags behind `state` */
+    bool predates_guard;      /* created by chart 0.2.0 or earlier */
     int64_t created_s;
     int64_t changed_s; /* when that condition last changed, or when the pod was deleted while it was ready */
 };

@@ -10,7 +10,7 @@
 
 /* One letter per pod, in upper case if the pod has the update: Down, unreachable (X), Voting, Unhealthy, Idle or Ready.
  * Marks after a letter: * sequencing, - terminating, ! Kubernetes has not noticed the state, + changed a moment ago,
- * > changed after the updated pods were created. */
+ * > changed after the updated pods were created, < from a chart without a guard. */
 static struct rollout parse(const char *text)
 {
     static const char letters[] = "dxvuir";
@@ -28,6 +28,7 @@ static struct rollout parse(const char *text)
             pod->may_be_sequencing = pod->state == POD_READY || pod->state == POD_UNREACHABLE;
         }
         pod->may_be_sequencing |= *text == '*';
+        pod->predates_guard |= *text == '<';
         pod->is_terminating |= *text == '-';
         pod->has_ready_condition ^= *text == '!';
         pod->changed_s = *text == '+' ? NOW_S : *text == '>' ? 600 : pod->changed_s;
@@ -49,15 +50,19 @@ static void test_decisions(void **state)
         {"r r r", false, NONE, "unchanged", "Kubernetes updates a healthy cluster"},
         {"D R R", true, NONE, "unchanged", "the hold precedes the update"},
         {"R R X!", true, NONE, "unchanged", "a Kubernetes node has died"},
-        {"r r D", false, NONE, "unchanged", "Kubernetes waits for the highest pod"},
+        {"r r d-+", false, NONE, "unchanged", "Kubernetes waits for the highest pod"},
+        {"r r D", true, NONE, "old", "an evicted pod must not get the update that broke pod 2"},
+        {"r< r< D", false, NONE, "unchanged", "a hold would outlast the rollback"},
+        {"r< D R", true, NONE, "old", "after that rollback, pod 1 returns without the update"},
+        {"D d r r r", true, 1, "new", "a repair takes precedence"},
         {"r d-!+ R", false, NONE, "unchanged", "a hold would end kubectl rollout status"},
         {"r d-+ R", true, NONE, "new", "a second update must not stop pod 2"},
         {"r R! R", false, NONE, "unchanged", "the hold ends before the pod counts as ready"},
         {"d-!+ r R", true, NONE, "new", "a pod is deleted half way"},
         {"d r r", true, 0, "new", "the update may repair the pod"},
         {"d+ r r", true, NONE, "unchanged", "the pod may be restarting"},
-        {"D r r", true, NONE, "unchanged", "the update did not repair it"},
-        {"D r r r r", true, NONE, "unchanged", "nor does a bad update reach two of five"},
+        {"D r r", true, NONE, "old", "the update did not repair it"},
+        {"D r r r r", true, NONE, "old", "nor does a bad update reach two of five"},
         {"d d D", true, 1, "new", "all pods were broken"},
         {"d> d> D", true, NONE, "unchanged", "the update may be what broke pod 2"},
         {"d-!+ r D", true, NONE, "old", "a restarted pod does not get that update"},
