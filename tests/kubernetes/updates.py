@@ -206,6 +206,22 @@ def shrinking(r):
         r.wait_whole()
 
 
+def standby(r):
+    """one upgrade removes two of five pods and changes the others, while pod 0 is a standby"""
+    r.install(replicas=5)
+    r.wait_whole(5)
+    lead(r, PODS[1])
+    with r.step("the update waits for a third voter"):
+        before = uids(r)
+        r.ctl(PODS[1], "--yes", "demote", PODS[0])
+        r.install(replicas=3, podLabels={"update": "1"})
+        r.wait(lambda: require(len(r.pods()) == 3, "pods are left"))
+        require_kept(r, PODS[:3], before)
+    with r.step("promote pod 0"):
+        r.ctl(r.leader(), "add-voter", PODS[0], f"{PODS[0]}:50050")
+        r.wait_whole()
+
+
 def install_earlier(r, commit):
     run("git", "-C", ROOT, "archive", f"--output={r.logs}/chart.tar", commit, "packaging")
     run("tar", "-C", r.logs, "-xf", r.logs / "chart.tar")
@@ -266,4 +282,4 @@ def first_chart(r):
 
 
 PLAYS = {play.__name__: play for play in (waiting, pod_down, bad_updates, eviction, all_down, not_ready, shrinking,
-                                          previous_chart, prerequisites, first_chart)}
+                                          standby, previous_chart, prerequisites, first_chart)}

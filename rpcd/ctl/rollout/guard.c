@@ -46,7 +46,8 @@ static void report(struct guard *g, const struct rollout *r, const struct rollou
     for (unsigned i = 0; i < r->replicas && used < sizeof line; i++) {
         const struct rollout_pod *pod = &r->pods[i];
         const char *note = pod == plan->replace ? " (replacing it)" : rollout_is_outdated(r, pod) ? " (outdated)" : "";
-        used += (size_t)snprintf(line + used, sizeof line - used, "; pod %u is %s%s", i, states[pod->state], note);
+        const char *state = pod->is_standby ? "a standby" : states[pod->state];
+        used += (size_t)snprintf(line + used, sizeof line - used, "; pod %u is %s%s", i, state, note);
     }
     say(g, line);
 }

@@ -68,7 +68,7 @@ static bool probe(struct kube_client *c, struct rollout_pod *pod, const cJSON *s
         snprintf(ready, sizeof ready, "%s", kube_probe(c, address, RPC_PORT, "/ready"));
         rollout_classify(pod, ready, "");
     }
-    if (pod->state != POD_READY && pod->state != POD_UNREACHABLE)
+    if (pod->state != POD_UNREACHABLE)
         rollout_classify(pod, ready, kube_probe(c, address, METRICS_PORT, "/metrics"));
     return pod->state != POD_UNREACHABLE;
 }

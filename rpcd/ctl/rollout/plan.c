@@ -9,6 +9,7 @@
 /* An election or a restart makes a pod unready for less than this. */
 #define SETTLE_S 10
 #define CONTACT_MAX_S 3.0
+#define VOTERS_MIN 3
 
 /* ---- the state of a pod ---- */
 
@@ -49,6 +50,7 @@ static enum pod_state find_state(const char *ready, const char *metrics)
 void rollout_classify(struct rollout_pod *pod, const char *ready, const char *metrics)
 {
     pod->state = find_state(ready, metrics);
+    pod->is_standby = pod->state == POD_READY && strstr(metrics, "\nop_conductor_ready 0\n") != NULL;
     pod->may_be_sequencing = pod->state != POD_DOWN && !has_reason(ready, READY_NODE_DOWN) &&
                              strstr(metrics, "\nop_conductor_sequencing 0\n") == NULL;
 }
@@ -109,6 +111,16 @@ static bool is_scaling_down(const struct rollout *r)
     return false;
 }
 
+/* Pod 4 has replaced pod 0 as a voter, and a scale-down removes it. Until pod 0 is promoted, all three pods are ready
+ * but the quorum needs both of the others. */
+static bool lacks_voters(const struct rollout *r)
+{
+    unsigned standbys = 0;
+    for (unsigned i = 0; i < r->replicas; i++)
+        standbys += r->pods[i].is_standby ? 1 : 0;
+    return standbys > 0 && r->replicas - standbys < VOTERS_MIN;
+}
+
 bool rollout_needs_lock(const struct rollout *r, unsigned next_replicas)
 {
     return next_replicas < r->replicas || find_highest_outdated(r) != NULL;
@@ -132,6 +144,8 @@ static bool can_spare(const struct rollout *r, const struct rollout_pod *pod, in
     bool is_stalled = true, are_others_as_fit = true, has_successor = false;
     if (pod->state == POD_DOWN)
         return is_settled(r, pod, now_s);
+    if (lacks_voters(r))
+        return false;
     for (const struct rollout_pod *other = r->pods; other < r->pods + r->replicas; other++) {
         if (!is_settled(r, other, now_s))
             return false;
@@ -176,7 +190,7 @@ static const char *choose_revision(const struct rollout *r)
 struct rollout_plan rollout_decide(const struct rollout *r, int64_t now_s)
 {
     const bool is_busy = now_s < r->locked_until_s || is_scaling_down(r);
-    struct rollout_plan plan = {.is_held = is_busy, .current_revision = r->current_revision};
+    struct rollout_plan plan = {.is_held = is_busy || lacks_voters(r), .current_revision = r->current_revision};
     bool are_all_ready = true;
     for (const struct rollout_pod *pod = r->pods; pod < r->pods + r->replicas; pod++) {
         are_all_ready &= pod->state == POD_READY;

@@ -28,6 +28,7 @@ struct rollout_pod {
     enum pod_state state;
     bool is_terminating;
     bool may_be_sequencing;
+    bool is_standby;          /* known only while the pod is ready */
     bool has_ready_condition; /* Kubernetes' view, which lags behind `state` */
     bool predates_guard;      /* created by chart 0.2.0 or earlier */
     int64_t created_s;
@@ -54,7 +55,7 @@ struct rollout_plan rollout_decide(const struct rollout *r, int64_t now_s);
 /* Whether applying an update with this number of replicas could stop two pods before the guard reacts. */
 bool rollout_needs_lock(const struct rollout *r, unsigned next_replicas);
 bool rollout_is_outdated(const struct rollout *r, const struct rollout_pod *pod);
-/* Sets `state` and `may_be_sequencing` from the bodies of GET /ready and GET /metrics, which are "" if unavailable. */
+/* Classifies the pod by the bodies of GET /ready and GET /metrics, which are "" if unavailable. */
 void rollout_classify(struct rollout_pod *pod, const char *ready, const char *metrics);
 
 #endif

@@ -10,7 +10,7 @@
 
 /* One letter per pod, in upper case if the pod has the update: Down, unreachable (X), Voting, Unhealthy, Idle or Ready.
  * Marks after a letter: * sequencing, - terminating, ! Kubernetes has not noticed the state, + changed a moment ago,
- * > changed after the updated pods were created, < from a chart without a guard. */
+ * > changed after the updated pods were created, < from a chart without a guard, ~ a standby. */
 static struct rollout parse(const char *text)
 {
     static const char letters[] = "dxvuir";
@@ -29,6 +29,7 @@ static struct rollout parse(const char *text)
         }
         pod->may_be_sequencing |= *text == '*';
         pod->predates_guard |= *text == '<';
+        pod->is_standby |= *text == '~';
         pod->is_terminating |= *text == '-';
         pod->has_ready_condition ^= *text == '!';
         pod->changed_s = *text == '+' ? NOW_S : *text == '>' ? 600 : pod->changed_s;
@@ -76,6 +77,9 @@ static void test_decisions(void **state)
         {"r r I", true, 1, "new", "a drained pod still votes"},
         {"r I R+", true, NONE, "unchanged", "minReadySeconds applies"},
         {"r I I", true, NONE, "unchanged", "no other pod may sequence"},
+        {"r~ r r", true, NONE, "unchanged", "the quorum needs both voters"},
+        {"r~ r i", true, NONE, "unchanged", "even a drained one"},
+        {"r~ r r r~ r", false, NONE, "unchanged", "three voters can spare one"},
         {"x x x", true, NONE, "unchanged", "the guard is cut off"},
     };
     (void)state;
