@@ -197,11 +197,14 @@ def not_ready(r):
 
 
 def shrinking(r):
-    """one upgrade removes two of five pods and changes the others, while pod 0 is down"""
+    """one upgrade removes two of five pods and changes the others, but not while pod 0 is down"""
     r.install(replicas=5, initContainers=gate(r, "a"))
     r.wait_whole(5)
-    with r.step("scale down and repair"):
+    with r.step("refused with pod 0 down"):
         break_pods(r, PODS[:1], "a")
+        require_refused(r, "would lose the quorum", replicas=3)
+    with r.step("repair and scale down"):
+        mend(r, PODS[0], "a")
         r.install(replicas=3, initContainers=[])
         r.wait_whole()
 

@@ -125,6 +125,12 @@ static int guard_once(struct guard *g, const struct observation *o, int64_t now_
 
 static int prepare_once(struct guard *g, const struct observation *o, int64_t now_s)
 {
+    if (rollout_scaling_loses_quorum(&o->rollout, g->next_replicas)) {
+        snprintf(g->client.error, sizeof g->client.error,
+                 "scaling down would lose the quorum: keep replicas at %u until the first %u pods run",
+                 o->rollout.replicas, g->next_replicas);
+        return -EBUSY;
+    }
     const bool needs_lock = rollout_needs_lock(&o->rollout, g->next_replicas);
     const struct rollout_plan plan = {.is_held = needs_lock || rollout_decide(&o->rollout, now_s).is_held};
     report(g, &o->rollout, &plan);

@@ -121,6 +121,17 @@ static bool lacks_voters(const struct rollout *r)
     return standbys > 0 && r->replicas - standbys < VOTERS_MIN;
 }
 
+bool rollout_scaling_loses_quorum(const struct rollout *r, unsigned next_replicas)
+{
+    unsigned running = 0, remaining = 0;
+    for (unsigned i = 0; i < r->replicas; i++) {
+        running += r->pods[i].state >= POD_VOTING ? 1 : 0;
+        if (i < next_replicas)
+            remaining = running;
+    }
+    return running > r->replicas / 2 && remaining <= r->replicas / 2;
+}
+
 bool rollout_needs_lock(const struct rollout *r, unsigned next_replicas)
 {
     return next_replicas < r->replicas || find_highest_outdated(r) != NULL;

@@ -52,6 +52,8 @@ struct rollout_plan {
 };
 
 struct rollout_plan rollout_decide(const struct rollout *r, int64_t now_s);
+/* A scale-down stops its pods at once, and removing them from the membership needs the old quorum. */
+bool rollout_scaling_loses_quorum(const struct rollout *r, unsigned next_replicas);
 /* Whether applying an update with this number of replicas could stop two pods before the guard reacts. */
 bool rollout_needs_lock(const struct rollout *r, unsigned next_replicas);
 bool rollout_is_outdated(const struct rollout *r, const struct rollout_pod *pod);

@@ -101,7 +101,13 @@ static void test_lock_and_scale_down(void **state)
     r.locked_until_s = NOW_S + 1;
     assert_null(rollout_decide(&r, NOW_S).replace);
     assert_non_null(rollout_decide(&r, NOW_S + 1).replace);
+    r = parse("D R R R R");
+    assert_true(rollout_scaling_loses_quorum(&r, 3));
+    assert_false(rollout_scaling_loses_quorum(&r, 5));
+    r = parse("D D D D D");
+    assert_false(rollout_scaling_loses_quorum(&r, 3));
     r = parse("R R R R R");
+    assert_false(rollout_scaling_loses_quorum(&r, 3));
     assert_false(rollout_needs_lock(&r, 5));
     assert_true(rollout_needs_lock(&r, 3));
     r.replicas = 3;
