@@ -79,6 +79,12 @@ int driver_member_add(struct driver *d, uint64_t now_ms, const struct member *ad
     return driver_member_remove(d, now_ms, old_id);
 }
 
+int driver_member_swap(struct driver *d, uint64_t now_ms, uint64_t demoted_id, uint64_t standby_id)
+{
+    (void)standby_id;
+    return driver_member_remove(d, now_ms, demoted_id);
+}
+
 void driver_catch_up_cancel(struct driver *d)
 {
     (void)d;
@@ -225,6 +231,21 @@ static void a_majority_stays_alive(void **state)
     f.silent = 0; /* it is back */
     for (uint64_t end = clock_mono_ns() + HEARTBEAT_NS; clock_mono_ns() < end;)
         members_tick(&f.node, clock_mono_ns());
+    assert_int_equal(f.submitted, 1);
+}
+
+static void a_replacement_needs_a_quorum_without_the_replaced_voter(void **state)
+{
+    const struct msg_member_op op = {
+        .verb = MEMBER_ADD_VOTER, .deadline_mono_ns = UINT64_MAX, .id = "d", .addr = "host:4"};
+    (void)state;
+    f.latest.members[f.latest.count++] = (struct member){.id = 4, .role = MEMBER_STANDBY, .address = "d@host:4"};
+    f.silent = 1 << 1;
+    members_repair(&f.node, &op, 4, 3);
+    run_s(1);
+    assert_int_equal(f.submitted, 0);
+    f.silent = 1 << 2;
+    members_tick(&f.node, clock_mono_ns());
     assert_int_equal(f.submitted, 1);
 }
 

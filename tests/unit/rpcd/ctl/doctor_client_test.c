@@ -97,7 +97,7 @@ static void test_large_blocks_are_mentioned_where_gas_allows_them(void **state)
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         look(&(struct client_report){.kind = rows[i].kind,
                                      .gas_limit = rows[i].gas_limit,
-                                     .has_engine = rows[i].has_engine},
+                                     .has_engine = rows[i].has_engine != 0},
              true, 0);
         assert_int_equal(report.count, 1 + (rows[i].text != NULL));
         if (rows[i].text != NULL)
