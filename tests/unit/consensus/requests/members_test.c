@@ -345,6 +345,7 @@ int main(void)
         T(a_lost_change_is_no_success),
         T(a_majority_stays_alive),
         T(unless_it_is_forced),
+        T(a_replacement_needs_a_quorum_without_the_replaced_voter),
         T(the_leader_leaves_after_its_block),
         T(the_leader_leaves_if_its_block_is_late),
         T(the_relay_stays_open_without_a_quorum_for_the_change),
