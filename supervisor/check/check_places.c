@@ -86,8 +86,6 @@ static int check_listeners(const struct options *o, char *error, size_t error_si
     for (const struct listener *l = all; l < all + sizeof all / sizeof all[0]; l++) {
         if (l->is_used && !l->may_be_name && check_host(l, error, error_size) < 0)
             return -EADDRNOTAVAIL;
-        if (check_endpoints(o, l, error, error_size) < 0)
-            return -EADDRINUSE;
         if (l->is_used && l->port != 0 && l->port < FIRST_FREE_PORT)
             LOG_WARN("Ports below 1024 need CAP_NET_BIND_SERVICE", LOG_U(l->port_flag, l->port));
         for (const struct listener *other = all; other < l; other++) {
@@ -98,6 +96,9 @@ static int check_listeners(const struct options *o, char *error, size_t error_si
             return -EADDRINUSE;
         }
     }
+    for (const struct listener *l = all; l < all + sizeof all / sizeof all[0]; l++)
+        if (check_endpoints(o, l, error, error_size) < 0)
+            return -EADDRINUSE;
     return 0;
 }
 
