@@ -45,7 +45,7 @@ def kubernetes(bin_dir):
         injected = {**service(""), **service("_0"), **service("_RPC"), **service("_METRICS")}
         c.write(RPC_PORT=c.dead_port, CONSENSUS_PORT=c.dead_port)
         assert f"both {c.dead_port}" in c.check(**injected).stderr, "the service has hidden the file's port"
-        c.write(RPC_PORT=c.dead_port, RPC_ADMIN_SOCKET="")
+        c.write(RPC_PORT=c.dead_port, RPC_ADMIN_SOCKET="", NODE_RPC=c.dir / "node.ipc", EXECUTION_RPC=c.dir / "el.ipc")
         done = c.check(**injected)
         assert (done.returncode, done.stderr) == (0, ""), done
         done = c.run("status", program="conductorctl", OP_CONDUCTOR_CONFIG=str(c.file), **injected)

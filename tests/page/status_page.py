@@ -296,6 +296,8 @@ def drain_and_halt(c, page, leader):
     page.wait(f"{text_of('#next .fix')}.endsWith('conductorctl undrain {other.name}')", 10, "the step after a drain")
     page.wait(f"{text_of('#picture .drained.warn .state')} === 'drained'", 5, "the drained member")
     leader.call("conductor_undrain", other.name)
+    # A page that has not seen two blocks does not know the block time, and marks the last block as late only after 15 s.
+    page.wait(f"/\\d m?s\\s+between blocks/.test({text_of('#tiles')})", 10, "the block time")
     leader.call("conductor_halt", REASON)
     shown = json.dumps(REASON.replace("\u202e", "\ufffd"))
     page.wait(f"{text_of('#halt p')} === {shown}", 10, "the reason of the halt")
