@@ -1,9 +1,9 @@
 #include "healthd/healthd.h"
 
-#include "healthd/engine_probe.h"
-#include "healthd/l1_watch.h"
-#include "healthd/monitor.h"
-#include "healthd/op_node_commands.h"
+#include "healthd/checks/engine_probe.h"
+#include "healthd/checks/monitor.h"
+#include "healthd/commands/op_node_commands.h"
+#include "healthd/l1/l1_watch.h"
 #include "shared/base/clock.h"
 #include "shared/base/log.h"
 #include "shared/base/log_repeat.h"
@@ -88,24 +88,25 @@ static void on_lost(void *ctx)
     monitor_note_loss(d->monitor, clock_mono_ns());
 }
 
-struct healthd *healthd_new(struct http *http, const struct config_healthd *config, const struct healthd_output *output)
+struct healthd *healthd_new(struct outbound *outbound, const struct config_healthd *config,
+                            const struct healthd_output *output)
 {
     struct healthd *d = calloc(1, sizeof *d);
     const struct commands_events events = {.ctx = d, .result = on_result, .status = on_status};
     if (d == NULL)
         return NULL;
     d->output = *output;
-    d->commands = commands_new(http, config, &events);
-    d->monitor = monitor_new(http, config, clock_mono_ns(), on_health, d);
-    d->l1 = config->l1_rpc[0] != '\0' ? l1_watch_new(http, config->l1_rpc, on_l1, d) : NULL;
-    d->engine = (struct engine_probe){.http = http, .url = config->is_witness ? "" : config->engine_rpc};
+    d->commands = commands_new(outbound, config, &events);
+    d->monitor = monitor_new(outbound, config, clock_mono_ns(), on_health, d);
+    d->l1 = config->l1_rpc[0] != '\0' ? l1_watch_new(outbound, config->l1_rpc, on_l1, d) : NULL;
+    d->engine = (struct engine_probe){.outbound = outbound, .url = config->is_witness ? "" : config->engine_rpc};
     d->is_witness = config->is_witness != 0;
     if (d->commands == NULL || d->monitor == NULL || (d->l1 == NULL && config->l1_rpc[0] != '\0')) {
         healthd_free(d);
         return NULL;
     }
     if (!config->node_managed) /* if op-node is managed, the supervisor reports its exit */
-        http_watch(http, on_lost, d);
+        http_watch(outbound, on_lost, d);
     output->publish(output->ctx, monitor_page(d->monitor));
     return d;
 }

@@ -20,8 +20,8 @@ struct healthd_output {
     void (*publish)(void *ctx, const struct page_health *page);                         /* on the status page */
 };
 
-/* http and config must stay valid. Returns NULL if out of memory. */
-struct healthd *healthd_new(struct http *http, const struct config_healthd *config,
+/* outbound and config must stay valid. Returns NULL if out of memory. */
+struct healthd *healthd_new(struct outbound *outbound, const struct config_healthd *config,
                             const struct healthd_output *output);
 void healthd_free(struct healthd *d); /* accepts NULL */
 

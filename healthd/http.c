@@ -25,7 +25,7 @@
 #define POLLED_MAX (SOCKETS_MAX + 2)
 
 struct http_call {
-    struct http *http;
+    struct outbound *http;
     struct http_call *next;
     struct socket_call *pooled; /* a call over WebSocket or IPC has this, and of the rest only `done` and `ctx` */
     CURL *easy;
@@ -44,7 +44,7 @@ struct watched {
     bool is_over; /* has ended or has data, so polling it again would return at once */
 };
 
-struct http {
+struct outbound {
     CURLM *multi;
     struct curl_slist *headers;
     struct socket_pool *pool; /* NULL until a URL needs it */
@@ -58,9 +58,9 @@ struct http {
     const uint8_t *secret;
 };
 
-struct http *http_new(void)
+struct outbound *http_new(void)
 {
-    struct http *h = calloc(1, sizeof *h);
+    struct outbound *h = calloc(1, sizeof *h);
     if (h == NULL)
         return NULL;
     h->multi = curl_multi_init();
@@ -77,7 +77,7 @@ struct http *http_new(void)
 
 void http_cancel(struct http_call *c)
 {
-    struct http *h = c->http;
+    struct outbound *h = c->http;
     struct http_call **link = &h->first;
     while (*link != c)
         link = &(*link)->next;
@@ -94,7 +94,7 @@ void http_cancel(struct http_call *c)
     free(c);
 }
 
-void http_free(struct http *h)
+void http_free(struct outbound *h)
 {
     if (h == NULL)
         return;
@@ -131,7 +131,7 @@ static size_t on_bytes(char *data, size_t size, size_t count, void *ctx)
 
 /* ---- sockets ---- */
 
-static void forget_socket(struct http *h, int fd)
+static void forget_socket(struct outbound *h, int fd)
 {
     for (unsigned i = 0; i < h->socket_count; i++)
         if (h->sockets[i].fd == fd) {
@@ -143,7 +143,7 @@ static void forget_socket(struct http *h, int fd)
 static curl_socket_t open_socket(void *ctx, curlsocktype purpose, struct curl_sockaddr *address)
 {
     struct http_call *c = ctx;
-    struct http *h = c->http;
+    struct outbound *h = c->http;
     (void)purpose;
     int fd = socket(address->family, address->socktype | SOCK_CLOEXEC, address->protocol);
     c->socket_errno = fd < 0 ? errno : 0;
@@ -161,7 +161,7 @@ static int close_socket(void *ctx, curl_socket_t fd)
     return close(fd);
 }
 
-void http_watch(struct http *h, http_lost_fn lost, void *ctx)
+void http_watch(struct outbound *h, http_lost_fn lost, void *ctx)
 {
     h->lost = lost;
     h->lost_ctx = ctx;
@@ -169,7 +169,7 @@ void http_watch(struct http *h, http_lost_fn lost, void *ctx)
 
 /* Adds idle connections to the poll set. During a call this is not necessary: the call itself fails if the server is
  * gone. */
-static unsigned watch_idle(const struct http *h, struct curl_waitfd *fds)
+static unsigned watch_idle(const struct outbound *h, struct curl_waitfd *fds)
 {
     unsigned count = 0;
     if (h->lost == NULL || h->easy_count > 0)
@@ -181,7 +181,7 @@ static unsigned watch_idle(const struct http *h, struct curl_waitfd *fds)
 }
 
 /* Whether one of the idle connections has ended. An event can also mean that it has data. */
-static bool has_lost_one(struct http *h, const struct curl_waitfd *fds, unsigned count)
+static bool has_lost_one(struct outbound *h, const struct curl_waitfd *fds, unsigned count)
 {
     bool is_lost = false;
     char byte;
@@ -196,7 +196,7 @@ static bool has_lost_one(struct http *h, const struct curl_waitfd *fds, unsigned
 
 /* ---- calls ---- */
 
-void http_sign_for(struct http *h, const char *url, const uint8_t *secret)
+void http_sign_for(struct outbound *h, const char *url, const uint8_t *secret)
 {
     h->signed_url = url;
     h->secret = secret;
@@ -271,7 +271,7 @@ static void on_pooled_reply(void *ctx, struct socket_reply *reply)
 
 static bool start_pooled(struct http_call *c, const char *url, char *body, size_t body_len, uint64_t timeout_ms)
 {
-    struct http *h = c->http;
+    struct outbound *h = c->http;
     if (h->pool == NULL)
         h->pool = socket_pool_new(HTTP_REPLY_MAX_BYTES);
     if (h->pool != NULL)
@@ -281,7 +281,7 @@ static bool start_pooled(struct http_call *c, const char *url, char *body, size_
     return c->pooled != NULL;
 }
 
-struct http_call *http_start(struct http *h, const char *url, char *body, size_t body_len, uint64_t timeout_ms,
+struct http_call *http_start(struct outbound *h, const char *url, char *body, size_t body_len, uint64_t timeout_ms,
                              http_done_fn done, void *ctx)
 {
     struct http_call *c = calloc(1, sizeof *c);
@@ -334,6 +334,9 @@ static void finish(struct http_call *c, CURLcode code)
     struct http_reply reply = {.body = c->reply != NULL ? c->reply : "", .body_len = c->reply_len, .text = ""};
     if (code == CURLE_OK) {
         curl_easy_getinfo(c->easy, CURLINFO_RESPONSE_CODE, &reply.http_status);
+        curl_off_t seconds = 0;
+        curl_easy_getinfo(c->easy, CURLINFO_RETRY_AFTER, &seconds);
+        reply.retry_after_ms = seconds > 0 && seconds < UINT32_MAX ? (uint64_t)seconds * 1000 : 0;
     } else {
         reply.rc = c->too_long ? OC_ERANGE : rc_of(code);
         reply.text = c->too_long ? "the answer is too long" : describe(c, code);
@@ -342,7 +345,7 @@ static void finish(struct http_call *c, CURLcode code)
 }
 
 /* Returns whether a call has ended. */
-static bool dispatch(struct http *h)
+static bool dispatch(struct outbound *h)
 {
     bool has_ended = false;
     CURLMsg *msg;
@@ -376,7 +379,7 @@ static void wait_without_curl(struct curl_waitfd *fds, unsigned count, int timeo
 }
 
 /* Returns whether a call has ended. */
-static bool advance_calls(struct http *h)
+static bool advance_calls(struct outbound *h)
 {
     int running = 0;
     if (h->easy_count == 0)
@@ -386,7 +389,7 @@ static bool advance_calls(struct http *h)
 }
 
 /* Returns the number of descriptors that it has added. */
-static unsigned watch_pool(const struct http *h, struct curl_waitfd *fd, int *timeout_ms)
+static unsigned watch_pool(const struct outbound *h, struct curl_waitfd *fd, int *timeout_ms)
 {
     if (h->pool == NULL)
         return 0;
@@ -397,7 +400,7 @@ static unsigned watch_pool(const struct http *h, struct curl_waitfd *fd, int *ti
     return 1;
 }
 
-void http_step(struct http *h, int fd, short events, int timeout_ms)
+void http_step(struct outbound *h, int fd, short events, int timeout_ms)
 {
     struct curl_waitfd fds[POLLED_MAX] = {{.fd = fd}};
     unsigned own = fd >= 0;

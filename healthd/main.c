@@ -19,7 +19,7 @@
 struct loop {
     struct worker worker;
     struct config_healthd config;
-    struct http *http;
+    struct outbound *http;
     struct healthd *healthd; /* NULL before START */
     int send_error;
 };

@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-struct http {
+struct outbound {
     struct host *host;
     struct http_call *list;
     http_lost_fn lost;
@@ -19,7 +19,7 @@ struct http {
 
 struct http_call {
     struct http_call *next;
-    struct http *http;
+    struct outbound *http;
     uint64_t id;
     http_done_fn done;
     void *ctx;
@@ -35,14 +35,14 @@ struct http_call {
 
 struct health {
     struct config_healthd config;
-    struct http http;
+    struct outbound http;
     struct healthd *healthd;
     uint64_t wake_ns;
 };
 
 /* ---- in place of http.c ---- */
 
-struct http_call *http_start(struct http *p, const char *url, char *body, size_t body_len, uint64_t timeout_ms,
+struct http_call *http_start(struct outbound *p, const char *url, char *body, size_t body_len, uint64_t timeout_ms,
                              http_done_fn done, void *ctx)
 {
     struct world *w = p->host->world;
@@ -75,7 +75,7 @@ static void request_free(struct http_call *r)
     free(r);
 }
 
-static void unlink_request(struct http *p, struct http_call *r)
+static void unlink_request(struct outbound *p, struct http_call *r)
 {
     struct http_call **at = &p->list;
     while (*at != r)
@@ -127,7 +127,7 @@ void health_answer(struct world *w, uint64_t id, const char *json)
     r->reply_len = (size_t)(stpcpy(stpcpy(stpcpy(r->reply, BEGIN), json), "}") - r->reply);
 }
 
-static void finish_request(struct http *p, struct http_call *r, bool is_late)
+static void finish_request(struct outbound *p, struct http_call *r, bool is_late)
 {
     struct http_reply reply = {.rc = is_late ? -ETIMEDOUT : -ECONNRESET,
                                .text = is_late ? "timeout" : "connection refused"};
@@ -146,7 +146,7 @@ static void ask_builder(struct http_call *r)
 }
 
 /* Callbacks start and cancel requests, so the list is looked at anew after each. */
-static bool step_request(struct http *p)
+static bool step_request(struct outbound *p)
 {
     uint64_t now = p->host->world->now_ms;
     for (struct http_call *r = p->list; r != NULL; r = r->next) {
@@ -167,7 +167,7 @@ static bool step_request(struct http *p)
     return false;
 }
 
-void http_watch(struct http *h, http_lost_fn lost, void *ctx)
+void http_watch(struct outbound *h, http_lost_fn lost, void *ctx)
 {
     h->lost = lost;
     h->lost_ctx = ctx;

@@ -30,18 +30,18 @@ oc_add_fuzz_target(driver SOURCES member.c LIBS oc_consensus_core)
 oc_add_fuzz_target(events SOURCES no_checksums.c
                    PRODUCT rpcd/status/event_sentence.c rpcd/status/events_json.c rpcd/status/text_buffer.c
                    LIBS oc_http)
-oc_add_fuzz_target(exported_blocks PRODUCT healthd/payloads.c LIBS oc_shared)
+oc_add_fuzz_target(exported_blocks PRODUCT healthd/commands/payloads.c LIBS oc_shared)
 oc_add_fuzz_target(frame SOURCES no_checksums.c LIBS oc_consensus_peers)
 oc_add_fuzz_target(http LIBS oc_http llhttp)
 oc_add_fuzz_target(jsonrpc PRODUCT rpcd/rpc/jsonrpc.c rpcd/rpc/method_table.c LIBS oc_shared)
 oc_add_fuzz_target(op_node_answers SOURCES op_node_http.c
-                   PRODUCT healthd/check.c healthd/jsonrpc.c healthd/l1_heads.c healthd/l1_watch.c
-                           healthd/monitor_round.c healthd/node_facts.c healthd/node_status.c
+                   PRODUCT healthd/checks/check.c healthd/rpc/jsonrpc.c healthd/l1/l1_heads.c healthd/l1/l1_watch.c
+                           healthd/checks/monitor_round.c healthd/checks/node_facts.c healthd/rpc/node_status.c
                    LIBS oc_shared PkgConfig::CJSON)
 oc_add_fuzz_target(op_node_commands SOURCES op_node_http.c ../unit/healthd/fake_blocks.c
-                   PRODUCT healthd/catch_up.c healthd/engine_api.c healthd/jsonrpc.c healthd/node_status.c
-                           healthd/op_node_calls.c healthd/op_node_starts.c
-                           healthd/op_node_commands.c healthd/op_node_steps.c healthd/payloads.c
+                   PRODUCT healthd/commands/catch_up.c healthd/commands/engine_api.c healthd/rpc/jsonrpc.c healthd/rpc/node_status.c
+                           healthd/commands/op_node_calls.c healthd/commands/op_node_starts.c
+                           healthd/commands/op_node_commands.c healthd/commands/op_node_steps.c healthd/commands/payloads.c
                    LIBS oc_shared PkgConfig::CJSON PkgConfig::CMOCKA)
 oc_add_fuzz_target(passed_call PRODUCT rpcd/access/caller.c rpcd/access/passed_call.c rpcd/rpc/jsonrpc.c
                                        rpcd/rpc/method_table.c LIBS oc_jwt)

@@ -1,5 +1,5 @@
 /* The blocks that consensus exports for op-node. healthd reads them and posts them. The first byte says how many. */
-#include "healthd/payloads.h"
+#include "healthd/commands/payloads.h"
 #include "shared/base/fd.h"
 #include "shared/payload/json.h"
 #include "tests/fuzz/target.h"

@@ -1,5 +1,5 @@
 /* What op-node answers to the commands of healthd: to start, stop, reset and take blocks. */
-#include "healthd/op_node_commands.h"
+#include "healthd/commands/op_node_commands.h"
 #include "shared/base/clock.h"
 #include "shared/base/fd.h"
 #include "tests/fuzz/op_node_http.h"

@@ -12,7 +12,7 @@ struct http_call {
 
 static struct http_call *calls; /* oldest first */
 
-struct http_call *http_start(struct http *h, const char *url, char *body, size_t body_len, uint64_t timeout_ms,
+struct http_call *http_start(struct outbound *h, const char *url, char *body, size_t body_len, uint64_t timeout_ms,
                              http_done_fn done, void *ctx)
 {
     (void)h;

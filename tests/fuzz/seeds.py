@@ -10,7 +10,7 @@ import fakenode
 
 # How the target http answers and ends, and the size of the pieces (see http.c).
 HTTP_MODES = ((0, 0), (1 | 4, 7), (8 | 1, 0), (2 | 16, 50))
-# What a full health check asks for, in the order of healthd/monitor_round.c.
+# What a full health check asks for, in the order of healthd/checks/monitor_round.c.
 HEALTH_CHECK = ("optimism_syncStatus", "admin_sequencerActive", "admin_conductorEnabled", "opp2p_peerStats", "eth_syncing",
                 "eth_getBlockByNumber", "supervisor_syncStatus", "net_peerCount")
 ROUND_FULL, ASKS_L1 = 3, 16

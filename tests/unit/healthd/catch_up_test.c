@@ -2,7 +2,7 @@
  * fake op-node (op_node_commands_test.c, client_commands_test.c). */
 #include "fake_node.h"
 
-#include "healthd/catch_up.h"
+#include "healthd/commands/catch_up.h"
 #include "shared/base/fd.h"
 #include "shared/clients/client_kinds.h"
 

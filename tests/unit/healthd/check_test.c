@@ -1,5 +1,5 @@
 /* The health rules: every rule, its boundaries, and which one comes first. */
-#include "healthd/check.h"
+#include "healthd/checks/check.h"
 
 #include "shared/proto/health_text.h"
 

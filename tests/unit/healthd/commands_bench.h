@@ -3,7 +3,7 @@
 #define TEST_COMMANDS_BENCH_H
 
 #include "fake_node.h"
-#include "healthd/op_node_commands.h"
+#include "healthd/commands/op_node_commands.h"
 #include "shared/clients/client_kinds.h"
 
 #define RESULTS_MAX 16
@@ -16,7 +16,7 @@ struct outcome {
 struct bench {
     struct fake_node *node;
     struct config_healthd config;
-    struct http *http;
+    struct outbound *http;
     struct commands *commands;
     struct outcome outcomes[RESULTS_MAX];
     size_t count;

@@ -1,5 +1,5 @@
 /* When empty blocks are a cause to warn, and how often the pool is polled. */
-#include "healthd/empty_blocks.h"
+#include "healthd/checks/empty_blocks.h"
 #include "shared/base/time_limits.h"
 #include "tests/unit/testing.h"
 

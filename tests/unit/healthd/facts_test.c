@@ -19,7 +19,7 @@
 
 static struct {
     struct fake_node *node;
-    struct http *http;
+    struct outbound *http;
     struct config_healthd config;
     struct healthd *healthd;
     struct msg_health health;

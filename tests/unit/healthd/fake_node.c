@@ -1,7 +1,7 @@
 /* The fake op-node: HTTP by hand over loopback sockets, one thread, one poll loop. */
 #include "fake_node.h"
 
-#include "healthd/jsonrpc.h"
+#include "healthd/rpc/jsonrpc.h"
 #include "shared/base/clock.h"
 #include "shared/base/fd.h"
 #include "shared/payload/hex.h"

@@ -28,7 +28,7 @@ static int listen_on_loopback(char *ret_url, size_t size)
 }
 
 /* Returns the connection on which a request has come. */
-static int take_request(struct http *h, int listener)
+static int take_request(struct outbound *h, int listener)
 {
     const uint64_t end_ms = clock_mono_ms() + PATIENCE_MS;
     char request[1024];
@@ -55,7 +55,7 @@ static void no_wait_follows_an_answer_that_was_there_already(void **state)
     long status = 0;
     (void)state;
     const int listener = listen_on_loopback(url, sizeof url);
-    struct http *h = http_new();
+    struct outbound *h = http_new();
     assert_non_null(h);
     assert_non_null(http_start(h, url, NULL, 0, PATIENCE_MS, take_status, &status));
     const int fd = take_request(h, listener);

@@ -1,7 +1,7 @@
 /* The questions to --l1.rpc, on a fake endpoint. Its head is 1132, and the chain has the origins 1001 to 1128. */
 #include "fake_node.h"
 
-#include "healthd/l1_watch.h"
+#include "healthd/l1/l1_watch.h"
 #include "shared/base/clock.h"
 #include "shared/base/log.h"
 
@@ -19,7 +19,7 @@ enum { FIRST = 1001, NEWEST = FIRST + ORIGINS_ASKED_MAX - 1, HEAD = NEWEST + 4 }
 
 static struct {
     struct fake_node *l1;
-    struct http *http;
+    struct outbound *http;
     struct l1_watch *watch;
     char url[128];
     struct msg_question question;
@@ -61,7 +61,7 @@ static void on_reply(void *ctx, const struct http_reply *reply)
     done(ctx, reply);
 }
 
-struct http_call *counted_start(struct http *h, const char *url, char *body, size_t body_len, uint64_t timeout_ms,
+struct http_call *counted_start(struct outbound *h, const char *url, char *body, size_t body_len, uint64_t timeout_ms,
                                 http_done_fn done, void *ctx)
 {
     assert_true(b.waiting == NULL);

@@ -1,7 +1,7 @@
 /* One round of calls: how each answer is read, for every check that can be configured. */
 #include "fake_node.h"
 
-#include "healthd/monitor_round.h"
+#include "healthd/checks/monitor_round.h"
 #include "shared/base/clock.h"
 
 #include <curl/curl.h>
@@ -17,7 +17,7 @@
 
 struct bench {
     struct fake_node *node;
-    struct http *http;
+    struct outbound *http;
     struct config_healthd config;
     bool done;
     enum round_kind kind;

@@ -1,7 +1,7 @@
 /* The whole worker as a child process, with this test as its supervisor and a fake op-node. */
 #include "fake_node.h"
 
-#include "healthd/monitor.h"
+#include "healthd/checks/monitor.h"
 #include "shared/base/clock.h"
 #include "shared/base/fd.h"
 #include "shared/ipc/chan.h"

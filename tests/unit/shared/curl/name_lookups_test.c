@@ -23,7 +23,7 @@ static const char *_Atomic played_name;
 static atomic_uint waiting_count, other_count;
 static uv_loop_t loop;
 static struct http_client *client;
-static struct http *http;
+static struct outbound *http;
 static bool is_done;
 
 int getaddrinfo(const char *name, const char *service, const struct addrinfo *req, struct addrinfo **pai)

@@ -34,7 +34,7 @@ struct outcome {
     char body[128], text[256];
 };
 
-static struct http *http;
+static struct outbound *http;
 static bool is_websocket;
 static char url[128], head[HANDSHAKE_HEAD_SIZE];
 static int listener, open_fds;

@@ -1,0 +1,527 @@
+#include "healthd/checks/monitor.h"
+
+#include "healthd/checks/client_watch.h"
+#include "healthd/checks/empty_blocks.h"
+#include "healthd/checks/node_facts.h"
+#include "shared/base/clock.h"
+#include "shared/base/log.h"
+#include "shared/proto/health_text.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define PROBE_TIMEOUT_MS 1000
+/* The execution client counts as gone after this many failed checks in a row. */
+#define EL_SILENT_CHECKS 2
+
+struct monitor {
+    struct outbound *outbound;
+    const struct config_healthd *config;
+    struct boost_tolerance tolerance;
+    monitor_health_fn health;
+    void *ctx;
+    struct page_health page;
+    struct node_facts facts;
+    struct client_watch client;
+    struct empty_blocks empty;
+    struct rpc_call *pool_call; /* outside the rounds, so that no verdict waits for it */
+
+    struct round *round; /* NULL: none is in progress */
+    struct round *pulse; /* beside `round` */
+    bool node_down;      /* the managed op-node has exited */
+    bool has_answered;   /* op-node has answered a command since the round began */
+    bool clock_distrusted;
+    bool el_seen;              /* the execution client has answered before */
+    unsigned el_silent_checks; /* in a row */
+    bool was_el_useless;       /* at the last pulse, it did not answer or had lost blocks */
+    bool light_wanted;
+    bool full_wanted;
+    struct check_el_head el_head;
+    struct block_id el_latest; /* as the last round saw it; all zero: it did not ask */
+    uint64_t el_timestamp;
+    uint64_t next_full_ns, next_light_ns, next_probe_ns, next_pulse_ns, next_identity_ns;
+    uint64_t round_begun_ns;
+    uint64_t fast_until_ns;     /* until then, probe every MONITOR_PROBE_FAST_MS */
+    uint64_t next_loss_ns;      /* until then, ignore lost connections */
+    uint64_t head_moved_ns;     /* when the unsafe head last changed */
+    unsigned active_generation; /* grows when a command may have changed the sequencer's state */
+    unsigned round_generation;  /* active_generation when the round began */
+};
+
+/* Another process may answer now. */
+static void doubt_identity(struct monitor *m)
+{
+    m->next_identity_ns = 0;
+    m->page.last.is_identified = 0;
+    client_watch_doubt(&m->client);
+}
+
+static void emit(struct monitor *m, bool full, uint64_t now_ns)
+{
+    struct msg_health *h = &m->page.last;
+    if (h->sequencer_active == NODE_NO)
+        empty_blocks_reset(&m->empty);
+    h->empty_blocks = empty_blocks_count(&m->empty);
+    h->is_full_check = full;
+    h->sequence++;
+    h->checked_mono_ns = now_ns;
+    m->health(m->ctx, &m->page);
+}
+
+/* News that says nothing about op-node's health. */
+static void emit_facts(struct monitor *m)
+{
+    m->page.last.is_full_check = 0;
+    m->page.last.sequence++;
+    m->health(m->ctx, &m->page);
+}
+
+struct monitor *monitor_new(struct outbound *h, const struct config_healthd *config, uint64_t now_ns,
+                            monitor_health_fn health, void *ctx)
+{
+    struct monitor *m = calloc(1, sizeof *m);
+    if (m == NULL)
+        return NULL;
+    m->outbound = h;
+    m->config = config;
+    m->health = health;
+    m->ctx = ctx;
+    /* Not unhealthy before the first check. */
+    m->page.last = (struct msg_health){
+        .healthy = 1,
+        .reason = HEALTH_UNKNOWN,
+        .conductor_enabled = NODE_DONT_KNOW,
+        .sequencer_active = NODE_DONT_KNOW,
+        .el_syncing = NODE_DONT_KNOW,
+        .client = {.kind = config->node_kind, .has_engine = config->engine_rpc[0] != '\0'},
+    };
+    m->page.safe_interval_ms = config->safe_interval_ms;
+    m->next_full_ns = now_ns + config->interval_ms * MS_NS;
+    m->fast_until_ns = now_ns + MONITOR_PROBE_FAST_FOR_MS * MS_NS;
+    m->head_moved_ns = now_ns;
+    return m;
+}
+
+void monitor_free(struct monitor *m)
+{
+    if (m == NULL)
+        return;
+    round_cancel(m->round);
+    round_cancel(m->pulse);
+    rpc_cancel(m->pool_call);
+    free(m);
+}
+
+const struct page_health *monitor_page(const struct monitor *m)
+{
+    return &m->page;
+}
+
+void monitor_set_clock(struct monitor *m, bool is_trusted)
+{
+    m->clock_distrusted = !is_trusted;
+    m->full_wanted = true;
+}
+
+void monitor_note_settings(struct monitor *m)
+{
+    m->page.safe_interval_ms = m->config->safe_interval_ms;
+    monitor_request_check(m);
+}
+
+void monitor_request_check(struct monitor *m)
+{
+    m->full_wanted = true;
+}
+
+void monitor_note_loss(struct monitor *m, uint64_t now_ns)
+{
+    if (m->node_down || now_ns < m->next_loss_ns)
+        return;
+    m->next_loss_ns = now_ns + MONITOR_LOSS_EVERY_MS * MS_NS;
+    doubt_identity(m);
+    m->full_wanted = true;
+}
+
+static void take_status(struct monitor *m, const struct node_status *given, uint64_t now_ns)
+{
+    struct msg_health *h = &m->page.last;
+    struct node_status filled = *given;
+    const struct node_status *s = &filled;
+    client_watch_take_status(&m->client, given, now_ns, &h->client);
+    client_watch_fill_status(&h->client, &m->el_latest, m->el_timestamp, &filled);
+    /* Where such a client went back, and why, says nothing about L1. */
+    m->facts.may_have_lost |= client_has(h->client.kind, HABIT_TAKES_ANY);
+    if (!block_id_equal(&h->unsafe_head, &s->unsafe_head))
+        m->head_moved_ns = now_ns;
+    h->node_reachable = 1;
+    h->node_gone = 0;
+    h->unsafe_head = s->unsafe_head;
+    h->unsafe_timestamp = s->unsafe_timestamp;
+    h->unsafe_origin = s->unsafe_origin;
+    h->safe_head = s->safe_head;
+    h->local_safe_head = s->local_safe_head;
+    if (s->l1_head.number != 0)
+        h->l1_head = s->l1_head;
+    h->derived_l1 = s->derived_l1.number;
+    h->l1_timestamp = s->l1_timestamp;
+    node_facts_take_status(&m->facts, s, h);
+    h->safe_timestamp = s->safe_timestamp;
+}
+
+static void take_active(struct monitor *m, enum node_tristate active)
+{
+    /* If a command has changed the state during the round, the answer may be out of date. */
+    if (m->round_generation == m->active_generation)
+        m->page.last.sequencer_active = active;
+    else
+        m->light_wanted = true;
+}
+
+/* One failed check is not enough, because a connection may break for other reasons. A client that has never answered
+ * does not count as gone: an operator who does not need it may have configured any address. */
+static bool el_is_gone(struct monitor *m, const struct round_facts *f, uint64_t now_ns)
+{
+    bool is_slow = f->el_late > 0 && now_ns < m->head_moved_ns + LIMIT_CLIENT_MS * MS_NS;
+    m->el_seen |= f->el_answered;
+    if (!m->el_seen || f->el_silent < ROUND_EL_CALLS || is_slow) {
+        m->el_silent_checks = 0;
+        return false;
+    }
+    if (m->el_silent_checks < EL_SILENT_CHECKS && ++m->el_silent_checks < EL_SILENT_CHECKS)
+        m->full_wanted = true;
+    return m->el_silent_checks == EL_SILENT_CHECKS;
+}
+
+static bool el_has_lost_blocks(struct monitor *m, const struct round_facts *f)
+{
+    m->el_head.is_exact = client_has(m->page.last.client.kind, HABIT_TAKES_ANY);
+    if (f->node_answered && !f->check.sync.ok) /* a knock */
+        (void)check_lost_blocks(&m->el_head, m->page.last.unsafe_head.number, f->el_number);
+    else if (!f->check.sync.ok || !node_status_is_blank(&f->status)) /* else op-node resets, perhaps because of that */
+        (void)check_lost_blocks(&m->el_head, f->check.sync.ok ? f->status.unsafe_head.number : 0, f->el_number);
+    m->facts.may_have_lost |= m->el_head.lost_count > 0 || (m->el_seen && !f->el_answered);
+    return check_knows_loss(&m->el_head);
+}
+
+static void take_identity(struct monitor *m, const struct round_facts *f, uint64_t now_ns)
+{
+    if (f->identity_answers < ROUND_IDENTITY_CALLS || !f->check.sync.ok)
+        return;
+    if (m->config->node_kind == CLIENT_AUTO && (!f->is_kind_open || m->page.last.client.kind == CLIENT_AUTO))
+        m->page.last.client.kind = client_kind_detect(f->user_agent, f->version);
+    m->page.last.is_identified = 1;
+    m->page.last.facts.chain = f->chain;
+    m->page.last.facts.node_id = f->node_id;
+    m->page.last.block_time_ms = f->block_time_ms;
+    m->next_identity_ns = f->is_kind_open ? 0 : now_ns + MONITOR_IDENTITY_MS * MS_NS;
+}
+
+static void take_full(struct monitor *m, const struct round_facts *f, uint64_t now_ns)
+{
+    bool was_suspect = m->el_head.lost_count > 0, el_lacks = el_has_lost_blocks(m, f);
+    struct msg_health *h = &m->page.last;
+    struct check_facts facts = f->check;
+    struct check_verdict v;
+    facts.wall_s = clock_wall_ms() / 1000;
+    facts.wall_distrusted = m->clock_distrusted;
+    facts.el_gone = el_is_gone(m, f, now_ns);
+    facts.el_lost = f->el_syncing != NODE_YES && el_lacks;
+    facts.is_wedged = h->client.trouble == TROUBLE_WEDGED;
+    if (f->check.sync.ok && node_status_is_blank(&f->status)) { /* the status may have been filled in */
+        facts.unsafe_timestamp = h->unsafe_timestamp;
+        facts.safe_timestamp = h->safe_timestamp;
+    }
+    m->full_wanted |= m->el_head.lost_count == 1 && !was_suspect; /* the second look tells */
+    facts.head_still_s = (now_ns - m->head_moved_ns) / (1000 * MS_NS);
+    check_evaluate(m->config, &facts, &m->tolerance, &v);
+    /* At every check, as in the Go op-conductor: alerts use it as a heartbeat. Failures: see health_log.h. */
+    if (v.reason == HEALTH_OK)
+        LOG_INFO("sequencer is healthy", LOG_U("unsafe", h->unsafe_head.number));
+    h->healthy = v.reason == HEALTH_OK;
+    h->reason = v.reason;
+    h->failing = v.failing;
+    memcpy(h->text, v.text, sizeof h->text);
+    h->node_reachable = f->check.sync.ok;
+    /* If op-node has answered a command since the round began, it is not gone. */
+    h->node_gone = f->node_gone == ROUND_NODE_CALLS && !m->has_answered;
+    m->full_wanted |= m->has_answered && !f->check.sync.ok;
+    h->conductor_enabled = f->enabled;
+    h->el_syncing = f->el_syncing;
+    h->el_times_out = f->el_late > 0;
+    if (f->el_head.number != 0)
+        h->el_head = f->el_head;
+    h->peer_count = f->check.peer_count;
+    h->client.gas_limit = f->gas_limit != 0 ? f->gas_limit : h->client.gas_limit;
+    client_watch_take_el(&m->client, f->el_number, el_lacks, now_ns, &h->client);
+    /* op-node has its first block, but its own sync of the execution client has not ended. It cannot start yet. */
+    if (client_has(h->client.kind, HABIT_SYNCS_FIRST) && f->check.sync.ok && node_status_lacks_safe_head(&f->status))
+        h->el_syncing = NODE_YES;
+    if (v.reason == HEALTH_OK)
+        m->page.checks_ok_total++;
+    else
+        m->page.checks_failed_total[v.reason]++;
+}
+
+static void on_pool(void *ctx, const struct rpc_answer *a)
+{
+    struct monitor *m = ctx;
+    uint64_t pending;
+    m->pool_call = NULL;
+    if (a->rc == NODE_OK && rpc_get_quantity(cJSON_GetObjectItemCaseSensitive(a->result, "pending"), &pending) == 0)
+        empty_blocks_take_pool(&m->empty, pending);
+    else if (a->http_status != 0)
+        empty_blocks_take_rejection(&m->empty, clock_mono_ns());
+}
+
+static void sample_block(struct monitor *m, const struct round_facts *f, uint64_t now_ns)
+{
+    const struct block_sample block = {.number = f->el_head.number,
+                                       .transactions = f->el_transactions,
+                                       .starts_epoch = f->el_head.number == f->status.epoch_start};
+    if (f->active == NODE_YES && empty_blocks_take_block(&m->empty, &block, now_ns) && m->pool_call == NULL)
+        m->pool_call =
+            rpc_start(m->outbound, m->config->execution_rpc, "txpool_status", "[]", EMPTY_BLOCKS_POLL_MS, on_pool, m);
+}
+
+static void on_round(void *ctx, enum round_kind kind, const struct round_facts *f)
+{
+    struct monitor *m = ctx;
+    struct msg_health *h = &m->page.last;
+    uint64_t now_ns = clock_mono_ns();
+    bool was_reachable = h->node_reachable != 0;
+    bool fast = now_ns < m->fast_until_ns;
+    m->round = NULL;
+    m->next_light_ns = now_ns + MONITOR_LIGHT_MS * MS_NS;
+    m->next_probe_ns = now_ns + (fast ? MONITOR_PROBE_FAST_MS : MONITOR_PROBE_SLOW_MS) * MS_NS;
+    if (f->check.sync.ok ||
+        (client_has(h->client.kind, HABIT_SLOW_STATUS) && f->active != NODE_DONT_KNOW)) /* else it may as well hang */
+        m->client.status_ms = f->status_ms;
+    h->client.status_ms = client_watch_is_slow(&m->client, &h->client) ? m->client.status_ms : 0;
+    m->el_latest = f->el_head;
+    m->el_timestamp = f->el_timestamp;
+    take_identity(m, f, now_ns);
+    if (f->check.sync.ok && !m->has_answered) /* else a command has read a newer status */
+        take_status(m, &f->status, now_ns);
+    if (f->check.sync.ok) {
+        h->status_ns = m->round_begun_ns;
+        if (block_id_equal(&h->unsafe_head, &f->status.unsafe_head))
+            h->facts.ancestor = f->ancestor;
+    } else { /* it may be another process now, whose client lost blocks */
+        m->facts.may_have_lost = true;
+        doubt_identity(m);
+    }
+    if (kind != ROUND_PROBE)
+        take_active(m, f->active);
+    if (kind == ROUND_FULL) {
+        take_full(m, f, now_ns);
+        sample_block(m, f, now_ns);
+        emit(m, true, now_ns);
+        return;
+    }
+    /* op-node has begun or ceased to answer. Only a full check gives a verdict. */
+    if (f->check.sync.ok != was_reachable)
+        m->full_wanted = true;
+    if (kind == ROUND_LIGHT || f->check.sync.ok) {
+        h->node_reachable = f->check.sync.ok;
+        emit(m, false, now_ns);
+    }
+}
+
+/* Reports only that op-node has fallen silent. For all else, a full check finds out more. */
+static void on_pulse(void *ctx, enum round_kind kind, const struct round_facts *f)
+{
+    struct monitor *m = ctx;
+    struct msg_health *h = &m->page.last;
+    bool is_useless = el_has_lost_blocks(m, f) || (m->el_seen && !f->el_answered);
+    bool has_fallen_silent = !(kind == ROUND_KNOCK ? f->node_answered : f->check.sync.ok) && h->node_reachable != 0;
+    m->pulse = NULL;
+    if (f->check.sync.ok)
+        m->client.status_ms = f->status_ms;
+    /* A sequencer that went back, or has a new L1 head, may be waiting for consensus. */
+    m->light_wanted |= f->check.sync.ok && !node_status_is_blank(&f->status) &&
+                       (f->status.unsafe_head.number < m->facts.head.number ||
+                        (f->status.l1_head.number != 0 && !block_id_equal(&f->status.l1_head, &h->l1_head)));
+    if (m->el_head.lost_count == 1)
+        m->next_pulse_ns = 0; /* look again at once */
+    m->full_wanted |= has_fallen_silent || (is_useless && !m->was_el_useless);
+    m->was_el_useless = is_useless;
+    if (!has_fallen_silent)
+        return;
+    h->node_reachable = 0;
+    emit(m, false, clock_mono_ns());
+}
+
+/* Short enough to notice a hanging op-node before the last verdict expires, which takes two intervals, and no later
+ * than the Go op-conductor does. */
+static uint64_t full_timeout_ms(const struct monitor *m)
+{
+    uint64_t ms = m->config->interval_ms;
+    return ms < 2000 ? 2000 : ms > 10000 ? 10000 : ms;
+}
+
+static void start_round(struct monitor *m, enum round_kind kind, uint64_t now_ns)
+{
+    uint64_t timeout_ms = client_watch_timeout_ms(&m->client, &m->page.last.client,
+                                                  kind == ROUND_FULL ? full_timeout_ms(m) : PROBE_TIMEOUT_MS);
+    m->round_generation = m->active_generation;
+    m->has_answered = false;
+    m->round_begun_ns = now_ns;
+    if (kind == ROUND_FULL) {
+        m->full_wanted = false;
+        m->next_full_ns = now_ns + m->config->interval_ms * MS_NS;
+    }
+    if (kind != ROUND_PROBE)
+        m->light_wanted = false;
+    m->round = round_start(m->outbound, m->config, kind, timeout_ms, on_round, m);
+    if (m->round == NULL) {
+        m->next_light_ns = m->next_probe_ns = now_ns + MONITOR_LIGHT_MS * MS_NS;
+        LOG_ERROR("health check could not be started: out of memory");
+        return;
+    }
+    if (kind == ROUND_FULL && now_ns >= m->next_identity_ns)
+        round_ask_identity(m->round, timeout_ms);
+    if (kind != ROUND_FULL && m->client.blank_ns != 0)
+        round_ask_el_head(m->round);
+    if (kind != ROUND_PROBE && m->facts.question.ancestor_number != 0)
+        round_ask_ancestor(m->round, m->facts.question.ancestor_number);
+}
+
+static uint64_t tick_pulse(struct monitor *m, uint64_t now_ns)
+{
+    if (m->pulse != NULL || m->node_down || m->page.last.sequencer_active != NODE_YES)
+        return UINT64_MAX;
+    if (now_ns < m->next_pulse_ns)
+        return m->next_pulse_ns;
+    m->next_pulse_ns = now_ns + MONITOR_PULSE_MS * MS_NS;
+    enum round_kind kind = client_watch_is_slow(&m->client, &m->page.last.client) ? ROUND_KNOCK : ROUND_PULSE;
+    m->pulse = round_start(m->outbound, m->config, kind, PROBE_TIMEOUT_MS, on_pulse, m);
+    return m->pulse != NULL ? UINT64_MAX : m->next_pulse_ns;
+}
+
+static uint64_t tick_checks(struct monitor *m, uint64_t now_ns)
+{
+    bool reachable = m->page.last.node_reachable != 0;
+    if (m->node_down && m->full_wanted) {
+        m->full_wanted = false; /* op-node has exited, so repeat the last verdict */
+        emit(m, true, now_ns);
+    }
+    if (m->round != NULL || m->node_down)
+        return UINT64_MAX;
+    if (m->full_wanted || now_ns >= m->next_full_ns)
+        start_round(m, ROUND_FULL, now_ns);
+    else if (reachable && (m->light_wanted || now_ns >= m->next_light_ns))
+        start_round(m, ROUND_LIGHT, now_ns);
+    else if (!reachable && now_ns >= m->next_probe_ns)
+        start_round(m, ROUND_PROBE, now_ns);
+    if (m->round != NULL)
+        return UINT64_MAX;
+    uint64_t next = reachable ? m->next_light_ns : m->next_probe_ns;
+    return m->next_full_ns < next ? m->next_full_ns : next;
+}
+
+uint64_t monitor_tick(struct monitor *m, uint64_t now_ns)
+{
+    uint64_t checks_ns = tick_checks(m, now_ns), pulse_ns = tick_pulse(m, now_ns);
+    return checks_ns < pulse_ns ? checks_ns : pulse_ns;
+}
+
+void monitor_node_event(struct monitor *m, bool up, uint32_t incarnation, uint64_t now_ns)
+{
+    struct msg_health *h = &m->page.last;
+    round_cancel(m->round);
+    round_cancel(m->pulse);
+    m->round = m->pulse = NULL;
+    m->node_down = !up;
+    m->active_generation++;
+    m->full_wanted = false;
+    m->light_wanted = false;
+    m->facts.may_have_lost = true;
+    doubt_identity(m);
+    m->client.blank_ns = m->client.el_lacks_ns = 0;
+    h->client.trouble = TROUBLE_NONE;
+    h->client.needs_from = 0;
+    h->node_incarnation = incarnation;
+    h->node_reachable = 0;
+    h->node_gone = !up;
+    h->conductor_enabled = NODE_DONT_KNOW;
+    h->sequencer_active = up ? NODE_DONT_KNOW : NODE_NO;
+    if (up) {
+        m->fast_until_ns = now_ns + MONITOR_PROBE_FAST_FOR_MS * MS_NS;
+        m->next_probe_ns = now_ns;
+        m->next_full_ns = now_ns + m->config->interval_ms * MS_NS;
+        m->head_moved_ns = now_ns;
+        return;
+    }
+    h->healthy = 0;
+    h->reason = HEALTH_NODE_UNREACHABLE;
+    h->failing = HEALTH_BIT(HEALTH_NODE_UNREACHABLE);
+    snprintf(h->text, sizeof h->text, "%s: op-node has exited", health_reason_text(HEALTH_NODE_UNREACHABLE));
+    emit(m, true, now_ns);
+}
+
+void monitor_take_question(struct monitor *m, const struct msg_question *question)
+{
+    const struct l1_view before = m->page.last.facts.node_l1;
+    m->light_wanted |= question->ancestor_number != 0 && question->ancestor_number != m->facts.question.ancestor_number;
+    node_facts_take_question(&m->facts, question, &m->page.last);
+    if (memcmp(&before, &m->page.last.facts.node_l1, sizeof before) != 0)
+        emit_facts(m);
+}
+
+void monitor_note_endpoint(struct monitor *m, enum l1_endpoint state, uint64_t chain_id, const struct l1_view *view)
+{
+    m->page.last.facts.endpoint_state = state;
+    m->page.last.facts.endpoint_id = chain_id;
+    m->page.last.facts.endpoint = *view;
+    emit_facts(m);
+}
+
+void monitor_set_engine(struct monitor *m, enum engine_state state)
+{
+    m->page.last.client.engine = state;
+}
+
+void monitor_note_taken(struct monitor *m, const struct block_id *block)
+{
+    node_facts_note_taken(&m->facts, block);
+}
+
+void monitor_note_invalid(struct monitor *m, const struct block_id *block)
+{
+    m->page.last.facts.invalid = *block;
+}
+
+void monitor_note_result(struct monitor *m, const struct msg_node_result *result)
+{
+    client_watch_take_result(result, &m->page.last.client);
+    /* Only a full check shows which blocks the execution client lacks. */
+    m->full_wanted |= m->page.last.client.needs_from != 0 ? result->posted_count > 0 : result->rc == NODE_GAP;
+}
+
+void monitor_set_wedged(struct monitor *m, bool is_wedged)
+{
+    struct client_report *r = &m->page.last.client;
+    if (is_wedged == (r->trouble == TROUBLE_WEDGED))
+        return;
+    r->trouble = is_wedged ? TROUBLE_WEDGED : TROUBLE_NONE;
+    m->full_wanted = true;
+}
+
+void monitor_note_status(struct monitor *m, const struct node_status *status, uint64_t now_ns)
+{
+    if (m->page.last.node_reachable == 0)
+        m->full_wanted = true;
+    m->has_answered = true;
+    take_status(m, status, now_ns);
+}
+
+void monitor_note_command(struct monitor *m, enum node_tristate active, bool may_have_changed, uint64_t now_ns)
+{
+    m->active_generation++;
+    if (active != NODE_DONT_KNOW || may_have_changed)
+        m->page.last.sequencer_active = active;
+    m->light_wanted = true;
+    emit(m, false, now_ns);
+}

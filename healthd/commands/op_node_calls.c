@@ -1,0 +1,100 @@
+/* Makes the call of a command's present stage. op_node_steps.c takes the answers. */
+#include "healthd/commands/op_node_commands_internal.h"
+
+#include "healthd/commands/engine_api.h"
+#include "shared/payload/hex.h"
+#include "shared/payload/json.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* Shorter than a command's deadline, so that a status call to a hanging op-node is repeated. */
+#define STATUS_TIMEOUT_MS 2000
+/* Most clients can do without this answer, so a start must not wait long for it. */
+#define LOOK_TIMEOUT_MS 300
+
+static uint64_t remaining_ms(const struct commands *c, uint64_t now_ns)
+{
+    uint64_t deadline = c->job.cmd.deadline_mono_ns;
+    return deadline > now_ns ? (deadline - now_ns + MS_NS - 1) / MS_NS : 1;
+}
+
+static struct rpc_call *call_node(struct commands *c, const char *method, const char *params, uint64_t timeout_ms)
+{
+    return rpc_start(c->outbound, c->config->node_rpc, method, params, timeout_ms, command_on_answer, c);
+}
+
+static struct rpc_call *call_post(struct commands *c, uint64_t timeout_ms)
+{
+    size_t len;
+    char *json = payload_record_to_json(payloads_get(c->job.records, c->next_post), &len);
+    char *params = json != NULL ? malloc(len + 3) : NULL;
+    struct rpc_call *call = NULL;
+    if (params != NULL) {
+        params[0] = '[';
+        memcpy(params + 1, json, len);
+        memcpy(params + 1 + len, "]", 2);
+        call = call_node(c, "admin_postUnsafePayload", params, timeout_ms);
+    }
+    free(json);
+    free(params);
+    return call;
+}
+
+static struct rpc_call *call_look(struct commands *c, uint64_t timeout_ms)
+{
+    char params[48] = "[\"latest\",false]";
+    if (c->look_number != CATCH_UP_LATEST)
+        snprintf(params, sizeof params, "[\"0x%" PRIx64 "\",false]", c->look_number);
+    return rpc_start(c->outbound, c->config->execution_rpc, "eth_getBlockByNumber", params,
+                     limit_shorter(timeout_ms, LOOK_TIMEOUT_MS), command_on_answer, c);
+}
+
+static struct rpc_call *call_start(struct commands *c, uint64_t timeout_ms)
+{
+    char digits[2 * HASH_SIZE], params[2 * HASH_SIZE + 8];
+    hex_encode(c->job.cmd.head_valid ? c->job.cmd.head.hash : c->head.hash, HASH_SIZE, digits);
+    snprintf(params, sizeof params, "[\"0x%.*s\"]", (int)sizeof digits, digits);
+    c->may_be_active = true;
+    return call_node(c, "admin_startSequencer", params, timeout_ms);
+}
+
+static struct rpc_call *make_call(struct commands *c, uint64_t left_ms)
+{
+    switch (c->stage) {
+    case STAGE_READ:
+        return call_node(c, "optimism_syncStatus", "[]", limit_shorter(left_ms, STATUS_TIMEOUT_MS));
+    case STAGE_LOOK:
+        return call_look(c, left_ms);
+    case STAGE_POST:
+        return call_post(c, left_ms);
+    case STAGE_EXECUTE:
+    case STAGE_CHOOSE:
+        return (c->stage == STAGE_EXECUTE ? engine_execute : engine_choose)(
+            c->outbound, c->config, payloads_get(c->job.records, c->next_post), left_ms, command_on_answer, c);
+    case STAGE_RESET:
+        return call_node(c, "admin_resetDerivationPipeline", "[]", left_ms);
+    case STAGE_START:
+        return call_start(c, left_ms);
+    case STAGE_ASK_ACTIVE:
+        return call_node(c, "admin_sequencerActive", "[]", left_ms);
+    case STAGE_STOP:
+    default:
+        return call_node(c, "admin_stopSequencer", "[]", left_ms);
+    }
+}
+
+void command_make_call(struct commands *c, uint64_t now_ns)
+{
+    /* This process may have stood still, and another node may lead by now. Not every client would ask. */
+    if (c->stage == STAGE_START && now_ns >= c->job.cmd.deadline_mono_ns) {
+        command_finish(c, NODE_TIMEOUT, NODE_DONT_KNOW, "too late to start the sequencer", now_ns);
+        return;
+    }
+    c->asked_ns = now_ns;
+    c->call = make_call(c, remaining_ms(c, now_ns));
+    if (c->call == NULL)
+        command_finish(c, NODE_REFUSED, NODE_DONT_KNOW, "out of memory", now_ns);
+}

@@ -1,0 +1,119 @@
+/* Takes the answers to a start or a stop. An error that says nothing is judged by the state after it. */
+#include "healthd/commands/op_node_commands_internal.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#define WAKE_TIMEOUT_MS 1000
+#define START_AGAIN_NS (15 * MS_NS)
+
+static void on_woken(void *ctx, const struct rpc_answer *a)
+{
+    struct commands *c = ctx;
+    (void)a;
+    c->waking = NULL;
+}
+
+/* After admin_startSequencer, op-node builds no block until its event loop gets an event, which can take two block
+ * times. This call is such an event, and has no other effect. */
+static void wake_sequencer(struct commands *c)
+{
+    char params[32];
+    rpc_cancel(c->waking);
+    snprintf(params, sizeof params, "[\"0x%" PRIx64 "\"]", c->head.number);
+    c->waking =
+        rpc_start(c->outbound, c->config->node_rpc, "optimism_outputAtBlock", params, WAKE_TIMEOUT_MS, on_woken, c);
+}
+
+static void ask_active(struct commands *c, const struct rpc_answer *a, uint64_t now_ns)
+{
+    snprintf(c->text, sizeof c->text, "%s", a->text);
+    c->refused_stage = c->stage;
+    c->refused_for = rpc_read_error(a);
+    command_call_now(c, STAGE_ASK_ACTIVE, now_ns);
+}
+
+/* A start that needs no look at op-node's head, because op-node checks that itself. */
+bool command_starts_blindly(const struct commands *c)
+{
+    return c->job.cmd.verb == NODE_CMD_START && c->job.cmd.head_valid && command_has(c, HABIT_CHECKS_START);
+}
+
+/* A client that does not check the head itself may have moved by the next try. */
+static void retry_start(struct commands *c, const char *text, uint64_t now_ns)
+{
+    c->failures = c->start_failures++;
+    command_retry_or_fail(c, NODE_REFUSED, text, command_has(c, HABIT_CHECKS_START) ? STAGE_START : STAGE_READ, now_ns);
+}
+
+void command_on_start(struct commands *c, const struct rpc_answer *a, uint64_t now_ns)
+{
+    enum client_error error = rpc_read_error(a);
+    if (a->rc == NODE_OK) {
+        wake_sequencer(c);
+        command_finish(c, NODE_OK, NODE_YES, "", now_ns);
+    } else if (a->rc != NODE_REFUSED) {
+        /* op-node may have started its sequencer anyway. The next health check will tell. */
+        command_finish(c, a->rc, NODE_DONT_KNOW, a->text, now_ns);
+    } else if (error == CLIENT_SAYS_RUNNING) {
+        command_finish(c, NODE_ALREADY, NODE_YES, a->text, now_ns);
+    } else if (error == CLIENT_SAYS_OTHER_HEAD && c->lacks_safe_head && !command_starts_blindly(c)) {
+        command_finish(c, NODE_NO_HEAD, NODE_NO, "op-node needs a newer block to finish execution-layer sync", now_ns);
+    } else if (error == CLIENT_SAYS_OTHER_HEAD) { /* try again until the deadline */
+        snprintf(c->text, sizeof c->text, "%s", a->text);
+        command_call_later(c, command_starts_blindly(c) ? STAGE_START : STAGE_READ, now_ns + START_AGAIN_NS);
+    } else if (error == CLIENT_SAYS_NOT_LEADER) {
+        retry_start(c, a->text, now_ns);
+    } else {
+        ask_active(c, a, now_ns);
+    }
+}
+
+static void go_on_with_restart(struct commands *c, bool was_idle, uint64_t now_ns)
+{
+    bool has_stopped = c->has_stopped, bears_it = was_idle || command_has(c, HABIT_DROPS_REFUSED);
+    c->has_stopped = true;
+    if (bears_it || !has_stopped)
+        command_call_now(c, bears_it ? STAGE_READ : STAGE_STOP, now_ns);
+    else
+        command_finish(c, NODE_REFUSED, NODE_NO, "this client may only sequence on the consensus head", now_ns);
+}
+
+void command_on_stop(struct commands *c, const struct rpc_answer *a, uint64_t now_ns)
+{
+    struct block_id stopped_at = {0};
+    bool was_idle = rpc_read_error(a) == CLIENT_SAYS_STOPPED;
+    if (a->rc == NODE_OK || was_idle)
+        c->stop_state = STOP_ANSWERED;
+    if (c->job.cmd.verb == NODE_CMD_RESTART && (a->rc == NODE_OK || was_idle)) {
+        go_on_with_restart(c, was_idle, now_ns);
+    } else if (a->rc == NODE_OK) {
+        if (rpc_get_hash(a->result, stopped_at.hash) == 0 &&
+            memcmp(stopped_at.hash, c->head.hash, sizeof stopped_at.hash) == 0)
+            stopped_at.number = c->head.number;
+        c->head = stopped_at;
+        command_finish(c, NODE_OK, NODE_NO, "", now_ns);
+    } else if (was_idle) {
+        command_finish(c, NODE_ALREADY, NODE_NO, a->text, now_ns);
+    } else if (a->rc == NODE_REFUSED && c->job.cmd.verb == NODE_CMD_STOP) {
+        ask_active(c, a, now_ns);
+    } else {
+        command_finish(c, a->rc, NODE_DONT_KNOW, a->text, now_ns);
+    }
+}
+
+void command_on_active(struct commands *c, const struct rpc_answer *a, uint64_t now_ns)
+{
+    char text[TEXT_SIZE];
+    bool was_start = c->refused_stage == STAGE_START;
+    bool is_told = a->rc == NODE_OK && cJSON_IsBool(a->result), is_active = cJSON_IsTrue(a->result);
+    enum node_tristate active = !is_told ? NODE_DONT_KNOW : is_active ? NODE_YES : NODE_NO;
+    memcpy(text, c->text, sizeof text);
+    if (is_told && is_active == was_start)
+        command_finish(c, NODE_ALREADY, active, text, now_ns);
+    else if (was_start && c->refused_for == CLIENT_SAYS_NO_REASON) /* it may only have come a moment too early */
+        retry_start(c, text, now_ns);
+    else
+        command_finish(c, NODE_REFUSED, active, text, now_ns);
+}

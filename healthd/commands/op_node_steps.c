@@ -1,0 +1,337 @@
+/* Carries out one command: decides from each answer which call comes next. op_node_starts.c takes the answers to
+ * starts and stops. */
+#include "healthd/commands/op_node_commands_internal.h"
+
+#include "healthd/commands/engine_api.h"
+#include "shared/base/clock.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* How often to read the unsafe head while op-node adopts payloads. The pause grows while nothing happens. */
+#define POLL_FIRST_NS (3 * MS_NS)
+#define POLL_LAST_NS (15 * MS_NS)
+/* After this time without progress, post the missing payloads again. */
+#define REPOST_NS (500 * MS_NS)
+/* A client that has not taken a block after this time, and after it got it again, does not take it. */
+#define STUCK_NS (3 * REPOST_NS)
+/* Pause before a failed call is repeated. */
+#define RETRY_NS (50 * MS_NS)
+#define FAILURES_MAX 5
+/* Somebody may have raised the limit by then. */
+#define LARGE_AGAIN_NS (60000 * MS_NS)
+#define HTTP_TOO_LARGE 413
+/* Of the JSON of a post, besides the hex digits of the block. */
+#define POST_OVERHEAD_BYTES 2048
+
+bool command_has(const struct commands *c, enum client_habit habit)
+{
+    return client_has(c->job.cmd.client_kind, habit);
+}
+
+void command_call_later(struct commands *c, enum stage stage, uint64_t at_ns)
+{
+    c->stage = stage;
+    c->next_call_ns = at_ns;
+}
+
+static void read_later(struct commands *c, uint64_t now_ns)
+{
+    uint64_t quiet_ns = now_ns - c->progress_ns;
+    uint64_t wait_ns = quiet_ns < POLL_FIRST_NS ? POLL_FIRST_NS : quiet_ns > POLL_LAST_NS ? POLL_LAST_NS : quiet_ns;
+    command_call_later(c, STAGE_READ, now_ns + wait_ns);
+}
+
+/* For failures that may be temporary. */
+void command_retry_or_fail(struct commands *c, enum node_rc rc, const char *text, enum stage again, uint64_t now_ns)
+{
+    if (++c->failures >= FAILURES_MAX) {
+        command_finish(c, rc, NODE_DONT_KNOW, text, now_ns);
+        return;
+    }
+    snprintf(c->text, sizeof c->text, "%s", text);
+    command_call_later(c, again, now_ns + RETRY_NS);
+}
+
+void command_call_now(struct commands *c, enum stage stage, uint64_t now_ns)
+{
+    c->stage = stage;
+    command_make_call(c, now_ns);
+}
+
+static struct block_id next_block(const struct commands *c)
+{
+    const struct payload_view *view = payloads_get(c->job.records, c->next_post);
+    struct block_id block = {.number = view->header.block_number};
+    memcpy(block.hash, view->header.block_hash, HASH_SIZE);
+    return block;
+}
+
+static bool exceeds_limit(const struct commands *c)
+{
+    size_t bytes = 2 * (size_t)payloads_get(c->job.records, c->next_post)->header.ssz_bytes + POST_OVERHEAD_BYTES;
+    return bytes > client_of(c->job.cmd.client_kind)->request_max_bytes;
+}
+
+static void note_large(struct commands *c, uint64_t now_ns)
+{
+    c->large = next_block(c);
+    c->large_ns = now_ns;
+    c->large_bytes = payloads_get(c->job.records, c->next_post)->header.ssz_bytes;
+}
+
+static void post_next(struct commands *c, uint64_t now_ns)
+{
+    /* The refusal can take a second. With another way at hand, the post is not worth a try. */
+    if (c->next_post < c->post_end && c->seen.has_engine && exceeds_limit(c))
+        note_large(c, now_ns);
+    const struct block_id next = c->next_post < c->post_end ? next_block(c) : (struct block_id){0};
+    bool is_too_large =
+        hash_is_known(next.hash) && block_id_equal(&next, &c->large) && now_ns < c->large_ns + LARGE_AGAIN_NS;
+    if (is_too_large) /* the next decision finds another way, when op-node has the blocks before it */
+        c->seen.too_large = next.number;
+    if (c->next_post < c->post_end && !is_too_large)
+        command_call_now(c, STAGE_POST, now_ns);
+    else
+        read_later(c, now_ns);
+}
+
+/* ---- answers ---- */
+
+/* op-node has the consensus head. */
+static void on_adopted(struct commands *c, uint64_t now_ns)
+{
+    if (c->job.cmd.verb == NODE_CMD_TAKEOVER || c->job.cmd.verb == NODE_CMD_START) {
+        command_call_now(c, STAGE_START, now_ns);
+        return;
+    }
+    if (c->job.cmd.verb == NODE_CMD_ADOPT) /* this is for an op-node whose sequencer is already running */
+        c->may_be_active = true;
+    command_finish(c, NODE_OK, NODE_DONT_KNOW, "", now_ns);
+}
+
+/* RESET and RESTART rest on where op-node stood a moment ago. */
+static void act_if_still_there(struct commands *c, const struct node_status *status, uint64_t now_ns)
+{
+    bool is_reset = c->job.cmd.verb == NODE_CMD_RESET;
+    if (node_status_is_blank(status) ||
+        !block_id_equal(is_reset ? &status->unsafe_origin : &status->unsafe_head, &c->job.cmd.head))
+        command_finish(c, NODE_LEFT_BLOCKS, NODE_DONT_KNOW, "op-node's unsafe head changed during the command", now_ns);
+    else
+        command_call_now(c, is_reset ? STAGE_RESET : STAGE_START, now_ns);
+}
+
+/* The execution client has a block that op-node lacks. op-node looks there when it starts, and when it resets. */
+static void point_out(struct commands *c, const char *text, uint64_t now_ns)
+{
+    snprintf(c->text, sizeof c->text, "%s", text);
+    if (c->config->node_managed || command_has(c, HABIT_RESET_HARMS))
+        command_finish(c, NODE_UNAWARE, NODE_DONT_KNOW, text, now_ns);
+    else
+        command_call_now(c, STAGE_RESET, now_ns);
+}
+
+static void decide(struct commands *c, uint64_t now_ns)
+{
+    struct catch_up_step step;
+    catch_up_decide(&c->seen, &step);
+    c->head = catch_up_own_head(&c->seen);
+    switch (step.act) {
+    case CATCH_UP_ADOPTED:
+        on_adopted(c, now_ns);
+        return;
+    case CATCH_UP_FAIL:
+        if (step.rc == NODE_UNAWARE)
+            point_out(c, step.text, now_ns);
+        else
+            command_finish(c, step.rc, NODE_DONT_KNOW, step.text, now_ns);
+        return;
+    case CATCH_UP_WAIT:
+        snprintf(c->text, sizeof c->text, "op-node has no unsafe head yet");
+        command_call_later(c, STAGE_READ, now_ns + RETRY_NS);
+        return;
+    case CATCH_UP_LOOK:
+        c->look_number = step.number;
+        command_call_now(c, STAGE_LOOK, now_ns);
+        return;
+    case CATCH_UP_GIVE:
+        c->next_post = step.first_needed;
+        c->post_end = step.needed_end;
+        command_call_now(c, STAGE_EXECUTE, now_ns);
+        return;
+    case CATCH_UP_POST:
+    default:
+        break;
+    }
+    c->post_end = step.needed_end;
+    if (c->next_post < step.first_needed || now_ns - c->progress_ns >= REPOST_NS)
+        c->next_post = step.first_needed;
+    post_next(c, now_ns);
+}
+
+static void on_read(struct commands *c, const struct rpc_answer *a, uint64_t now_ns)
+{
+    struct node_status status;
+    if (a->rc != NODE_OK) {
+        command_retry_or_fail(c, a->rc == NODE_REFUSED ? NODE_REFUSED : NODE_UNREACHABLE, a->text, STAGE_READ, now_ns);
+        return;
+    }
+    if (node_status_parse(a->result, &status) != 0) {
+        command_retry_or_fail(c, NODE_REFUSED, "optimism_syncStatus has no usable unsafe_l2", STAGE_READ, now_ns);
+        return;
+    }
+    c->events.status(c->events.ctx, &status);
+    c->failures = 0;
+    if (status.unsafe_head.number != c->seen.own.number)
+        c->progress_ns = now_ns;
+    c->has_moved |= c->posted_count > 0 && hash_is_known(c->shown_head.hash) &&
+                    !block_id_equal(&status.unsafe_head, &c->shown_head);
+    c->shown_head = status.unsafe_head;
+    c->has_stood = c->posted_count > 0 && !c->has_moved && c->asked_ns >= c->first_post_ns + STUCK_NS;
+    if (c->has_moved) /* it has left the blocks that it had to leave */
+        c->job.cmd.may_go_back = 0;
+    bool is_known = !node_status_is_blank(&status);
+    bool went_back = c->has_read && (!is_known || status.unsafe_head.number < c->head.number);
+    c->head = c->seen.own = status.unsafe_head;
+    c->seen.el = (struct el_look){0};
+    c->skips_status = false;
+    c->lacks_safe_head = node_status_lacks_safe_head(&status);
+    c->has_read = is_known && !command_has(c, HABIT_TAKES_ANY);
+    if (c->job.cmd.verb == NODE_CMD_RESET || c->job.cmd.verb == NODE_CMD_RESTART)
+        act_if_still_there(c, &status, now_ns);
+    else if (went_back || (c->job.records != NULL && c->left_count > c->job.cmd.left_count))
+        /* L1 may have lost the blocks: do not post them again. */
+        command_finish(c, NODE_LEFT_BLOCKS, NODE_DONT_KNOW, "op-node rewound its unsafe head", now_ns);
+    else
+        decide(c, now_ns);
+}
+
+static void on_look(struct commands *c, const struct rpc_answer *a, uint64_t now_ns)
+{
+    struct el_look *el = &c->seen.el;
+    bool is_latest = c->look_number == CATCH_UP_LATEST;
+    bool is_read = rpc_read_block(a, is_latest ? &el->latest : &el->lower);
+    el->is_asked = true;
+    if (c->skips_status && is_latest && is_read && c->job.cmd.may_go_back == 0 &&
+        el->latest.number < c->job.cmd.head.number) {
+        c->seen.own = el->latest; /* wherever op-node is, its execution client lacks the blocks above this one */
+    } else if (c->skips_status && is_latest &&
+               el->latest.number >= c->seen.own.number) { /* the report is out of date */
+        command_call_now(c, STAGE_READ, now_ns);
+        return;
+    }
+    if ((is_read && (is_latest || el->lower.number == c->look_number)) ||
+        (is_latest && !command_has(c, HABIT_TAKES_ANY))) {
+        decide(c, now_ns);
+        return;
+    }
+    snprintf(c->text, sizeof c->text, "cannot read which blocks the execution client has");
+    command_call_later(c, STAGE_READ, now_ns + RETRY_NS);
+}
+
+/* A server may also close the connection while the request is still being sent. */
+static bool is_too_large(const struct commands *c, const struct rpc_answer *a)
+{
+    return a->http_status == HTTP_TOO_LARGE || exceeds_limit(c);
+}
+
+static void note_posted(struct commands *c, uint64_t now_ns)
+{
+    c->failures = 0;
+    if (c->posted_count++ == 0) {
+        c->first_posted = next_block(c);
+        c->first_post_ns = now_ns;
+    }
+    c->progress_ns = now_ns;
+    c->next_post++;
+}
+
+/* Success only means that op-node has queued the payload. Its head shows when it has adopted it. */
+static void on_post(struct commands *c, const struct rpc_answer *a, uint64_t now_ns)
+{
+    enum client_error error = rpc_read_error(a);
+    if (a->rc == NODE_OK || error == CLIENT_SAYS_KNOWN_BLOCK) {
+        note_posted(c, now_ns);
+        post_next(c, now_ns);
+    } else if (error == CLIENT_SAYS_BAD_HASH) {
+        c->head = next_block(c);
+        command_finish(c, NODE_BAD_HASH, NODE_DONT_KNOW, a->text, now_ns);
+    } else if (error == CLIENT_SAYS_NO_METHOD) {
+        command_finish(c, NODE_REFUSED, NODE_DONT_KNOW, a->text, now_ns);
+    } else if (is_too_large(c, a)) {
+        note_large(c, now_ns);
+        post_next(c, now_ns);
+    } else {
+        command_retry_or_fail(c, a->rc == NODE_REFUSED ? NODE_REFUSED : NODE_UNREACHABLE, a->text, STAGE_POST, now_ns);
+    }
+}
+
+static void on_engine(struct commands *c, const struct rpc_answer *a, uint64_t now_ns)
+{
+    char text[TEXT_SIZE];
+    if (!engine_read_answer(a, text, sizeof text)) {
+        command_finish(c, c->seen.too_large != 0 ? NODE_TOO_LARGE : NODE_REFUSED, NODE_DONT_KNOW, text, now_ns);
+    } else if (c->stage == STAGE_EXECUTE) {
+        command_call_now(c, STAGE_CHOOSE, now_ns);
+    } else {
+        note_posted(c, now_ns);
+        c->seen.has_given = c->next_post == c->post_end;
+        if (!c->seen.has_given)
+            command_call_now(c, STAGE_EXECUTE, now_ns);
+        else
+            read_later(c, now_ns);
+    }
+}
+
+/* op-node begins when it hears of the next L1 block. */
+static void on_reset(struct commands *c, const struct rpc_answer *a, uint64_t now_ns)
+{
+    if (c->job.cmd.verb == NODE_CMD_RESET)
+        command_finish(c, a->rc, NODE_DONT_KNOW, a->text, now_ns);
+    else
+        command_finish(c, NODE_UNAWARE, NODE_DONT_KNOW, c->text, now_ns);
+}
+
+void command_on_answer(void *ctx, const struct rpc_answer *a)
+{
+    static void (*const takers[STAGE_COUNT])(struct commands *, const struct rpc_answer *, uint64_t) = {
+        [STAGE_READ] = on_read,           [STAGE_LOOK] = on_look,         [STAGE_POST] = on_post,
+        [STAGE_EXECUTE] = on_engine,      [STAGE_CHOOSE] = on_engine,     [STAGE_RESET] = on_reset,
+        [STAGE_START] = command_on_start, [STAGE_STOP] = command_on_stop, [STAGE_ASK_ACTIVE] = command_on_active,
+    };
+    struct commands *c = ctx;
+    c->call = NULL;
+    takers[c->stage](c, a, clock_mono_ns());
+}
+
+void command_begin(struct commands *c, const struct job *job, uint64_t now_ns)
+{
+    c->busy = true;
+    c->job = *job;
+    c->cancel_ns = 0;
+    c->next_post = 0;
+    c->post_end = 0;
+    c->progress_ns = now_ns;
+    c->failures = 0;
+    c->posted_count = 0;
+    c->text[0] = '\0';
+    c->has_read = c->has_stopped = c->has_moved = c->has_stood = false;
+    c->start_failures = 0;
+    c->shown_head = c->reported_head;
+    c->seen = (struct catch_up_case){
+        .cmd = &c->job.cmd, .records = job->records, .own = c->head, .has_engine = c->config->engine_rpc[0] != '\0'};
+    if (job->cmd.verb == NODE_CMD_STOP || job->cmd.verb == NODE_CMD_RESTART)
+        c->stage = STAGE_STOP;
+    else
+        c->stage = command_starts_blindly(c) ? STAGE_START : STAGE_READ;
+    if (c->stage == STAGE_START)
+        c->head = job->cmd.head;
+    /* Such a gap closes only if it is filled before gossip brings the next block, and a status may take as long. */
+    c->skips_status = job->cmd.verb == NODE_CMD_FOLLOW && command_has(c, HABIT_TAKES_ANY);
+    if (c->skips_status) {
+        c->seen.own = c->reported_head;
+        decide(c, now_ns);
+    } else {
+        command_make_call(c, now_ns);
+    }
+}

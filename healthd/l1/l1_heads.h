@@ -1,0 +1,21 @@
+/* The L1 heads that op-node has reported without a break or a skip. Each names its parent, so they are one branch of
+ * L1. Pure. */
+#ifndef OC_HEALTHD_L1_L1_HEADS_H
+#define OC_HEALTHD_L1_L1_HEADS_H
+
+#include "shared/proto/chain_facts.h"
+
+struct l1_heads {
+    uint64_t first, end;                          /* their numbers; equal: there are none */
+    uint8_t hashes[ORIGINS_ASKED_MAX][HASH_SIZE]; /* by number, circular */
+};
+
+/* Returns whether this head contradicts an earlier one. One that is merely late changes nothing. */
+bool l1_heads_note(struct l1_heads *h, const struct block_id *head, const uint8_t parent_hash[HASH_SIZE]);
+/* What they say about the chain's origins. */
+struct l1_view l1_heads_view(const struct l1_heads *h, const struct msg_question *q);
+
+/* NULL: the question does not name that origin. */
+const uint8_t *question_origin(const struct msg_question *q, uint64_t number);
+
+#endif

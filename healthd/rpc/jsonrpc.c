@@ -1,0 +1,144 @@
+#include "healthd/rpc/jsonrpc.h"
+
+#include "shared/base/err.h"
+#include "shared/base/hide.h"
+#include "shared/base/known_secrets.h"
+#include "shared/payload/hex.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define MESSAGE_SIZE 4096
+
+struct rpc_call {
+    struct http_call *request;
+    rpc_done_fn done;
+    void *ctx;
+    char url[];
+};
+
+static void read_object(const cJSON *root, struct rpc_answer *ret)
+{
+    const cJSON *error = cJSON_GetObjectItemCaseSensitive(root, "error");
+    const cJSON *result = cJSON_GetObjectItemCaseSensitive(root, "result");
+    if (cJSON_IsObject(error)) {
+        const cJSON *code = cJSON_GetObjectItemCaseSensitive(error, "code");
+        const cJSON *message = cJSON_GetObjectItemCaseSensitive(error, "message");
+        ret->rc = NODE_REFUSED;
+        ret->code = cJSON_IsNumber(code) ? code->valueint : 0;
+        ret->text = cJSON_IsString(message) ? message->valuestring : "an error without a message";
+    } else if (result != NULL) {
+        ret->rc = NODE_OK;
+        ret->result = result;
+    } else {
+        ret->text = "the answer has neither result nor error";
+    }
+}
+
+static void on_reply(void *ctx, const struct http_reply *reply)
+{
+    struct rpc_call *call = ctx;
+    struct rpc_answer answer = {.rc = NODE_UNREACHABLE,
+                                .http_status = reply->rc == 0 ? reply->http_status : 0,
+                                .retry_after_ms = reply->retry_after_ms,
+                                .text = ""};
+    char status[64], message[MESSAGE_SIZE];
+    const char *end = NULL;
+    cJSON *root = NULL;
+    if (reply->rc != 0) {
+        answer.rc = reply->rc == -ETIMEDOUT ? NODE_TIMEOUT : NODE_UNREACHABLE;
+        answer.is_gone = reply->rc == -ECONNRESET;
+        answer.is_silent = answer.is_gone || reply->rc == -EIO;
+        answer.text = reply->text;
+    } else if (reply->http_status < 200 || reply->http_status > 299) {
+        snprintf(status, sizeof status, "HTTP status %ld", reply->http_status);
+        answer.text = status;
+    } else {
+        root = cJSON_ParseWithLengthOpts(reply->body, reply->body_len, &end, 0);
+        if (cJSON_IsObject(root))
+            read_object(root, &answer);
+        else
+            answer.text = "the answer is not a JSON-RPC object";
+    }
+    /* Errors reach the status and the events. op-node's quote the URLs of L1 and of the conductor, a proxy's our key.
+     */
+    if (answer.rc != NODE_OK) {
+        struct known_secrets secrets = {.count = 0};
+        known_secrets_find_in_path(&secrets, call->url);
+        known_secrets_cover(&secrets, message, hide_in_text(answer.text, strlen(answer.text), message, sizeof message));
+        answer.text = message;
+    }
+    call->done(call->ctx, &answer);
+    cJSON_Delete(root);
+    free(call);
+}
+
+struct rpc_call *rpc_start(struct outbound *h, const char *url, const char *method, const char *params,
+                           uint64_t timeout_ms, rpc_done_fn done, void *ctx)
+{
+    static const char format[] = "{\"jsonrpc\":\"2.0\",\"id\":1,\"method\":\"%s\",\"params\":%s}";
+    size_t size = sizeof format + strlen(method) + strlen(params);
+    struct rpc_call *call = calloc(1, sizeof *call + strlen(url) + 1);
+    char *body = malloc(size);
+    if (call == NULL || body == NULL) {
+        free(call);
+        free(body);
+        return NULL;
+    }
+    int len = snprintf(body, size, format, method, params);
+    memcpy(call->url, url, strlen(url) + 1);
+    call->done = done;
+    call->ctx = ctx;
+    call->request = http_start(h, url, body, (size_t)len, timeout_ms, on_reply, call);
+    if (call->request == NULL) {
+        free(call);
+        return NULL;
+    }
+    return call;
+}
+
+void rpc_cancel(struct rpc_call *call)
+{
+    if (call == NULL)
+        return;
+    http_cancel(call->request);
+    free(call);
+}
+
+enum client_error rpc_read_error(const struct rpc_answer *a)
+{
+    return a->rc == NODE_REFUSED ? client_read_error(a->code, a->text) : CLIENT_SAYS_NOTHING;
+}
+
+bool rpc_read_block(const struct rpc_answer *a, struct block_id *ret)
+{
+    struct block_id block;
+    if (a->rc != NODE_OK ||
+        rpc_get_quantity(cJSON_GetObjectItemCaseSensitive(a->result, "number"), &block.number) != 0 ||
+        rpc_get_hash(cJSON_GetObjectItemCaseSensitive(a->result, "hash"), block.hash) != 0)
+        return false;
+    *ret = block;
+    return true;
+}
+
+int rpc_get_quantity(const cJSON *item, uint64_t *ret)
+{
+    if (!cJSON_IsString(item) || strncmp(item->valuestring, "0x", 2) != 0)
+        return OC_ESYNTAX;
+    const char *digits = item->valuestring + 2;
+    size_t len = strlen(digits);
+    if (len == 0 || len > 16 || strspn(digits, "0123456789abcdefABCDEF") != len)
+        return OC_ESYNTAX;
+    *ret = strtoull(digits, NULL, 16);
+    return 0;
+}
+
+int rpc_get_hash(const cJSON *item, uint8_t ret[HASH_SIZE])
+{
+    if (!cJSON_IsString(item) || strncmp(item->valuestring, "0x", 2) != 0 ||
+        strlen(item->valuestring) != 2 + (size_t)2 * HASH_SIZE)
+        return OC_ESYNTAX;
+    return hex_decode(item->valuestring + 2, (size_t)2 * HASH_SIZE, ret);
+}
