@@ -1,7 +1,8 @@
-/* The disk thread runs the queued jobs in order and reports them in order. A snapshot of this server's own state is the
- * exception: it is written in small pieces, with log jobs in between. The loop can void jobs that a truncation or a
- * snapshot from the leader has made obsolete. After the first error nothing more is written, except that a failed
- * snapshot of the own state leaves the log usable. */
+/* The disk thread runs the queued jobs in order and reports them in order. Appends that have queued up share one write,
+ * so that a disk with a high latency keeps up with the leader. A snapshot of this server's own state is out of order:
+ * it is written in small pieces, with log jobs in between. The loop can void jobs that a truncation or a snapshot from
+ * the leader has made obsolete. After the first error nothing more is written, except that a failed snapshot of the own
+ * state leaves the log usable. */
 #include "consensus/disk/disk_thread.h"
 #include "consensus/disk/keeper.h"
 #include "consensus/disk/snapshot_file.h"
@@ -38,6 +39,7 @@ struct job {
     STAILQ_ENTRY(job) next;
     enum job_kind kind;
     _Atomic bool is_void; /* the result is no longer needed */
+    bool may_batch;       /* an append that the storage format allows in a batch */
     uint64_t index;
     struct entry *entry;
     struct snapshot *snapshot;
@@ -51,7 +53,7 @@ struct disk {
     pthread_mutex_t mutex;
     pthread_cond_t wake;
     /* guarded by mutex */
-    struct queue waiting; /* the running job stays in front; during a snapshot, the log job behind it may run too */
+    struct queue waiting; /* running jobs stay in front; during a snapshot, the log jobs behind it may run too */
     struct queue done;
     bool stopping;
     bool failed, failure_told;
@@ -127,7 +129,8 @@ static int lower_end(struct disk *d, uint64_t from_index)
     return d->end->end_index >= from_index ? save_end(d, term, term != 0 ? from_index - 1 : 0, term != 0) : 0;
 }
 
-static void run_log_job(struct disk *d, const struct job *j)
+/* `entries` are those of j and of the appends behind it. Returns how many jobs are finished. */
+static unsigned write_log(struct disk *d, const struct job *j, struct entry *const *entries, unsigned count)
 {
     int rc = 0;
     if (j->kind == JOB_TRUNCATE) {
@@ -135,23 +138,48 @@ static void run_log_job(struct disk *d, const struct job *j)
         if (rc == 0)
             rc = segments_truncate(d->segments, j->index);
     } else if (!j->is_void) { /* a later job removes a void entry anyway */
-        rc = segments_append(d->segments, j->index, j->entry);
-        if (rc == 0 && entry_type(j->entry) == ENTRY_CHANGE)
-            d->end->configuration_index = j->index;
+        rc = segments_append_batch(d->segments, j->index, entries, count);
+        for (int i = 0; i < rc; i++)
+            if (entry_type(entries[i]) == ENTRY_CHANGE)
+                d->end->configuration_index = j->index + (unsigned)i;
     }
-    if (rc != 0)
+    if (rc < 0)
         fail(d, rc, "cannot write the log", j->index);
+    return rc > 0 ? (unsigned)rc : 1;
 }
 
 /* With the mutex held. */
 static void job_done(struct disk *d, struct job *j)
 {
-    if (d->failed) {
+    STAILQ_REMOVE(&d->waiting, j, job, next);
+    d->bytes = segments_bytes(d->segments) + d->snapshot_bytes;
+    if (d->failed)
         job_free(j);
-    } else {
+    else
         STAILQ_INSERT_TAIL(&d->done, j, next);
-        signal_loop(d);
+}
+
+/* Runs a truncation, or an append together with those behind it. With the mutex held, which it releases meanwhile. */
+static void run_log_jobs(struct disk *d, struct job *first)
+{
+    struct job *jobs[SEGMENT_BATCH_ENTRIES_MAX] = {first};
+    struct entry *entries[SEGMENT_BATCH_ENTRIES_MAX] = {first->entry};
+    unsigned count = 1;
+    for (; count < SEGMENT_BATCH_ENTRIES_MAX; count++) {
+        struct job *j = STAILQ_NEXT(jobs[count - 1], next);
+        if (j == NULL || !j->may_batch || j->is_void || j->index != first->index + count)
+            break;
+        jobs[count] = j;
+        entries[count] = j->entry;
     }
+    pthread_mutex_unlock(&d->mutex);
+    const unsigned finished = write_log(d, first, entries, count);
+    pthread_mutex_lock(&d->mutex);
+    for (unsigned i = 0; i < count && i < finished; i++)
+        job_done(d, jobs[i]);
+    pthread_mutex_unlock(&d->mutex);
+    signal_loop(d); /* after unlocking, or the loop would wake up just to wait for the mutex */
+    pthread_mutex_lock(&d->mutex);
 }
 
 /* With the mutex held. Waits for a job, but no longer than until_ns. */
@@ -173,11 +201,7 @@ static bool pause_snapshot(void *ctx)
     while (!d->failed && !snapshot->is_void) {
         struct job *next = STAILQ_NEXT(snapshot, next);
         if (next != NULL && next->snapshot == NULL) {
-            pthread_mutex_unlock(&d->mutex);
-            run_log_job(d, next);
-            pthread_mutex_lock(&d->mutex);
-            STAILQ_REMOVE(&d->waiting, next, job, next);
-            job_done(d, next);
+            run_log_jobs(d, next);
         } else if (next != NULL || d->stopping || clock_mono_ns() >= until) {
             break;
         } else {
@@ -267,17 +291,17 @@ static void *thread_main(void *arg)
         struct job *j = STAILQ_FIRST(&d->waiting);
         if (j == NULL)
             break;
-        if (!d->failed) {
+        if (d->failed) {
+            job_done(d, j);
+        } else if (j->snapshot == NULL) {
+            run_log_jobs(d, j);
+        } else {
             pthread_mutex_unlock(&d->mutex);
-            if (j->snapshot != NULL)
-                run_snapshot(d, j);
-            else
-                run_log_job(d, j);
+            run_snapshot(d, j);
             pthread_mutex_lock(&d->mutex);
-            d->bytes = segments_bytes(d->segments) + d->snapshot_bytes;
+            job_done(d, j);
+            signal_loop(d);
         }
-        STAILQ_REMOVE_HEAD(&d->waiting, next);
-        job_done(d, j);
     }
     bool is_sound = !d->failed;
     pthread_mutex_unlock(&d->mutex);
@@ -379,7 +403,8 @@ static void void_jobs(struct disk *d, uint64_t from_index, bool snapshots_too)
 
 void storage_append(struct storage *s, uint64_t index, struct entry *e)
 {
-    submit(s->disk, (struct job){.kind = JOB_APPEND, .index = index, .entry = entry_ref(e)});
+    const bool may_batch = s->identity.version >= IDENTITY_VERSION_BATCHES;
+    submit(s->disk, (struct job){.kind = JOB_APPEND, .may_batch = may_batch, .index = index, .entry = entry_ref(e)});
 }
 
 void storage_truncate(struct storage *s, uint64_t from_index)

@@ -14,6 +14,8 @@
 #define IDENTITY_VERSION_FIRST 1
 /* From here on, the version is the highest feature level of any stored entry or snapshot. */
 #define IDENTITY_VERSION_KEPT 3
+/* From here on, log records may share a write. Earlier releases would report a torn batch as corruption. */
+#define IDENTITY_VERSION_BATCHES 5
 
 struct identity_file {
     struct storage_identity id;

@@ -181,32 +181,36 @@ bool segments_release_spare(struct segments *s, uint64_t bytes)
     return unlinkat(s->dir_fd, SEGMENT_SPARE_FILE, 0) == 0;
 }
 
-static int write_record(const struct segments *s, const struct segment *g, int fd, struct entry *e, uint8_t type,
-                        uint32_t *ret_header_crc)
+/* Fills in the header in e's buffer, for this position of the batch at the end of g. Returns the header's checksum. */
+static uint32_t seal_record(const struct segments *s, const struct segment *g, struct entry *e, uint8_t type,
+                            unsigned position, uint32_t chain)
 {
     size_t bytes;
-    uint8_t *buffer = entry_buffer(e, &bytes);
     struct segment_header h = {.magic = htole32(SEGMENT_MAGIC),
-                               .index = htole64(g->first + g->count),
+                               .index = htole64(g->first + g->count + position),
                                .term = htole64(entry_term(e)),
                                .salt = htole64(s->salt),
                                .len = htole32((uint32_t)entry_len(e)),
                                .data_crc = htole32(entry_crc(e)),
-                               .chain = htole32(s->chain),
-                               .type = type};
-    *ret_header_crc = segment_header_crc(&h);
-    h.header_crc = htole32(*ret_header_crc);
-    memcpy(buffer, &h, sizeof h);
-    return disk_file_write_at(fd, buffer, bytes, g->end);
+                               .chain = htole32(chain),
+                               .type = type,
+                               .batch_position = (uint8_t)position};
+    h.header_crc = htole32(segment_header_crc(&h));
+    memcpy(entry_buffer(e, &bytes), &h, sizeof h);
+    return le32toh(h.header_crc);
 }
 
 static int mark_end(const struct segments *s, const struct segment *g, int fd)
 {
-    uint32_t crc;
+    size_t bytes;
     if (g->size - g->end < DISK_BLOCK)
         return 0;
     struct entry *mark = entry_new(ENTRY_BARRIER, 0, 0);
-    int rc = mark != NULL ? write_record(s, g, fd, mark, SEGMENT_RECORD_END, &crc) : -ENOMEM;
+    if (mark == NULL)
+        return -ENOMEM;
+    (void)seal_record(s, g, mark, SEGMENT_RECORD_END, 0, s->chain);
+    const uint8_t *record = entry_buffer(mark, &bytes);
+    int rc = disk_file_write_at(fd, record, bytes, g->end);
     entry_unref(mark);
     return rc;
 }
@@ -250,11 +254,51 @@ static int rotate(struct segments *s, uint64_t index, uint64_t need)
     return rc;
 }
 
-int segments_append(struct segments *s, uint64_t index, struct entry *e)
+/* A batch stays within one segment, and leaves room for the end mark. */
+static unsigned fit_batch(const struct segment *g, struct entry *const *entries, unsigned count, uint64_t *ret_bytes)
 {
-    size_t bytes;
-    uint32_t crc;
-    entry_buffer(e, &bytes);
+    unsigned n = 1;
+    *ret_bytes = segment_record_bytes(entry_len(entries[0]));
+    for (; n < count && n < SEGMENT_BATCH_ENTRIES_MAX; n++) {
+        const uint64_t bytes = *ret_bytes + segment_record_bytes(entry_len(entries[n]));
+        if (bytes > SEGMENT_BATCH_MAX_BYTES || bytes + DISK_BLOCK > g->size - g->end)
+            break;
+        *ret_bytes = bytes;
+    }
+    return n;
+}
+
+/* Returns the number of entries written, with their header checksums in ret_crcs, or -errno. */
+static int write_batch(const struct segments *s, const struct segment *g, struct entry *const *entries, unsigned count,
+                       uint32_t *ret_crcs)
+{
+    uint64_t batch_bytes;
+    size_t bytes, filled = 0;
+    count = fit_batch(g, entries, count, &batch_bytes);
+    /* Batches form only while the disk is the bottleneck, so the copy is cheap by comparison. */
+    uint8_t *copy = count > 1 ? aligned_alloc(DISK_BLOCK, batch_bytes) : NULL;
+    const uint8_t *data = copy != NULL ? copy : entry_buffer(entries[0], &bytes);
+    if (copy == NULL)
+        count = 1;
+    for (unsigned i = 0; i < count; i++) {
+        struct entry *e = entries[i];
+        ret_crcs[i] = seal_record(s, g, e, (uint8_t)entry_type(e), i, i > 0 ? ret_crcs[i - 1] : s->chain);
+        const uint8_t *record = entry_buffer(e, &bytes);
+        if (copy != NULL)
+            memcpy(copy + filled, record, bytes);
+        filled += bytes;
+    }
+    int rc = disk_file_write_at(s->fd, data, filled, g->end);
+    while (keeper_make_room(s->keeper, rc)) /* not every file system allocates in advance */
+        rc = disk_file_write_at(s->fd, data, filled, g->end);
+    free(copy);
+    return rc < 0 ? rc : (int)count;
+}
+
+int segments_append_batch(struct segments *s, uint64_t index, struct entry *const *entries, unsigned count)
+{
+    uint32_t crcs[SEGMENT_BATCH_ENTRIES_MAX];
+    const uint64_t bytes = segment_record_bytes(entry_len(entries[0]));
     int rc = open_last(s);
     if (rc != 0)
         return rc;
@@ -266,17 +310,23 @@ int segments_append(struct segments *s, uint64_t index, struct entry *e)
             return rc;
     }
     struct segment *g = &s->list[s->count - 1];
-    rc = write_record(s, g, s->fd, e, (uint8_t)entry_type(e), &crc);
-    while (keeper_make_room(s->keeper, rc)) /* not every file system allocates in advance */
-        rc = write_record(s, g, s->fd, e, (uint8_t)entry_type(e), &crc);
-    if (rc == 0)
-        rc = segment_add_record(g, entry_term(e), crc, bytes);
-    if (rc == 0) {
-        keeper_note_entry(s->keeper, g->first, g->end - bytes, index, e);
-        s->chain = crc;
+    const int written = write_batch(s, g, entries, count, crcs);
+    for (int i = 0; i < written; i++, index++) {
+        const uint64_t offset = g->end;
+        rc = segment_add_record(g, entry_term(entries[i]), crcs[i], segment_record_bytes(entry_len(entries[i])));
+        if (rc != 0)
+            return rc;
+        keeper_note_entry(s->keeper, g->first, offset, index, entries[i]);
+        s->chain = crcs[i];
         s->next = index + 1;
     }
-    return rc;
+    return written;
+}
+
+int segments_append(struct segments *s, uint64_t index, struct entry *e)
+{
+    const int rc = segments_append_batch(s, index, &e, 1);
+    return rc < 0 ? rc : 0;
 }
 
 int segments_clear_end(struct segments *s)

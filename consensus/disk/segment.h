@@ -17,6 +17,10 @@
 /* A segment that was begun for a large record is larger than usual, but never this large. */
 #define SEGMENT_FILE_MAX_BYTES ((uint64_t)1 << 32)
 
+/* Limits of a batch, which is a run of records that share one write. A single record may be larger. */
+#define SEGMENT_BATCH_ENTRIES_MAX 64
+#define SEGMENT_BATCH_MAX_BYTES ((uint64_t)8 << 20)
+
 struct keeper;
 
 struct segment_record {
@@ -57,13 +61,13 @@ void segments_close(struct segments *s);
 /* What segments_load found besides entries. */
 struct segments_loaded {
     uint64_t first, last;     /* first > last: no entries */
-    uint64_t lost_tail_term;  /* of the torn record; 0: unknown */
-    uint64_t lost_tail_index; /* of the torn record, which was dropped; 0: none */
+    uint64_t lost_tail_index; /* of the last known record of the torn batch; 0: nothing was dropped */
+    uint64_t lost_tail_term;  /* of that record; 0: unknown */
     bool is_cut;              /* the file was cut short there */
     char torn_file[NUMBERED_NAME_SIZE];
 };
 
-/* Reads all segments, finishes an interrupted truncation, and drops a torn record at the end. take() gets every entry
+/* Reads all segments, finishes an interrupted truncation, and drops a torn write at the end. take() gets every entry
  * and owns the reference. Returns 0 or a negative code, with file and index in ret_text. */
 int segments_load(struct segments *s, int (*take)(void *ctx, uint64_t index, struct entry *e), void *ctx,
                   struct segments_loaded *ret_loaded, char *ret_text, size_t text_size);
@@ -71,6 +75,8 @@ int segments_load(struct segments *s, int (*take)(void *ctx, uint64_t index, str
 /* The following functions return 0 when the change is durable. After an error (-errno) nothing more may be written. */
 /* index must be s->next, unless the log is empty. Fills in the record header in e's buffer. */
 int segments_append(struct segments *s, uint64_t index, struct entry *e);
+/* Appends as many of the entries as fit into one batch, and at least one. Returns their number or -errno. */
+int segments_append_batch(struct segments *s, uint64_t index, struct entry *const *entries, unsigned count);
 int segments_truncate(struct segments *s, uint64_t from_index);
 /* These remove whole segments from the log: those below keep_from, or all. */
 int segments_purge(struct segments *s, uint64_t keep_from);
@@ -106,7 +112,8 @@ struct segment_header {
     uint32_t data_crc;
     uint32_t chain;
     uint8_t type;
-    uint8_t zero[19];
+    uint8_t batch_position; /* how many records precede this one in its batch; always 0 before format 5 */
+    uint8_t zero[18];
 };
 _Static_assert(sizeof(struct segment_header) == ENTRY_HEADER_BYTES, "a record header must fill its place in an entry");
 

@@ -1,5 +1,5 @@
-/* The log on disk: reading it back. The last record may be torn, because the machine may have stopped during the write.
- * Any other bad record is damage, and guessing would lose acknowledged entries. */
+/* The log on disk: reading it back. If the machine stopped during the last write, any part of that batch may be
+ * missing. A bad record in an earlier batch is damage, and guessing would lose acknowledged entries. */
 #include "consensus/disk/kept_records.h"
 #include "consensus/disk/segment.h"
 #include "consensus/disk/segment_reader.h"
@@ -101,15 +101,19 @@ static int check_record(const struct loader *l, const struct segment *g, struct 
     return rc;
 }
 
-/* Looks at what follows the last good record. *ret_is_blank: only zeros. *ret_later: the index of a valid record behind
- * the bad one, which is then not the torn end; 0: there is none. */
-static int check_tail(const struct loader *l, const struct segment *g, struct segment_reader *r, bool *ret_is_blank,
-                      uint64_t *ret_later)
+/* What follows the last good record. */
+struct tail {
+    bool is_blank;        /* only zeros */
+    bool has_later_batch; /* so the write of the bad record was completed */
+    uint64_t index, term; /* of the last known record in the bad record's batch; term 0: unknown */
+};
+
+static int check_tail(const struct loader *l, const struct segment *g, struct segment_reader *r, struct tail *tail)
 {
     struct segment_header h;
     const uint8_t *block;
-    *ret_is_blank = true;
-    *ret_later = 0;
+    const uint64_t bad_index = g->first + g->count;
+    *tail = (struct tail){.is_blank = true, .index = bad_index};
     for (uint64_t at = segment_reader_next_data(r, g->end); at < g->size;
          at = segment_reader_next_data(r, at + DISK_BLOCK)) {
         int rc = segment_reader_view(r, at, DISK_BLOCK, &block);
@@ -117,11 +121,17 @@ static int check_tail(const struct loader *l, const struct segment *g, struct se
             return rc;
         if (disk_file_is_zero(block, DISK_BLOCK))
             continue;
-        *ret_is_blank = false;
-        if (at > g->end && segment_read_header(l->s->salt, block, &h) && le64toh(h.index) > g->first + g->count) {
-            *ret_later = le64toh(h.index);
+        tail->is_blank = false;
+        if (!segment_read_header(l->s->salt, block, &h))
+            continue;
+        const uint64_t index = le64toh(h.index);
+        if (at == g->end ? index != bad_index : index <= bad_index)
+            continue;
+        tail->has_later_batch = index - bad_index > h.batch_position;
+        if (tail->has_later_batch)
             return 0;
-        }
+        tail->index = index;
+        tail->term = le64toh(h.term);
     }
     return 0;
 }
@@ -133,26 +143,25 @@ static void set_lost_tail(struct loader *l, uint64_t index, uint64_t term, const
     snprintf(l->loaded->torn_file, sizeof l->loaded->torn_file, "%s", name);
 }
 
-/* Handles the bad record behind the good ones. h is its header, or all zero. */
-static int take_tail(struct loader *l, struct segment *g, struct segment_reader *r, const struct segment_header *h,
-                     bool is_last, const char *name)
+/* Handles the bad record behind the good ones. */
+static int take_tail(struct loader *l, struct segment *g, struct segment_reader *r, bool is_last, const char *name)
 {
-    uint64_t index = g->first + g->count, later;
+    uint64_t index = g->first + g->count;
     /* Zeros that were written before the restart need not be written again. */
     uint64_t written = segment_reader_next_data(r, g->end) == g->end ? r->data_to : g->end;
-    bool is_blank;
-    int rc = check_tail(l, g, r, &is_blank, &later);
+    struct tail tail;
+    int rc = check_tail(l, g, r, &tail);
     if (rc != 0)
         return rc;
-    if (later != 0 || (!is_last && !is_blank))
+    if (tail.has_later_batch || (!is_last && !tail.is_blank))
         return refuse(l, OC_ECORRUPT, "%s: entry %" PRIu64 " is damaged, but there are later ones", name, index);
-    if (is_blank) {
+    if (tail.is_blank) {
         g->ready = written;
         l->is_end_clear = r->allocated >= r->size;
         return 0;
     }
     l->loaded->is_cut = g->size < l->s->segment_bytes; /* an interrupted write does not shorten the file */
-    set_lost_tail(l, index, le64toh(h->index) == index ? le64toh(h->term) : 0, name);
+    set_lost_tail(l, tail.index, tail.term, name);
     return 0;
 }
 
@@ -210,7 +219,7 @@ static int load_segment(struct loader *l, uint64_t first, bool is_last, bool *re
         rc = refuse(l, OC_EVERSION, "entry %" PRIu64 " has type %u, and this release knows up to %d", first + g->count,
                     h.type, ENTRY_CHANGE);
     } else if (state == RECORD_BAD) {
-        rc = take_tail(l, g, &r, &h, is_last, name);
+        rc = take_tail(l, g, &r, is_last, name);
         if (rc != 0 && rc != OC_ECORRUPT)
             refuse(l, rc, "%s: %s", name, err_text(rc));
     } else if (is_last && state == RECORD_GOOD) {

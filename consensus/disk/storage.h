@@ -6,9 +6,10 @@
  * docs/formats.md describes the files. Those of an earlier release are migrated. Those of a later one are refused with
  * OC_EVERSION, and nothing is written or removed.
  *
- * Recovery drops a record that was being written when the machine stopped. If the log is shorter than it was, recovery
- * remembers that its end is lost. Any other damage is an error that names file and entry. `end` is written about 10 ms
- * after the last entry. If the process dies earlier and zeros overwrite the newest entries, the loss goes unnoticed. */
+ * Recovery drops the records that were being written when the machine stopped. If the log is shorter than it was,
+ * recovery remembers that its end is lost. Any other damage is an error that names file and entry. `end` is written
+ * about 10 ms after the last entry. If the process dies earlier and zeros overwrite the newest entries, the loss goes
+ * unnoticed. */
 #ifndef OC_CONSENSUS_DISK_STORAGE_H
 #define OC_CONSENSUS_DISK_STORAGE_H
 

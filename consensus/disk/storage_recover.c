@@ -146,7 +146,11 @@ static int check_configuration(struct storage *s, const struct snapshot *snapsho
 
 static void describe_loss(const struct storage *s, const struct segments_loaded *loaded, uint64_t last_index)
 {
-    if (loaded->lost_tail_index > 0 && !loaded->is_cut && s->meta.end_index <= loaded->lost_tail_index)
+    const bool is_torn = loaded->lost_tail_index > 0 && !loaded->is_cut && s->meta.end_index <= loaded->lost_tail_index;
+    if (is_torn && loaded->lost_tail_index > last_index + 1)
+        storage_report(s, 0, "%s/%s: entries %" PRIu64 " to %" PRIu64 " were not written completely and are dropped",
+                       s->dir, loaded->torn_file, last_index + 1, loaded->lost_tail_index);
+    else if (is_torn)
         storage_report(s, 0, "%s/%s: entry %" PRIu64 " was not written completely and is dropped", s->dir,
                        loaded->torn_file, loaded->lost_tail_index);
     else if (s->meta.end_index == LOG_END_UNKNOWN)

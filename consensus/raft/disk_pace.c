@@ -25,10 +25,11 @@ void driver_note_vote_written(struct driver *d, uint64_t took_ms)
     d->vote.took_ms = took_ms;
 }
 
-void driver_note_entries_written(struct driver *d, uint64_t count)
+/* Entries that are reported together shared one write, and a vote would take as long as that write. */
+void driver_note_entries_written(struct driver *d)
 {
-    add_write(d, d->now_ms > d->disk.began_ms ? (d->now_ms - d->disk.began_ms) / count : 0);
-    d->disk.began_ms = d->now_ms; /* the disk writes one entry after the other */
+    add_write(d, d->now_ms > d->disk.began_ms ? d->now_ms - d->disk.began_ms : 0);
+    d->disk.began_ms = d->now_ms; /* the next write begins when this one ends */
 }
 
 uint64_t driver_disk_ms(const struct driver *d, uint64_t now_ms)

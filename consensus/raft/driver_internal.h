@@ -267,7 +267,7 @@ void driver_remind_heir(struct driver *d, uint64_t from, const struct wire_msg *
 uint64_t driver_last_needed_index(const struct driver *d, uint64_t term);
 
 /* ---- disk_pace.c ---- */
-void driver_note_entries_written(struct driver *d, uint64_t count);
+void driver_note_entries_written(struct driver *d);
 /* How long the voters that an election needs take for a write. */
 uint64_t driver_voters_disk_ms(const struct driver *d);
 /* The least time that the present election gets. */

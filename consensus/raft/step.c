@@ -192,7 +192,7 @@ void driver_entries_durable(struct driver *d, uint64_t now_ms, uint64_t index)
         index = d->log.last;
     if (index <= d->raft.last_stored)
         return;
-    driver_note_entries_written(d, index - d->raft.last_stored);
+    driver_note_entries_written(d);
     event.persisted_entries.index = index;
     driver_step_or_fail(d, &event, "entries durable");
     driver_note_durable(d, driver_term_of(d, index), index);

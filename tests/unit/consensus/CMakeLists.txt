@@ -16,6 +16,7 @@ oc_add_unit_test(consensus_snapshot SOURCES raft/snapshot_test.c raft/driver_rig
                  LIBS oc_consensus_core)
 
 oc_add_unit_test(consensus_storage SOURCES disk/storage_test.c disk/storage_support.c LIBS oc_consensus_core)
+oc_add_unit_test(consensus_batch SOURCES disk/batch_test.c disk/storage_support.c LIBS oc_consensus_core)
 oc_add_unit_test(consensus_damage SOURCES disk/damage_test.c disk/storage_support.c LIBS oc_consensus_core)
 oc_add_unit_test(consensus_log_end SOURCES disk/log_end_test.c disk/storage_support.c LIBS oc_consensus_core)
 oc_add_unit_test(consensus_power_cut SOURCES disk/power_cut_test.c disk/power_cut.c disk/storage_support.c

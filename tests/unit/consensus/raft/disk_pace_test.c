@@ -67,6 +67,22 @@ static void waiting_behind_other_entries_does_not_count(void **state)
     end(w);
 }
 
+static void a_batch_counts_as_one_write(void **state)
+{
+    struct world *w = start(1, 0);
+    (void)state;
+    settle(w);
+    const uint64_t before = w->durable;
+    for (unsigned i = 0; i < 12; i++)
+        propose(w);
+    for (unsigned i = 4; i <= 12; i += 4) {
+        advance(w, 400);
+        driver_entries_durable(w->driver, w->now, before + i);
+    }
+    assert_int_equal(driver_disk_ms(w->driver, w->now), 400);
+    end(w);
+}
+
 /* Without blocks, nothing shows that the disk has recovered. */
 static void old_writes_are_forgotten(void **state)
 {
@@ -96,6 +112,7 @@ int main(void)
         cmocka_unit_test(one_outlier_changes_nothing_and_three_writes_do),
         cmocka_unit_test(a_write_that_hangs_counts_at_once),
         cmocka_unit_test(waiting_behind_other_entries_does_not_count),
+        cmocka_unit_test(a_batch_counts_as_one_write),
         cmocka_unit_test(old_writes_are_forgotten),
         cmocka_unit_test(the_same_vote_is_written_once),
     };
