@@ -59,6 +59,7 @@ struct round_facts {
     char user_agent[32], version[32];
     struct chain_id chain;
     uint64_t block_time_ms;
+    struct hard_fork unknown_fork;
     uint64_t node_id;
     struct block_id ancestor;
 };

@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <time.h>
 
 /* A byte of a transaction costs at least this much gas since Isthmus, and is two characters in JSON. */
 #define GAS_PER_BYTE 10
@@ -58,6 +59,28 @@ static void check_engine(struct doctor_report *r, const struct conductor_status 
                    state == ENGINE_UNREACHABLE ? "is unreachable" : "does not serve the Engine API");
     else if (state == ENGINE_OK)
         doctor_pass(r, FINDING_ENGINE_UNUSABLE, "the Engine API accepts this conductor's JWT");
+}
+
+/* A fork that the chain has survived is only advice, or a chain with forks of its own would never pass doctor. */
+static void check_forks(struct doctor_report *r, const struct conductor_status *s)
+{
+    const time_t activation = (time_t)s->unknown_fork.time_s;
+    struct tm tm;
+    char when[32];
+    if (activation == 0 || gmtime_r(&activation, &tm) == NULL ||
+        strftime(when, sizeof when, "%Y-%m-%d %H:%M:%S UTC", &tm) == 0)
+        return;
+    if (s->unknown_fork.is_active)
+        doctor_advise(
+            r, FINDING_UNKNOWN_FORK, "upgrade to a release that knows it: see 'Hard forks' in docs/upgrading.md",
+            "this release does not know the hard fork %s, which has been active since %s", s->unknown_fork.name, when);
+    else
+        doctor_add(
+            r, DOCTOR_WARNING, FINDING_UNKNOWN_FORK,
+            "upgrade every conductor to a release that knows it, and remove --raft.max-level: "
+            "see 'Hard forks' in docs/upgrading.md",
+            "op-node schedules the hard fork %s for %s. This release does not know it, so the chain may stall there",
+            s->unknown_fork.name, when);
 }
 
 /* The block is retained, so discarding it is a last resort, and pointless while another op-node has it. */
@@ -142,6 +165,7 @@ void doctor_check_client(struct doctor_report *r, const struct conductor_status 
         return;
     check_kind(r, s);
     check_engine(r, s);
+    check_forks(r, s);
     check_trouble(r, s);
     if (client_has(s->client.kind, HABIT_RESET_HARMS))
         check_orphaned_blocks(r, s);

@@ -122,6 +122,11 @@ struct conductor_status {
         uint64_t gas_limit, block_bytes;
         struct status_block block;
     } client;
+    struct {
+        const char *name;
+        uint64_t time_s; /* 0: there is none */
+        bool is_active;
+    } unknown_fork;
 
     /* Raft. */
     bool is_consensus_down, has_leader, is_leader, has_lease, is_transferring;

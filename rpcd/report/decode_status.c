@@ -237,6 +237,10 @@ static void decode_op_node(struct conductor_status *s, const cJSON *json)
     s->client.gas_limit = number(s, client, "gas_limit");
     s->client.block_bytes = number(s, client, "block_bytes");
     s->client.block = block(s, client, "block");
+    const cJSON *fork = object(s, client, "unknown_fork");
+    s->unknown_fork.name = text(s, fork, "name");
+    s->unknown_fork.time_s = number(s, fork, "time_s");
+    s->unknown_fork.is_active = flag(s, fork, "active");
 }
 
 static void decode_raft(struct conductor_status *s, const cJSON *json)

@@ -219,8 +219,21 @@ static void put_health(struct text *o, const struct page_health *h, bool is_know
     text_put(o, ",\"l1_lag_s\":%" PRIu64, heads_l1_lag_s(l, clock_wall_ms() / 1000));
 }
 
-static void put_client(struct text *o, const struct client_report *c, const struct page_supervisor *supervisor)
+static void put_unknown_fork(struct text *o, struct hard_fork fork, uint64_t head_time_s)
 {
+    if (fork.time_s == 0) {
+        text_put(o, ",\"unknown_fork\":null");
+        return;
+    }
+    fork.name[sizeof fork.name - 1] = '\0';
+    text_put(o, ",\"unknown_fork\":{\"name\":");
+    text_add_json(o, fork.name);
+    text_put(o, ",\"time_s\":%" PRIu64 ",\"active\":%s}", fork.time_s, bool_text(head_time_s >= fork.time_s));
+}
+
+static void put_client(struct text *o, const struct msg_health *health, const struct page_supervisor *supervisor)
+{
+    const struct client_report *c = &health->client;
     if (c->kind == CLIENT_AUTO) {
         text_put(o, ",\"client\":null");
         return;
@@ -232,6 +245,7 @@ static void put_client(struct text *o, const struct client_report *c, const stru
              c->gas_limit, status_name_of(NAMES_OF_TROUBLE, c->trouble),
              c->trouble != TROUBLE_NONE ? c->block_bytes : 0);
     put_block(o, c->trouble != TROUBLE_NONE, &c->block);
+    put_unknown_fork(o, c->unknown_fork, health->unsafe_timestamp);
     text_put(o, ",\"engine\":\"%s\"}", status_name_of(NAMES_OF_ENGINE, c->engine));
 }
 
@@ -331,7 +345,7 @@ void status_put_json(const struct status *s, struct text *out)
     put_supervisor(out, &supervisor, has_supervisor, halt);
     put_wait_reason(out, supervisor.wait_reason);
     put_health(out, &health, has_health);
-    put_client(out, &health.last.client, &supervisor);
+    put_client(out, &health.last, &supervisor);
     put_consensus(out, &consensus, has_consensus);
     text_put(out, ",\"rpc_certificate_expires_s\":%" PRIu64, s->rpc_certificate_expires_s);
     put_orders(out, &consensus, halt);

@@ -19,6 +19,11 @@ enum client_trouble {
 /* The result of the last check of --engine.rpc. */
 enum engine_state { ENGINE_UNCHECKED, ENGINE_OK, ENGINE_UNREACHABLE, ENGINE_UNAUTHORIZED, ENGINE_WRONG_API };
 
+struct hard_fork {
+    char name[32];
+    uint64_t time_s; /* of its activation; 0: there is no such fork */
+};
+
 struct client_report {
     uint32_t kind;    /* enum client_kind; CLIENT_AUTO: not asked yet */
     uint32_t trouble; /* enum client_trouble */
@@ -30,6 +35,7 @@ struct client_report {
     uint64_t status_ms;    /* how long a status takes; 0: it is answered from memory */
     uint32_t has_engine;
     uint32_t engine; /* enum engine_state */
+    struct hard_fork unknown_fork;
 };
 
 #endif

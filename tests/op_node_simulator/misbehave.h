@@ -53,6 +53,7 @@
     X(reset_ms, "a reset of op-node's derivation takes that long (200)")                                               \
     X(safe_after_blocks, "a block's batch is on L1 that many block times after the block (10)")                        \
     X(cross_safe_at, "as with interop: safe_l2 and finalized_l2 stay at this block, and local_safe_l2 goes on")        \
+    X(future_time, "the rollup config schedules a fork named future for this Unix time")                               \
     X(seq_window, "a block without a batch that many L1 blocks after its origin is derived empty (0: never)")          \
     X(no_l1, "op-node hears nothing of L1: a running sequencer goes on, one that is started builds nothing")           \
     X(commit_old_block, "commit a rival of an older block instead of the next one, again and again")                   \

@@ -159,6 +159,9 @@ static void do_rollup_config(struct sim *s, struct rpc_call *call, struct json_s
     (void)params;
     char l1[HASH_TEXT_BYTES], l2[HASH_TEXT_BYTES], out[1024];
     const struct block_ref *genesis = &s->genesis;
+    char fork[48] = "";
+    if (s->mis.value[SW_future_time] != 0)
+        snprintf(fork, sizeof fork, ",\"future_time\":%" PRIu64, (uint64_t)s->mis.value[SW_future_time]);
     hash_to_text(genesis->l1.hash, l1);
     hash_to_text(genesis->hash, l2);
     snprintf(out, sizeof out,
@@ -169,9 +172,9 @@ static void do_rollup_config(struct sim *s, struct rpc_call *call, struct json_s
              "\"block_time\":%u,\"max_sequencer_drift\":600,\"seq_window_size\":3600,\"channel_timeout\":300,"
              "\"l1_chain_id\":%d,\"l2_chain_id\":%d,\"batch_inbox_address\":"
              "\"0xff00000000000000000000000000000000000901\",\"deposit_contract_address\":"
-             "\"0x00000000000000000000000000000000000000d1\"}",
+             "\"0x00000000000000000000000000000000000000d1\"%s}",
              l1, genesis->l1.number, l2, s->cfg.genesis_time, 0, 1,
-             s->cfg.block_time_ms < 1000 ? 1 : s->cfg.block_time_ms / 1000, L1_CHAIN_ID, L2_CHAIN_ID);
+             s->cfg.block_time_ms < 1000 ? 1 : s->cfg.block_time_ms / 1000, L1_CHAIN_ID, L2_CHAIN_ID, fork);
     rpc_result(call, out);
 }
 

@@ -1,5 +1,6 @@
 """Consensus clients with other habits than a default op-node (tests/op_node_simulator/habits.h)."""
 import contextlib
+import json
 import re
 import signal
 import subprocess
@@ -312,6 +313,22 @@ def large_block_by_the_engine_api(s):
     s.wait_ready(*s.c.nodes)
     assert any(e["via"] == "engine" for e in journal(s, "adopted")), "no block came by the Engine API"
     assert_one_history(s)
+
+
+@scenario()
+def doctor_names_an_unknown_fork(s):
+    """It is a warning until the chain has passed the fork, and the node remains a failover target."""
+    node = s.others(s.c.wait_sequencer())[0]
+    assert "unknown_fork" not in node.ctl("--json", "doctor", code=None)
+    for time_s, when, severity in ((2_100_000_000, "2036-07-18 13:20:00 UTC", "warning"),
+                                   (1_700_000_000, "2023-11-14 22:13:20 UTC", "ok")):
+        s.switch(node, future_time=time_s)
+        node.ctl("restart", "healthd", "--yes")  # so that it reads the rollup config now
+        fork = {"name": "future", "time_s": time_s, "active": severity == "ok"}
+        cl.wait_for(lambda: (node.status()["client"] or {}).get("unknown_fork") == fork, 15, "the fork to be reported")
+        s.wait_ready(node)
+        found, = (f for f in json.loads(node.ctl("--json", "doctor", code=None)) if "hard fork future" in f["text"])
+        assert (found["code"], found["severity"]) == ("unknown_fork", severity) and when in found["text"], found
 
 
 @scenario(engine_rpc=True)

@@ -114,6 +114,14 @@ def check_manual(pages):
                 yield f"docs/troubleshooting.md does not explain {reason} of {source}"
 
 
+def check_known_forks(page):
+    source = (ROOT / "healthd/checks/forks.c").read_text(encoding="utf-8")
+    known = re.findall(r'"([^"]+)"', re.search(r"KNOWN_FORKS\[\] = \{(.*?)\}", source, re.S).group(1))
+    listed = re.findall(r"`([^`]+)`", page.partition("knows these forks:")[2].partition("\n\n")[0])
+    if listed != known:
+        yield f"docs/upgrading.md lists the forks {listed}, but healthd knows {known}"
+
+
 def main():
     folder = pathlib.Path(sys.argv[1] if len(sys.argv) > 1 else ROOT).resolve()
     pages = [folder / "README.md", folder / "CONTRIBUTING.md", *sorted((folder / "docs").glob("*.md"))]
@@ -131,6 +139,7 @@ def main():
     by_name = {page.name: documents[page] for page in pages}
     errors += (f"the code: {error}" for error in check_named_pages(others, by_name))
     errors += check_manual(by_name)
+    errors += check_known_forks(by_name["upgrading.md"])
     for page, text in documents.items():
         found = list(check_links(page, text, documents))
         for code in CODE.findall(text):
