@@ -69,7 +69,7 @@ static void load_parse(struct load *l)
         return;
     certificates_free(l->certificates);
     l->certificates = NULL;
-    snprintf(l->error, sizeof l->error, "out of memory");
+    snprintf(l->error, sizeof l->error, TLS_UNUSABLE);
 }
 
 /* A check of the settings has no peers. */

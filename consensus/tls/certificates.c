@@ -190,7 +190,7 @@ struct certificates *certificates_new(const struct pem_text *pem, const char *se
                                       .chain_max = CHAIN_MAX,
                                       .chain_max_bytes = CHAIN_MAX_BYTES};
     if (c == NULL || (c->context = make_context()) == NULL) {
-        (void)tls_fail(error, "out of memory");
+        (void)tls_fail(error, "%s", c == NULL ? "out of memory" : TLS_UNUSABLE);
     } else if (tls_use_own(c->context, &own, error) == 0 && read_authorities(c, pem, error) == 0 &&
                check_own(c, server_name, error) == 0) {
         ERR_clear_error();

@@ -1,5 +1,7 @@
 #include "shared/jwt/jwt.h"
 
+#include "shared/base/log.h"
+
 #include <inttypes.h>
 #include <openssl/evp.h>
 #include <openssl/hmac.h>
@@ -12,8 +14,10 @@
 
 void jwt_sign(const uint8_t secret[JWT_SECRET_BYTES], const char *text, size_t len, uint8_t ret[JWT_MAC_BYTES])
 {
-    if (HMAC(EVP_sha256(), secret, JWT_SECRET_BYTES, (const uint8_t *)text, len, ret, NULL) == NULL)
-        abort(); /* out of memory: nothing may count as a valid signature */
+    if (HMAC(EVP_sha256(), secret, JWT_SECRET_BYTES, (const uint8_t *)text, len, ret, NULL) == NULL) {
+        LOG_CRIT("OpenSSL cannot compute HMAC-SHA256: check the providers in openssl.cnf, or set OPENSSL_CONF");
+        abort(); /* nothing may count as a valid signature */
+    }
 }
 
 void jwt_encode(const uint8_t *data, size_t len, char *ret)

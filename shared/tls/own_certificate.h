@@ -8,6 +8,8 @@
 #include <stdint.h>
 
 #define TLS_ERROR_SIZE 512
+/* Why OpenSSL fails before it has any input: its configuration demands a provider, such as FIPS, that does not load. */
+#define TLS_UNUSABLE "OpenSSL cannot set up TLS: check the providers in openssl.cnf, or set OPENSSL_CONF"
 
 /* The contents of two files, in PEM format. The first certificate is our own. Those of the CAs between it and a trusted
  * one may follow. */

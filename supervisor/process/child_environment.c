@@ -51,9 +51,23 @@ static char **pick_entries(char *const envp[], const char *const *keys, bool lis
 char **child_environment_build_worker(char *const envp[])
 {
     static const char *const wanted[] = {
-        "PATH",         "LANG",          "LC_*",           "TZ",           "TMPDIR",        "SSL_CERT_FILE",
-        "SSL_CERT_DIR", "MALLOC_*",      "GLIBC_TUNABLES", "ASAN_OPTIONS", "UBSAN_OPTIONS", "LSAN_OPTIONS",
-        "TSAN_OPTIONS", "LLVM_PROFILE*", "GCOV_*",         NULL,
+        "PATH",
+        "LANG",
+        "LC_*",
+        "TZ",
+        "TMPDIR",
+        "SSL_CERT_FILE",
+        "SSL_CERT_DIR",
+        "MALLOC_*",
+        "GLIBC_TUNABLES",
+        "ASAN_OPTIONS",
+        "UBSAN_OPTIONS",
+        "LSAN_OPTIONS",
+        "TSAN_OPTIONS",
+        "LLVM_PROFILE*",
+        "GCOV_*",
+        "OPENSSL_CONF",
+        NULL,
     };
     char *text;
 

@@ -7,8 +7,8 @@ from settings_support import conductor
 from support import run_cases
 
 
-def refused(c, *words):
-    done = c.check()
+def refused(c, *words, **env):
+    done = c.check(**env)
     last = done.stderr.splitlines()[-1] if done.stderr else ""
     assert done.returncode == 1 and not done.stdout, done
     assert last.startswith("op-conductor: ") and "warning" not in last and all(word in last for word in words), done
@@ -116,6 +116,10 @@ def certificates(bin_dir):
                     CONSENSUS_TLS_CA=c.dir / "ca.crt", **changes)
         write("seq-1", "seq-1")
         assert c.check().returncode == 0, c.check()
+        unusable = c.dir / "openssl.cnf"
+        unusable.write_text("openssl_conf=a\n[a]\nalg_section=b\n[b]\ndefault_properties=provider=missing\n")
+        c.dir.chmod(0o755)  # workers may run as other users
+        refused(c, "providers in openssl.cnf", OPENSSL_CONF=str(unusable))
         write("seq-1", "seq-2")
         refused(c, "TLS between conductors", "key")
         write("seq-2", "seq-2")
