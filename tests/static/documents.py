@@ -18,7 +18,8 @@ import sys
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 # A setting of Linux, a pattern for names, and a metric of op-conductor-mon.
 NOT_OURS = {"ip_local_reserved_ports", "module_verb_noun", "op_conductor_mon_errors_total", "syncmode.offset-el-safe",
-            "rollup.disabletxpoolgossip", "rollup.txpool.trusted-peers-only", "rollup.sequencerhttp", "rollup.sequencer"}
+            "rollup.disabletxpoolgossip", "rollup.txpool.trusted-peers-only", "rollup.sequencerhttp", "rollup.sequencer",
+            "signer.tls.ca", "signer.tls.cert", "signer.tls.key"}
 SIGNPOST = "operations.md"  # released programs and alerts name it
 NO_TROUBLE = {"ready", "witness", "nothing"}
 CODE = re.compile(r"^ *```.*?^ *```|`[^`]+`", re.M | re.S)

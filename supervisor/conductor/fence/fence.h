@@ -6,8 +6,8 @@
  *   watch  No sequencer starts while op-node receives blocks that no member builds.                          fence.c
  *   order  Clusters that could start at the same moment go one after the other, so that the watch can work.  fence.c
  *
- * All this catches mistakes, and proves nothing. Without gossip, clusters do not see each other. Only a signer that
- * serves one cluster could make a second one harmless. */
+ * All this catches mistakes, and proves nothing. Without gossip, clusters do not see each other. A block signer would
+ * not close that gap: a second cluster has the same credentials, and op-batcher posts even unsigned blocks to L1. */
 #ifndef OC_SUPERVISOR_CONDUCTOR_FENCE_FENCE_H
 #define OC_SUPERVISOR_CONDUCTOR_FENCE_FENCE_H
 
