@@ -1,5 +1,6 @@
 #include "shared/payload/l1_origin.h"
 
+#include "shared/payload/keccak.h"
 #include "shared/payload/record_ssz.h"
 
 #define DEPOSIT_TYPE 0x7e
@@ -7,10 +8,15 @@
     7 /* the place of the call's data in a deposit, after sourceHash, from, to, mint, value, gas, isSystemTx */
 
 /* The data of the call starts with its selector. Before Ecotone, it was ABI-encoded. Since then, it is packed, and
- * later forks only add fields at the end. All numbers are big-endian. */
+ * the forks so far have only added fields at the end. All numbers are big-endian. */
 static const uint8_t BEDROCK_SELECTOR[4] = {0x01, 0x5d, 0x8e, 0xb9};
+static const uint8_t PACKED_SELECTORS[][4] = {
+    {0x44, 0x0a, 0x5e, 0x20}, /* Ecotone */
+    {0x09, 0x89, 0x99, 0xbe}, /* Isthmus */
+    {0x3d, 0xb6, 0xbe, 0x2b}, /* Jovian */
+};
 enum { BEDROCK_NUMBER = 28, BEDROCK_HASH = 100, BEDROCK_SEQUENCE = 156, BEDROCK_BYTES = 260 };
-enum { PACKED_SEQUENCE = 12, PACKED_NUMBER = 28, PACKED_HASH = 100, PACKED_BYTES = 164 };
+enum { PACKED_SEQUENCE = 12, PACKED_TIME = 20, PACKED_NUMBER = 28, PACKED_HASH = 100, PACKED_BYTES = 164 };
 
 static uint64_t get_big_endian(const uint8_t *p, size_t len)
 {
@@ -48,22 +54,41 @@ static bool take_item(struct bytes *from, struct bytes *ret_content)
     return true;
 }
 
-static bool find_call_data(const uint8_t *transaction, size_t len, struct bytes *ret_data)
+static bool read_deposit(const uint8_t *transaction, size_t len, struct bytes *ret_source_hash, struct bytes *ret_data)
 {
     struct bytes rest = {transaction + 1, len - 1}, fields;
-    if (len == 0 || *transaction != DEPOSIT_TYPE || !take_item(&rest, &fields))
+    if (len == 0 || *transaction != DEPOSIT_TYPE || !take_item(&rest, &fields) || !take_item(&fields, ret_source_hash))
         return false;
-    for (int i = 0; i <= DATA_ITEM; i++)
+    for (int i = 1; i <= DATA_ITEM; i++)
         if (!take_item(&fields, ret_data))
             return false;
     return true;
+}
+
+/* A fork with a new selector may have moved the fields. A misread origin is not on L1, so it would count as evidence of
+ * a reorg. But giving up on every new selector would end automatic reorg recovery at most forks. The deposit's source
+ * hash commits to the origin's hash and the sequence number, so it shows whether they are still in place. The origin's
+ * time and number, which lie between them, can only be checked for plausibility. */
+static bool has_packed_layout(const uint8_t data[PACKED_BYTES], struct bytes source_hash, uint64_t block_time_s)
+{
+    static const uint8_t L1_INFO_DOMAIN[32] = {[31] = 1};
+    for (size_t i = 0; i < sizeof PACKED_SELECTORS / sizeof PACKED_SELECTORS[0]; i++)
+        if (memcmp(data, PACKED_SELECTORS[i], sizeof PACKED_SELECTORS[i]) == 0)
+            return true;
+    const uint64_t time_s = get_big_endian(data + PACKED_TIME, 8), number = get_big_endian(data + PACKED_NUMBER, 8);
+    uint8_t sequence[32] = {0}, hash[32];
+    memcpy(sequence + 24, data + PACKED_SEQUENCE, 8);
+    keccak_hash_pair(data + PACKED_HASH, sequence, hash);
+    keccak_hash_pair(L1_INFO_DOMAIN, hash, hash);
+    return source_hash.len == sizeof hash && memcmp(source_hash.at, hash, sizeof hash) == 0 && number < time_s &&
+           time_s <= block_time_s;
 }
 
 struct l1_origin l1_origin_read(const struct payload_view *payload)
 {
     struct l1_origin origin = {0};
     struct ssz_parts parts;
-    struct bytes data;
+    struct bytes source_hash, data;
     uint32_t len;
     if (ssz_check(payload->ssz, payload->header.ssz_bytes, payload->header.payload_version, false, &parts) != 0 ||
         parts.transaction_count == 0)
@@ -73,10 +98,10 @@ struct l1_origin l1_origin_read(const struct payload_view *payload)
     if (at > parts.transactions_bytes ||
         len > parts.transactions_bytes - at) /* payload_view_open does not check this */
         return origin;
-    if (!find_call_data(first, len, &data) || data.len < PACKED_BYTES)
+    if (!read_deposit(first, len, &source_hash, &data) || data.len < PACKED_BYTES)
         return origin;
     bool is_packed = memcmp(data.at, BEDROCK_SELECTOR, sizeof BEDROCK_SELECTOR) != 0;
-    if (!is_packed && data.len < BEDROCK_BYTES)
+    if (is_packed ? !has_packed_layout(data.at, source_hash, payload->header.timestamp) : data.len < BEDROCK_BYTES)
         return origin;
     origin.is_known = true;
     origin.is_epoch_start = get_big_endian(data.at + (is_packed ? PACKED_SEQUENCE : BEDROCK_SEQUENCE), 8) == 0;

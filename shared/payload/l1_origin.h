@@ -8,7 +8,7 @@
 #include <stdbool.h>
 
 struct l1_origin {
-    bool is_known; /* false: the first transaction is no L1 attributes deposit */
+    bool is_known; /* false: the first transaction is no L1 attributes deposit, or has an unknown layout */
     bool is_epoch_start;
     uint64_t number;
     uint8_t hash[32];

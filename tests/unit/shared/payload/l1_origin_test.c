@@ -12,7 +12,7 @@
 #include <cmocka.h>
 
 #define TRANSACTION_MAX 512
-enum { ROOT = 32, FIXED = 508, EXTRA_AT = 436, TRANSACTIONS_AT = 504 }; /* of a payload before Canyon */
+enum { ROOT = 32, FIXED = 508, TIME_AT = 428, EXTRA_AT = 436, TRANSACTIONS_AT = 504 }; /* of a payload before Canyon */
 
 struct real {
     const char *transaction, *hash;
@@ -73,7 +73,9 @@ static uint8_t *make_record(const uint8_t *transaction, size_t len, size_t *ret_
 {
     uint8_t envelope[ROOT + FIXED + 4 + TRANSACTION_MAX] = {0}, *ssz = envelope + ROOT;
     const uint32_t fixed = htole32(FIXED), first = htole32(4);
+    const uint64_t time_s = htole64(1800000000); /* after all real origins */
     int64_t rc;
+    memcpy(ssz + TIME_AT, &time_s, sizeof time_s);
     memcpy(ssz + EXTRA_AT, &fixed, sizeof fixed);
     memcpy(ssz + TRANSACTIONS_AT, &fixed, sizeof fixed);
     memcpy(ssz + FIXED, &first, sizeof first);
@@ -105,6 +107,35 @@ static void real_deposits_are_read(void **state)
         assert_int_equal(origin.number, reals[i].number);
         assert_memory_equal(origin.hash, hash, sizeof hash);
         assert_int_equal(origin.is_epoch_start, reals[i].is_epoch_start);
+    }
+}
+
+static void a_new_selector_is_read_only_if_the_fields_are_in_place(void **state)
+{
+    enum { ISTHMUS_BYTES = 176 };
+    /* Swaps of eight bytes in the call's data. */
+    static const struct {
+        size_t from, to;
+        bool is_known;
+    } rows[] = {
+        {4, 4, true},      {60, 92, true}, /* the fees */
+        {100, 144, false},                 /* the hash */
+        {4, 12, false},                    /* the sequence number */
+        {20, 28, false},                   /* the time and the number */
+        {4, 20, false},                    /* the time */
+    };
+    uint8_t transaction[TRANSACTION_MAX], moved[8];
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        const size_t len = decode(reals[3].transaction, transaction);
+        uint8_t *data = transaction + len - ISTHMUS_BYTES;
+        data[0] ^= 0xff;
+        memcpy(moved, data + rows[i].from, sizeof moved);
+        memmove(data + rows[i].from, data + rows[i].to, sizeof moved);
+        memcpy(data + rows[i].to, moved, sizeof moved);
+        const struct l1_origin origin = read_origin(transaction, len);
+        assert_int_equal(origin.is_known, rows[i].is_known);
+        assert_int_equal(origin.number, rows[i].is_known ? reals[3].number : 0);
     }
 }
 
@@ -192,9 +223,13 @@ static void a_payload_without_transactions_has_no_origin(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(real_deposits_are_read),      cmocka_unit_test(made_up_deposits_are_read),
-        cmocka_unit_test(cut_deposits_have_no_origin), cmocka_unit_test(damaged_deposits_do_no_harm),
-        cmocka_unit_test(wrong_places_do_no_harm),     cmocka_unit_test(a_payload_without_transactions_has_no_origin),
+        cmocka_unit_test(real_deposits_are_read),
+        cmocka_unit_test(made_up_deposits_are_read),
+        cmocka_unit_test(cut_deposits_have_no_origin),
+        cmocka_unit_test(damaged_deposits_do_no_harm),
+        cmocka_unit_test(wrong_places_do_no_harm),
+        cmocka_unit_test(a_payload_without_transactions_has_no_origin),
+        cmocka_unit_test(a_new_selector_is_read_only_if_the_fields_are_in_place),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
