@@ -20,6 +20,8 @@
 #define LEVEL_SAFE_MARKS 5
 /* From this level on, one configuration entry may demote a voter and name the standby that replaces it. */
 #define LEVEL_VOTER_SWAP 5
+/* From this level on, a block may be a payload record of version 2, which holds unknown fields of any size. */
+#define LEVEL_RECORD_V2 5
 
 /* What this server announces. max_level: --raft.max-level; 0: not set. */
 static inline unsigned level_announce(uint64_t max_level)

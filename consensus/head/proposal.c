@@ -247,11 +247,21 @@ static struct header peek_header(struct entry *e)
     return is_known && h.kind <= PROPOSAL_ORDERS ? h : (struct header){0};
 }
 
+static bool has_record_v2(struct entry *e, const struct header *h)
+{
+    struct payload_record_header record = {0};
+    if (h->kind <= PROPOSAL_ADOPT && proposal_entry_record_len(e) >= sizeof record)
+        memcpy(&record, proposal_entry_record(e), sizeof record);
+    return le16toh(record.record_version) == PAYLOAD_RECORD_V2;
+}
+
 unsigned proposal_entry_level(struct entry *e)
 {
     const struct header h = peek_header(e);
     if (h.kind == 0)
         return 1;
+    if (has_record_v2(e, &h)) /* the first block of a cluster has a proposal of version 1 at any level */
+        return LEVEL_RECORD_V2;
     return le16toh(h.version) == PROPOSAL_VERSION ? LEVEL_SAFE_MARKS : proposal_kind_level((enum proposal_kind)h.kind);
 }
 

@@ -73,7 +73,7 @@ int proposal_decode(const uint8_t *data, size_t len, struct proposal *ret_propos
 /* The same for another member's entry. Also checks the payload's transactions. */
 int proposal_check(const uint8_t *data, size_t len);
 
-/* The level that this entry belongs to, by its header alone; 1 if it is no proposal of this release. */
+/* The level that this entry belongs to, by its headers alone; 1 if it is no proposal of this release. */
 unsigned proposal_entry_level(struct entry *e);
 /* Whether it is a proposal about the head, or may be one. */
 bool proposal_entry_is_of_chain(struct entry *e);

@@ -1,6 +1,7 @@
 #include "consensus/requests/commit_payload.h"
 
 #include "consensus/dispatch_messages.h"
+#include "consensus/entries/level.h"
 #include "consensus/head/quorum_clock.h"
 #include "consensus/node.h"
 #include "consensus/requests/leader_view.h"
@@ -8,6 +9,7 @@
 #include "shared/base/err.h"
 #include "shared/base/fd.h"
 #include "shared/base/log.h"
+#include "shared/payload/size_limits.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -15,7 +17,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define CLOCK_WARNING_PERIOD_MS 60000
+#define WARNING_PERIOD_MS 60000
 
 static void send_result(struct node *n, const struct commit *p, int rc, const char *text)
 {
@@ -91,6 +93,37 @@ static int take_record(struct chan_msg *msg, const struct msg_commit *req, const
     return rc ? rc : fd_pread_all(msg->fd, proposal_entry_record(e), req->len, 0);
 }
 
+/* While a member may be unable to read a record of version 2, this does what that member's release would do as the
+ * leader: it drops the envelope's unknown fields, and refuses a payload whose own are too large. May replace *e. */
+static int fit_record_to_level(struct node *n, struct entry **e, struct payload_view *view,
+                               struct judge_verdict *verdict)
+{
+    if (view->header.record_version == PAYLOAD_RECORD_V1 || node_level(n) >= LEVEL_RECORD_V2)
+        return 0;
+    if (view->header.extra_bytes > PAYLOAD_RECORD_V1_EXTRA_MAX_BYTES) {
+        snprintf(verdict->text, sizeof verdict->text,
+                 "the payload has %" PRIu32 " bytes of unknown fields, and feature level %u allows %zu. Level %d lifts "
+                 "this limit: upgrade and start every member, and remove --raft.max-level",
+                 view->header.extra_bytes, node_level(n), PAYLOAD_RECORD_V1_EXTRA_MAX_BYTES, LEVEL_RECORD_V2);
+        verdict->rc = OC_EVERSION;
+        return verdict->rc;
+    }
+    const uint64_t now_ms = clock_mono_ms();
+    if (now_ms >= n->commits.next_level_warning_ms) {
+        n->commits.next_level_warning_ms = now_ms + WARNING_PERIOD_MS;
+        LOG_WARN("Dropping unknown fields of payload envelopes, because the feature level is too low. Upgrade and "
+                 "start every member, and remove --raft.max-level",
+                 LOG_U("feature_level", node_level(n)), LOG_U("needed", LEVEL_RECORD_V2));
+    }
+    struct entry *shorter = proposal_entry_new(proposal_entry_record_len(*e) - view->header.envelope_extra_bytes);
+    if (shorter == NULL)
+        return -ENOMEM;
+    payload_view_copy_without_envelope_extra(view, proposal_entry_record(shorter));
+    entry_unref(*e);
+    *e = shorter;
+    return payload_view_open(proposal_entry_record(shorter), proposal_entry_record_len(shorter), view);
+}
+
 /* Tells the supervisor what is wrong with op-node's head, so that it can correct that. The block may also be evidence.
  */
 static void note_misfit(struct node *n, const struct judge_input *in, const struct leader_view *leader, bool is_gap,
@@ -141,7 +174,7 @@ static void check_timestamp(struct node *n, const struct member_heads *members, 
             voters[count++] = read_clock(n, members->of[i].id, now_ms);
     const uint64_t quorum_ms = quorum_clock_find_ms(voters, count);
     if (quorum_ms == 0 && now_ms >= n->commits.next_clock_warning_ms) {
-        n->commits.next_clock_warning_ms = now_ms + CLOCK_WARNING_PERIOD_MS;
+        n->commits.next_clock_warning_ms = now_ms + WARNING_PERIOD_MS;
         LOG_WARN("Accepting blocks without checking their timestamps, because no quorum of voters has reported clocks "
                  "that agree. Check time synchronization on all voters");
     }
@@ -235,6 +268,8 @@ void commit_request(struct node *n, struct chan_msg *msg, const struct ring_view
         rc = take_record(msg, req, ring, &e);
     if (rc == 0)
         rc = payload_view_parse(proposal_entry_record(e), proposal_entry_record_len(e), &view);
+    if (rc == 0)
+        rc = fit_record_to_level(n, &e, &view, &verdict);
     if (rc != 0)
         goto out;
     p.stamps.taken = now;

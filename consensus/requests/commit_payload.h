@@ -29,7 +29,7 @@ struct commits {
     bool is_paused; /* the node is paused: its op-node may sequence for another cluster */
     uint64_t ok_total, failed_total;
     uint64_t future_total; /* blocks that were rejected only because of their timestamp */
-    uint64_t next_clock_warning_ms;
+    uint64_t next_clock_warning_ms, next_level_warning_ms;
     uint64_t last_us; /* how long the last successful commit took, from `taken` to `applied` */
 };
 

@@ -8,6 +8,21 @@
 #include <string.h>
 
 #define NO_HASH "0x0000000000000000000000000000000000000000000000000000000000000000"
+#define ERROR_UNSUPPORTED_FORK (-38005)
+
+struct engine_versions {
+    unsigned new_payload, forkchoice_updated;
+};
+
+/* An execution client accepts each version only for the blocks of certain forks. */
+static struct engine_versions find_versions(const struct payload_view *block)
+{
+    if (block->header.payload_version < PAYLOAD_V3)
+        return (struct engine_versions){2, 2};
+    if (payload_view_has_field(block, "blockAccessList")) /* Amsterdam */
+        return (struct engine_versions){5, 4};
+    return (struct engine_versions){block->header.payload_version, 3};
+}
 
 static struct rpc_call *call(struct outbound *h, const struct config_healthd *config, const char *method,
                              const char *params, uint64_t timeout_ms, rpc_done_fn done, void *ctx)
@@ -18,24 +33,21 @@ static struct rpc_call *call(struct outbound *h, const struct config_healthd *co
 struct rpc_call *engine_execute(struct outbound *h, const struct config_healthd *config,
                                 const struct payload_view *block, uint64_t timeout_ms, rpc_done_fn done, void *ctx)
 {
-    static const char member[] = "\"executionPayload\":";
-    const unsigned version = block->header.payload_version;
-    char root[2 * HASH_SIZE], rest[2 * HASH_SIZE + 16] = "", method[32];
+    const unsigned version = find_versions(block).new_payload;
+    char root[2 * HASH_SIZE], rest[2 * HASH_SIZE + 16] = "", method[48];
     size_t len = 0;
-    char *envelope = payload_record_to_json(block, &len);
-    const char *payload = envelope != NULL ? strstr(envelope, member) : NULL;
+    char *payload = payload_record_to_bare_json(block, &len);
     char *params = payload != NULL ? malloc(len + sizeof rest) : NULL;
     struct rpc_call *started = NULL;
     hex_encode(block->header.parent_beacon_root, HASH_SIZE, root);
-    if (version >= PAYLOAD_V3) /* blocks of L2 have neither blobs nor requests */
-        snprintf(rest, sizeof rest, ",[],\"0x%.*s\"%s", (int)sizeof root, root, version >= PAYLOAD_V4 ? ",[]" : "");
-    snprintf(method, sizeof method, "engine_newPayloadV%u", version < PAYLOAD_V2 ? PAYLOAD_V2 : version);
+    if (version >= 3) /* blocks of L2 have neither blobs nor requests */
+        snprintf(rest, sizeof rest, ",[],\"0x%.*s\"%s", (int)sizeof root, root, version >= 4 ? ",[]" : "");
+    snprintf(method, sizeof method, "engine_newPayloadV%u", version);
     if (params != NULL) {
-        envelope[len - 1] = '\0'; /* the payload is the last member */
-        snprintf(params, len + sizeof rest, "[%s%s]", payload + strlen(member), rest);
+        snprintf(params, len + sizeof rest, "[%s%s]", payload, rest);
         started = call(h, config, method, params, timeout_ms, done, ctx);
     }
-    free(envelope);
+    free(payload);
     free(params);
     return started;
 }
@@ -43,16 +55,15 @@ struct rpc_call *engine_execute(struct outbound *h, const struct config_healthd 
 struct rpc_call *engine_choose(struct outbound *h, const struct config_healthd *config,
                                const struct payload_view *block, uint64_t timeout_ms, rpc_done_fn done, void *ctx)
 {
-    char hash[2 * HASH_SIZE], params[320];
+    char hash[2 * HASH_SIZE], params[320], method[48];
     hex_encode(block->header.block_hash, HASH_SIZE, hash);
     /* Zeros leave the safe and the finalized block as op-node has set them. */
     snprintf(params, sizeof params,
              "[{\"headBlockHash\":\"0x%.*s\",\"safeBlockHash\":\"" NO_HASH "\",\"finalizedBlockHash\":\"" NO_HASH
              "\"},null]",
              (int)sizeof hash, hash);
-    bool is_old = block->header.payload_version < PAYLOAD_V3;
-    return call(h, config, is_old ? "engine_forkchoiceUpdatedV2" : "engine_forkchoiceUpdatedV3", params, timeout_ms,
-                done, ctx);
+    snprintf(method, sizeof method, "engine_forkchoiceUpdatedV%u", find_versions(block).forkchoice_updated);
+    return call(h, config, method, params, timeout_ms, done, ctx);
 }
 
 bool engine_read_answer(const struct rpc_answer *a, char *ret_text, size_t size)
@@ -63,6 +74,8 @@ bool engine_read_answer(const struct rpc_answer *a, char *ret_text, size_t size)
     const char *reason = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(verdict, "validationError"));
     if (a->http_status == 401 || a->http_status == 403)
         snprintf(ret_text, size, "--engine.rpc rejects the JWT: check --engine.jwt-secret and the clock");
+    else if (a->code == ERROR_UNSUPPORTED_FORK)
+        snprintf(ret_text, size, "--engine.rpc needs another Engine API version for this fork: upgrade op-conductor");
     else if (a->rc != NODE_OK)
         snprintf(ret_text, size, "--engine.rpc: %s", a->text);
     else

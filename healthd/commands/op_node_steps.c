@@ -4,6 +4,7 @@
 
 #include "healthd/commands/engine_api.h"
 #include "shared/base/clock.h"
+#include "shared/payload/json.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -21,7 +22,7 @@
 /* Somebody may have raised the limit by then. */
 #define LARGE_AGAIN_NS (60000 * MS_NS)
 #define HTTP_TOO_LARGE 413
-/* Of the JSON of a post, besides the hex digits of the block. */
+/* Of the JSON of a post, besides the hex digits of the block and its unknown fields. */
 #define POST_OVERHEAD_BYTES 2048
 
 bool command_has(const struct commands *c, enum client_habit habit)
@@ -69,7 +70,7 @@ static struct block_id next_block(const struct commands *c)
 
 static bool exceeds_limit(const struct commands *c)
 {
-    size_t bytes = 2 * (size_t)payloads_get(c->job.records, c->next_post)->header.ssz_bytes + POST_OVERHEAD_BYTES;
+    size_t bytes = payload_json_content_bytes(payloads_get(c->job.records, c->next_post)) + POST_OVERHEAD_BYTES;
     return bytes > client_of(c->job.cmd.client_kind)->request_max_bytes;
 }
 
@@ -77,7 +78,7 @@ static void note_large(struct commands *c, uint64_t now_ns)
 {
     c->large = next_block(c);
     c->large_ns = now_ns;
-    c->large_bytes = payloads_get(c->job.records, c->next_post)->header.ssz_bytes;
+    c->large_bytes = payload_json_content_bytes(payloads_get(c->job.records, c->next_post)) / 2; /* two digits each */
 }
 
 static void post_next(struct commands *c, uint64_t now_ns)

@@ -3,7 +3,6 @@
 #include "shared/base/err.h"
 #include "shared/base/fd.h"
 #include "shared/payload/json.h"
-#include "shared/payload/size_limits.h"
 
 #include <fcntl.h>
 #include <stdio.h>
@@ -19,20 +18,18 @@ static int64_t parse(const void *data, size_t len, bool is_ssz, uint8_t *dst, si
     if (!is_ssz)
         return payload_record_from_json(data, len, dst, dst_size, text, text_size);
     int64_t n = payload_record_from_ssz(data, len, dst, dst_size);
-    if (n < 0)
+    if (n == OC_EVERSION)
+        snprintf(text, text_size,
+                 "cannot decode the payload envelope: this release does not know its SSZ layout. After a hard fork, "
+                 "upgrade op-conductor, or remove the client's --conductor.binary-commit so that it commits JSON");
+    else if (n < 0)
         snprintf(text, text_size, "cannot decode the payload envelope: %s", err_text((int)n));
     return n;
 }
 
-static int check_size(int64_t n, char *text, size_t text_size)
+static int code_of(int64_t parsed)
 {
-    if (n < 0)
-        return n == OC_ERANGE ? OC_ERANGE : OC_ESYNTAX;
-    if ((uint64_t)n > PAYLOAD_SSZ_MAX_BYTES + PAYLOAD_RECORD_HEADER_BYTES) {
-        snprintf(text, text_size, "the payload has more than %llu bytes", (unsigned long long)PAYLOAD_SSZ_MAX_BYTES);
-        return OC_ERANGE;
-    }
-    return 0;
+    return parsed >= 0 ? 0 : parsed == OC_ERANGE ? OC_ERANGE : OC_ESYNTAX;
 }
 
 static void copy_block_id(struct commit_record *ret, const uint8_t *record)
@@ -59,7 +56,7 @@ static int read_to_memfd(struct commit_record *ret, const void *data, size_t len
     if (map == MAP_FAILED)
         goto out;
     int64_t n = parse(data, len, is_ssz, map, bound, text, text_size);
-    rc = check_size(n, text, text_size);
+    rc = code_of(n);
     if (rc == 0)
         copy_block_id(ret, map);
     (void)munmap(map, bound);
@@ -89,13 +86,14 @@ int commit_body_read(struct commit_record *ret, const void *data, size_t len, bo
     size_t room = is_ssz || len < LARGE_JSON_BYTES ? bound : len / 2 + len / 16;
     uint8_t *dst = ring_reserve(ring, room, &ret->offset);
     int64_t n = dst != NULL ? parse(data, len, is_ssz, dst, room, text, text_size) : 0;
-    if (n == OC_ERANGE && room < bound) {
+    if (n == OC_ERANGE && room < bound) { /* unknown fields, for example, keep their length */
         ring_release(ring, ret->offset);
-        dst = NULL;
+        dst = ring_reserve(ring, bound, &ret->offset);
+        n = dst != NULL ? parse(data, len, is_ssz, dst, bound, text, text_size) : 0;
     }
     if (dst == NULL)
         return read_to_memfd(ret, data, len, bound, is_ssz, memfd_bytes, text, text_size);
-    int rc = check_size(n, text, text_size);
+    int rc = code_of(n);
     if (rc < 0) {
         ring_release(ring, ret->offset);
         return rc;

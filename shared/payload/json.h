@@ -19,5 +19,9 @@ int64_t payload_record_from_json(const char *json, size_t len, uint8_t *dst, siz
 /* Returns the envelope as NUL-terminated JSON, which the caller must free, and its length without the NUL. Returns NULL
  * if out of memory or if the record is corrupt, which payload_view_open does not always notice. */
 char *payload_record_to_json(const struct payload_view *view, size_t *ret_len);
+/* The same for executionPayload without its envelope. */
+char *payload_record_to_bare_json(const struct payload_view *view, size_t *ret_len);
+/* An upper bound for the length of the envelope's JSON, apart from the names and punctuation of the known fields. */
+size_t payload_json_content_bytes(const struct payload_view *view);
 
 #endif

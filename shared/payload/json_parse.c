@@ -11,6 +11,12 @@
 #define TRANSACTIONS "executionPayload.transactions"
 #define WITHDRAWALS "executionPayload.withdrawals"
 
+/* The unknown fields of one object. */
+struct unknown_fields {
+    const char *start, *end; /* of the first and of the last one; known fields may lie between them */
+    size_t bytes;            /* as a list: "name":value,… */
+};
+
 struct envelope {
     bool has_root, has_payload;
     uint32_t seen; /* bits by enum field */
@@ -19,9 +25,7 @@ struct envelope {
     size_t transaction_count;
     size_t transaction_bytes; /* decoded */
     size_t withdrawal_count;
-    struct json_span extra[PAYLOAD_UNKNOWN_FIELDS_MAX]; /* unknown fields: "name":value */
-    size_t extra_count;
-    size_t extra_bytes; /* with commas between them */
+    struct unknown_fields extra, envelope_extra;
 };
 
 static const struct field_spec root_spec = {
@@ -31,7 +35,7 @@ size_t payload_json_record_bound(size_t json_len)
 {
     /* Each character of JSON becomes at most one byte. The exceptions are the fixed part and the withdrawals, which
      * keep their size when fields are missing. */
-    size_t most = PAYLOAD_SSZ_MAX_BYTES + PAYLOAD_UNKNOWN_FIELDS_MAX_BYTES;
+    size_t most = PAYLOAD_SSZ_MAX_BYTES;
     size_t body =
         (size_t)SSZ_FIXED_V4 + PAYLOAD_EXTRA_DATA_MAX_BYTES + (size_t)PAYLOAD_WITHDRAWALS_MAX * SSZ_WITHDRAWAL_BYTES;
     body = json_len > most - body ? most : body + json_len;
@@ -135,31 +139,50 @@ static bool is_plain_name(struct json_span name)
     return true;
 }
 
-static int index_unknown(struct payload_reader *r, struct envelope *env, struct json_span name)
+/* FIELD_COUNT: unknown. */
+static int find_field(struct json_span name)
+{
+    int f = 0;
+    while (f < FIELD_COUNT && !json_name_is(name, json_fields[f].name))
+        f++;
+    return f;
+}
+
+static bool is_payload_extra(struct json_span name)
+{
+    return find_field(name) == FIELD_COUNT;
+}
+
+/* A field whose name is not plain is dropped rather than refused, because earlier releases accept such an envelope. */
+static bool is_envelope_extra(struct json_span name)
+{
+    return !json_name_is(name, root_spec.name) && !json_name_is(name, "executionPayload") && is_plain_name(name);
+}
+
+static int index_unknown(struct payload_reader *r, struct unknown_fields *fields, struct json_span name)
 {
     const char *const start = name.at - 1; /* the opening quote */
-    if (!is_plain_name(name))
-        return reader_fail(r, OC_ESYNTAX, "executionPayload has an unknown field whose name is not plain ASCII");
     if (!json_take_value(&r->c, NULL))
         return reader_fail_syntax(r);
-    size_t len = (size_t)(r->c.at - start);
-    if (env->extra_count == PAYLOAD_UNKNOWN_FIELDS_MAX || len + 1 > PAYLOAD_UNKNOWN_FIELDS_MAX_BYTES - env->extra_bytes)
-        return reader_fail(r, OC_ESYNTAX, "executionPayload has more unknown fields than can be kept");
-    env->extra_bytes += len + (env->extra_count > 0 ? 1 : 0);
-    env->extra[env->extra_count++] = (struct json_span){start, len};
+    if (fields->bytes == 0)
+        fields->start = start;
+    else
+        fields->bytes++; /* the comma */
+    fields->bytes += (size_t)(r->c.at - start);
+    fields->end = r->c.at;
     return 0;
 }
 
 static int index_field(struct payload_reader *r, struct envelope *env)
 {
     struct json_span name;
-    int f = 0;
     if (!json_take_name(&r->c, &name))
         return reader_fail_syntax(r);
-    while (f < FIELD_COUNT && !json_name_is(name, json_fields[f].name))
-        f++;
+    const int f = find_field(name);
+    if (f == FIELD_COUNT && !is_plain_name(name))
+        return reader_fail(r, OC_ESYNTAX, "executionPayload has an unknown field whose name is not plain ASCII");
     if (f == FIELD_COUNT)
-        return index_unknown(r, env, name);
+        return index_unknown(r, &env->extra, name);
     const struct field_spec *spec = &json_fields[f];
     if ((env->seen & 1u << f) != 0)
         return reader_fail(r, OC_ESYNTAX, "%s is given twice", spec->path);
@@ -196,6 +219,8 @@ static int index_member(struct payload_reader *r, struct envelope *env)
         return take_string_member(r, root_spec.path, &env->beacon_root);
     if (is_payload)
         return index_object(r, env, "executionPayload", index_field);
+    if (is_envelope_extra(name))
+        return index_unknown(r, &env->envelope_extra, name);
     return json_take_value(&r->c, NULL) ? 0 : reader_fail_syntax(r);
 }
 
@@ -296,13 +321,23 @@ static int place_withdrawals(struct payload_reader *r, const struct envelope *en
     return rc;
 }
 
-static void place_extra(const struct envelope *env, uint8_t *dst)
+/* Call this after the known fields were decoded. The first pass does not look into their strings, so only then is this
+ * scan certain to find the same fields. */
+static void place_unknown(const struct unknown_fields *fields, bool (*is_kept)(struct json_span name), uint8_t *dst)
 {
-    for (size_t i = 0; i < env->extra_count; i++) {
-        if (i > 0)
-            *dst++ = ',';
-        memcpy(dst, env->extra[i].at, env->extra[i].len);
-        dst += env->extra[i].len;
+    /* Between two fields of the envelope, the payload is one level deeper than its own fields may be. */
+    struct json_cursor c = {.at = fields->start, .end = fields->end, .depth_max = JSON_DEPTH_MAX};
+    struct json_span name;
+    size_t used = 0;
+    while (used < fields->bytes && json_take_name(&c, &name) && json_take_value(&c, NULL)) {
+        if (is_kept(name)) {
+            const char *const start = name.at - 1;
+            if (used > 0)
+                dst[used++] = ',';
+            memcpy(dst + used, start, (size_t)(c.at - start));
+            used += (size_t)(c.at - start);
+        }
+        (void)json_take(&c, ',');
     }
 }
 
@@ -344,8 +379,9 @@ static int lay_out(struct payload_reader *r, const struct envelope *env, unsigne
     size_t transactions = ssz_fixed_bytes(version) + (extra_data.len - 2) / 2;
     size_t withdrawals = transactions + env->transaction_count * 4 + env->transaction_bytes;
     size_t total = withdrawals + env->withdrawal_count * SSZ_WITHDRAWAL_BYTES;
-    if (total > PAYLOAD_SSZ_MAX_BYTES)
-        return reader_fail(r, OC_ERANGE, "executionPayload is too large, expected at most %zu bytes of SSZ",
+    if (total + env->extra.bytes + env->envelope_extra.bytes > PAYLOAD_SSZ_MAX_BYTES)
+        return reader_fail(r, OC_ERANGE,
+                           "executionPayload is too large, expected at most %zu bytes of SSZ and unknown fields",
                            PAYLOAD_SSZ_MAX_BYTES);
     *ret = (struct ssz_parts){
         .extra_data = ssz_fixed_bytes(version),
@@ -361,7 +397,7 @@ int64_t payload_record_from_json(const char *json, size_t len, uint8_t *dst, siz
 {
     struct payload_reader r = {
         .c = {.at = json, .end = json + len}, .start = json, .text = ret_text, .text_size = text_size};
-    struct envelope env = {.extra_count = 0};
+    struct envelope env = {.seen = 0};
     struct ssz_parts parts = {0};
     unsigned version = 0;
     size_t ssz_bytes = 0;
@@ -375,17 +411,18 @@ int64_t payload_record_from_json(const char *json, size_t len, uint8_t *dst, siz
         rc = lay_out(&r, &env, version, &parts, &ssz_bytes);
     if (rc != 0)
         return rc;
-    size_t total = PAYLOAD_RECORD_HEADER_BYTES + ssz_bytes + env.extra_bytes;
+    size_t total = PAYLOAD_RECORD_HEADER_BYTES + ssz_bytes + env.extra.bytes + env.envelope_extra.bytes;
     if (total > dst_size)
         return reader_fail(&r, OC_ERANGE, "executionPayload does not fit the room reserved for it");
 
     struct payload_record_header h = {
         .magic = PAYLOAD_RECORD_MAGIC,
-        .record_version = 1,
         .payload_version = (uint16_t)version,
         .ssz_bytes = (uint32_t)ssz_bytes,
-        .extra_bytes = (uint32_t)env.extra_bytes,
+        .extra_bytes = (uint32_t)env.extra.bytes,
+        .envelope_extra_bytes = (uint32_t)env.envelope_extra.bytes,
     };
+    h.record_version = (uint16_t)payload_record_choose_version(&h);
     uint8_t *ssz = dst + PAYLOAD_RECORD_HEADER_BYTES;
     if (env.beacon_root.at != NULL) {
         rc = reader_decode(&r, &root_spec, env.beacon_root, h.parent_beacon_root);
@@ -395,7 +432,8 @@ int64_t payload_record_from_json(const char *json, size_t len, uint8_t *dst, siz
         rc = place_payload(&r, &env, &parts, version, ssz);
     if (rc != 0)
         return rc;
-    place_extra(&env, ssz + ssz_bytes);
+    place_unknown(&env.extra, is_payload_extra, ssz + ssz_bytes);
+    place_unknown(&env.envelope_extra, is_envelope_extra, ssz + ssz_bytes + env.extra.bytes);
     h.block_number = ssz_get_u64(ssz + SSZ_BLOCK_NUMBER);
     h.timestamp = ssz_get_u64(ssz + SSZ_TIMESTAMP);
     memcpy(h.block_hash, ssz + SSZ_BLOCK_HASH, sizeof h.block_hash);

@@ -89,6 +89,17 @@ static char *put_withdrawals(char *p, const uint8_t *ssz, const struct ssz_parts
     return p;
 }
 
+static char *close_object(char *p, const uint8_t *unknown_fields, size_t len)
+{
+    if (len > 0) {
+        *p++ = ',';
+        memcpy(p, unknown_fields, len);
+        p += len;
+    }
+    *p++ = '}';
+    return p;
+}
+
 static char *put_payload(char *p, const struct payload_view *view, const struct ssz_parts *parts)
 {
     for (int f = 0; f < FIELD_COUNT; f++) {
@@ -106,37 +117,55 @@ static char *put_payload(char *p, const struct payload_view *view, const struct 
         else
             p = put_value(p, spec, view->ssz);
     }
-    if (view->header.extra_bytes > 0) {
-        *p++ = ',';
-        memcpy(p, view->extra, view->header.extra_bytes);
-        p += view->header.extra_bytes;
-    }
-    *p++ = '}';
-    return p;
+    return close_object(p, view->extra, view->header.extra_bytes);
 }
 
-char *payload_record_to_json(const struct payload_view *view, size_t *ret_len)
+static char *put_envelope(char *p, const struct payload_view *view, const struct ssz_parts *parts)
 {
-    struct ssz_parts parts;
     const struct payload_record_header *h = &view->header;
-    if (ssz_check(view->ssz, h->ssz_bytes, h->payload_version, true, &parts) != 0 ||
-        !json_is_member_list((const char *)view->extra, h->extra_bytes))
-        return NULL;
-    /* A transaction has five characters more: quotes, 0x and comma. Its offset in the SSZ, which is not in the JSON,
-     * makes room for eight. */
-    char *text = malloc(2 * (size_t)h->ssz_bytes + h->extra_bytes + JSON_OVERHEAD_BYTES);
-    if (text == NULL)
-        return NULL;
-    char *p = put_text(text, "{");
+    *p++ = '{';
     if ((h->flags & PAYLOAD_HAS_BEACON_ROOT) != 0) {
         p = put_key(p, "parentBeaconBlockRoot");
         p = put_bytes(p, h->parent_beacon_root, sizeof h->parent_beacon_root);
         *p++ = ',';
     }
     p = put_key(p, "executionPayload");
-    p = put_payload(p, view, &parts);
-    *p++ = '}';
-    *p = '\0';
-    *ret_len = (size_t)(p - text);
+    p = put_payload(p, view, parts);
+    return close_object(p, view->envelope_extra, h->envelope_extra_bytes);
+}
+
+size_t payload_json_content_bytes(const struct payload_view *view)
+{
+    /* A transaction has five characters more: quotes, 0x and comma. Its offset in the SSZ, which is not in the JSON,
+     * makes room for eight. */
+    return 2 * (size_t)view->header.ssz_bytes + payload_record_unknown_bytes(&view->header);
+}
+
+typedef char *(*put_fn)(char *p, const struct payload_view *view, const struct ssz_parts *parts);
+
+static char *write_json(const struct payload_view *view, put_fn put, size_t *ret_len)
+{
+    struct ssz_parts parts;
+    const struct payload_record_header *h = &view->header;
+    if (ssz_check(view->ssz, h->ssz_bytes, h->payload_version, true, &parts) != 0 ||
+        !json_is_member_list((const char *)view->extra, h->extra_bytes) ||
+        !json_is_member_list((const char *)view->envelope_extra, h->envelope_extra_bytes))
+        return NULL;
+    char *text = malloc(payload_json_content_bytes(view) + JSON_OVERHEAD_BYTES);
+    if (text == NULL)
+        return NULL;
+    char *end = put(text, view, &parts);
+    *end = '\0';
+    *ret_len = (size_t)(end - text);
     return text;
+}
+
+char *payload_record_to_json(const struct payload_view *view, size_t *ret_len)
+{
+    return write_json(view, put_envelope, ret_len);
+}
+
+char *payload_record_to_bare_json(const struct payload_view *view, size_t *ret_len)
+{
+    return write_json(view, put_payload, ret_len);
 }

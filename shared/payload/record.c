@@ -13,6 +13,17 @@ static bool is_zero(const uint8_t *p, size_t len)
     return any == 0;
 }
 
+enum payload_record_version payload_record_choose_version(const struct payload_record_header *h)
+{
+    const bool fits_v1 = h->envelope_extra_bytes == 0 && h->extra_bytes <= PAYLOAD_RECORD_V1_EXTRA_MAX_BYTES;
+    return fits_v1 ? PAYLOAD_RECORD_V1 : PAYLOAD_RECORD_V2;
+}
+
+size_t payload_record_unknown_bytes(const struct payload_record_header *h)
+{
+    return (size_t)h->extra_bytes + h->envelope_extra_bytes;
+}
+
 static int parse(const uint8_t *record, size_t len, bool full, struct payload_view *ret_view)
 {
     struct payload_view v;
@@ -23,17 +34,19 @@ static int parse(const uint8_t *record, size_t len, bool full, struct payload_vi
     const struct payload_record_header *h = &v.header;
     if (h->magic != PAYLOAD_RECORD_MAGIC)
         return OC_ECORRUPT;
-    if (h->record_version != 1 || ssz_fixed_bytes(h->payload_version) == 0)
+    if (h->record_version == 0 || h->record_version > PAYLOAD_RECORD_V2 || ssz_fixed_bytes(h->payload_version) == 0)
         return OC_EVERSION;
-    if (h->ssz_bytes > PAYLOAD_SSZ_MAX_BYTES || h->extra_bytes > PAYLOAD_UNKNOWN_FIELDS_MAX_BYTES)
+    const size_t body_bytes = h->ssz_bytes + payload_record_unknown_bytes(h);
+    if (body_bytes > PAYLOAD_SSZ_MAX_BYTES)
         return OC_ERANGE;
-    if (len != (size_t)PAYLOAD_RECORD_HEADER_BYTES + h->ssz_bytes + h->extra_bytes)
+    if (len != PAYLOAD_RECORD_HEADER_BYTES + body_bytes)
         return OC_ECORRUPT;
-    if ((h->flags & ~(uint32_t)PAYLOAD_HAS_BEACON_ROOT) != 0 || h->reserved != 0)
+    if ((h->flags & ~(uint32_t)PAYLOAD_HAS_BEACON_ROOT) != 0 || h->record_version != payload_record_choose_version(h))
         return OC_ECORRUPT;
     v.ssz = record + PAYLOAD_RECORD_HEADER_BYTES;
     v.envelope = v.ssz - SSZ_BEACON_ROOT_BYTES;
     v.extra = v.ssz + h->ssz_bytes;
+    v.envelope_extra = v.extra + h->extra_bytes;
 
     int rc = ssz_check(v.ssz, h->ssz_bytes, h->payload_version, full, &parts);
     if (rc != 0)
@@ -46,7 +59,8 @@ static int parse(const uint8_t *record, size_t len, bool full, struct payload_vi
     if ((h->flags & PAYLOAD_HAS_BEACON_ROOT) == 0 &&
         (h->payload_version >= PAYLOAD_V3 || !is_zero(h->parent_beacon_root, sizeof h->parent_beacon_root)))
         return OC_ECORRUPT;
-    if (full && !json_is_member_list((const char *)v.extra, h->extra_bytes))
+    if (full && (!json_is_member_list((const char *)v.extra, h->extra_bytes) ||
+                 !json_is_member_list((const char *)v.envelope_extra, h->envelope_extra_bytes)))
         return OC_ECORRUPT;
     *ret_view = v;
     return 0;
@@ -60,6 +74,28 @@ int payload_view_parse(const uint8_t *record, size_t len, struct payload_view *r
 int payload_view_open(const uint8_t *record, size_t len, struct payload_view *ret_view)
 {
     return parse(record, len, false, ret_view);
+}
+
+bool payload_view_has_field(const struct payload_view *view, const char *name)
+{
+    const char *const text = (const char *)view->extra;
+    struct json_cursor c = {.at = text, .end = text + view->header.extra_bytes};
+    struct json_span found, value;
+    while (json_take_name(&c, &found) && json_take_value(&c, &value)) {
+        if (json_name_is(found, name))
+            return !json_span_is(value, "null");
+        (void)json_take(&c, ',');
+    }
+    return false;
+}
+
+void payload_view_copy_without_envelope_extra(const struct payload_view *view, uint8_t *dst)
+{
+    struct payload_record_header h = view->header;
+    h.envelope_extra_bytes = 0;
+    h.record_version = (uint16_t)payload_record_choose_version(&h);
+    memcpy(dst, &h, sizeof h);
+    memcpy(dst + sizeof h, view->ssz, (size_t)h.ssz_bytes + h.extra_bytes);
 }
 
 int64_t payload_record_from_ssz(const uint8_t *envelope, size_t len, uint8_t *dst, size_t dst_size)
@@ -82,7 +118,7 @@ int64_t payload_record_from_ssz(const uint8_t *envelope, size_t len, uint8_t *ds
 
     struct payload_record_header h = {
         .magic = PAYLOAD_RECORD_MAGIC,
-        .record_version = 1,
+        .record_version = PAYLOAD_RECORD_V1,
         .payload_version = (uint16_t)version,
         .ssz_bytes = (uint32_t)ssz_bytes,
         .block_number = ssz_get_u64(ssz + SSZ_BLOCK_NUMBER),

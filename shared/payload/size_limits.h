@@ -5,15 +5,15 @@
 
 #include <stddef.h>
 
-/* The largest block, as SSZ. Its JSON is about twice as long, and must fit into --rpc.max-body-size. */
+/* The largest block: its SSZ and the JSON text of its unknown fields together. Its JSON is up to about twice as long,
+ * and must fit into --rpc.max-body-size. */
 #define PAYLOAD_SSZ_MAX_BYTES ((size_t)32 << 20)
 #define PAYLOAD_TRANSACTIONS_MAX 1048576
 #define PAYLOAD_WITHDRAWALS_MAX 16
 #define PAYLOAD_EXTRA_DATA_MAX_BYTES 32
 
-/* Fields of executionPayload that this version does not know. They are kept as JSON text. */
-#define PAYLOAD_UNKNOWN_FIELDS_MAX 64
-#define PAYLOAD_UNKNOWN_FIELDS_MAX_BYTES ((size_t)64 << 10)
+/* The most JSON text of unknown fields that a record of version 1 holds. Releases up to 0.2.0 read no more. */
+#define PAYLOAD_RECORD_V1_EXTRA_MAX_BYTES ((size_t)64 << 10)
 
 /* The largest flashblock, as in the Go op-conductor. */
 #define FLASHBLOCK_MAX_BYTES ((size_t)10 << 20)

@@ -5,6 +5,23 @@
 #include "shared/payload/record.h"
 #include "tests/fuzz/target.h"
 
+/* Below feature level 5, the leader stores this copy instead. Its payload must be the same. */
+static void check_without_envelope_extra(const struct payload_view *view, size_t len, const char *json)
+{
+    struct payload_view shorter;
+    size_t bare_len;
+    len -= view->header.envelope_extra_bytes;
+    uint8_t *record = malloc(len);
+    payload_view_copy_without_envelope_extra(view, record);
+    if (payload_view_parse(record, len, &shorter) != 0)
+        fail("a record is invalid without its envelope's unknown fields", len, 0);
+    char *bare = payload_record_to_bare_json(&shorter, &bare_len);
+    if (bare == NULL || strstr(json, bare) == NULL)
+        fail("the payload has changed with its envelope", len, 0);
+    free(bare);
+    free(record);
+}
+
 /* What is accepted must come back the same from its JSON. */
 static void check_record(const uint8_t *record, size_t len)
 {
@@ -14,9 +31,11 @@ static void check_record(const uint8_t *record, size_t len)
     if (payload_view_parse(record, len, &view) != 0)
         return;
     (void)l1_origin_read(&view);
+    (void)payload_view_has_field(&view, "blockAccessList");
     char *json = payload_record_to_json(&view, &json_len);
     if (json == NULL || strlen(json) != json_len)
         fail("an accepted record has no JSON", len, 0);
+    check_without_envelope_extra(&view, len, json);
     size_t bound = payload_json_record_bound(json_len);
     uint8_t *again = malloc(bound);
     char *exact = copy_exact(json, json_len);
@@ -35,6 +54,9 @@ static void check_copy(const uint8_t *from, int64_t len)
     if (len <= 0)
         return;
     uint8_t *exact = copy_exact(from, (size_t)len);
+    struct payload_view view;
+    if (payload_view_parse(exact, (size_t)len, &view) != 0)
+        fail("the parser has written an invalid record", (uint64_t)len, 0);
     check_record(exact, (size_t)len);
     free(exact);
 }

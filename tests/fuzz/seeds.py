@@ -27,6 +27,14 @@ def make_payloads():
         text = json.dumps(vector["envelope"], separators=(",", ":")).encode()
         root = b"" if "parentBeaconBlockRoot" in vector["envelope"] else bytes(32)
         yield from (b"J" + text, b"T" + text, b"S" + root + bytes.fromhex(vector["ssz"]))
+    # Unknown fields before, between and after the known ones, on both sides of the limit of record version 1.
+    for list_bytes, outside in (3, {}), (3, {"requests": [{"executionPayload": None}], "\u00e9": 1}), (33_000, {}):
+        payload = {"slotNumber": "0x1", **vector["envelope"]["executionPayload"], "blockAccessList": "0x" + "c0" * list_bytes}
+        text = json.dumps({**outside, **vector["envelope"], "executionPayload": payload, **({"z": 1.50} if outside else {})})
+        yield from (b"J" + text.encode(), b"T" + text.encode())
+    # An L1 attributes deposit with an unknown selector.
+    payload = {**vector["envelope"]["executionPayload"], "transactions": ["0x7ef8cda0" + "11" * 32 + "80" * 6 + "b8a4" + "01" * 164]}
+    yield b"J" + json.dumps({**vector["envelope"], "executionPayload": payload}).encode()
 
 
 def make_calls():

@@ -8,6 +8,7 @@ import contextlib
 import fcntl
 import functools
 import hashlib
+import importlib
 import json
 import os
 import pathlib
@@ -19,6 +20,8 @@ import tempfile
 import time
 
 from releases import HERE, RELEASES, cl, run, support, use
+
+hard_forks = importlib.import_module("hard_forks")
 
 # The addresses of the members are in the log, so they are fixed. No other test uses these.
 PORTS = (14901, 14902, 14903, 14904)
@@ -93,6 +96,12 @@ def events(node):
     return [{k: v for k, v in e.items() if k != "what"} for e in node.call("conductor_events", 0, 1000)["events"]]
 
 
+def commit_record_v2(leader):
+    block = hard_forks.child_of(leader.call("conductor_latestUnsafePayload"), 70_000)
+    leader.call("conductor_commitUnsafePayload", block)
+    return block
+
+
 def record(release, old_bin, bin_dir):
     """The release stores snapshots, a standby, a change of leader and an L1 reorg. One member is killed at the end."""
     with cluster(bin_dir, block_time_ms=250, flags=SNAPSHOTS, sim_extra=["--l1-block-time-ms=1000"]) as c:
@@ -118,6 +127,8 @@ def record(release, old_bin, bin_dir):
         for node in c.nodes:
             node.call("conductor_pause")
         leader.node_call("admin_stopSequencer")
+        if release.level >= 5:
+            commit_record_v2(leader)
         cl.wait_for(lambda: len({json.dumps(knowledge(n)) for n in c.nodes}) == 1, 20, "all to agree")
         told = {"knowledge": knowledge(leader), "events": {n.name: events(n) for n in c.nodes}}
         (c.dir / "told.json").write_text(json.dumps(told))
@@ -254,6 +265,28 @@ def format_5_comes_with_level_5(bin_dir):
         cl.wait_for(lambda: first.status()["kept"]["blocks"] == knows["head"]["number"], 20, "the retained payloads")
 
 
+def record_2_comes_with_level_5(bin_dir):
+    """On top of the records that dec5e6c stored. The block stays whole in a snapshot and in a backup."""
+    with cluster(bin_dir, RELEASES[2], flags=SNAPSHOTS) as c:
+        voters = c.nodes[:3]
+        start(*voters)
+        assert all(knowledge(n) for n in voters)
+        leader = c.wait_leader()
+        answer = hard_forks.payloads.commit(leader, hard_forks.child_of(c.told["knowledge"]["payload"], 70_000))
+        assert "feature level 4" in answer["error"]["message"] and format_of(leader) == 4, answer
+        leader.call("conductor_removeServer", c.nodes[3].name, 0)
+        cl.wait_for(lambda: format_of(leader) == 5, 20, "format 5")
+        block, index = commit_record_v2(leader), leader.status()["last_index"]
+        cl.wait_for(lambda: int(max(storage(leader).glob("*.snap")).stem) >= index, 20, "a snapshot")
+        assert c.stop()[:3] == [0, 0, 0]
+        leader.ctl("backup", storage(leader), c.dir / "copy")
+        shutil.rmtree(storage(leader))
+        leader.ctl("restore", c.dir / "copy", storage(leader))
+        leader.ctl("force-new-cluster", storage(leader), "--yes")
+        start(leader)
+        assert knowledge(leader)["payload"] == block
+
+
 def losses_are_noticed(bin_dir):
     for release in RELEASES:
         with cluster(bin_dir, release) as c:
@@ -356,7 +389,7 @@ def backups_are_restored(bin_dir):
 
 CASES = {f.__name__: f for f in (opens_whole, format_3_comes_with_level_3, format_4_comes_with_level_4,
                                  format_5_comes_with_level_5, losses_are_noticed, a_cut_log_elects_no_shorter_one,
-                                 an_interrupted_migration_is_repeated,
+                                 record_2_comes_with_level_5, an_interrupted_migration_is_repeated,
                                  what_is_too_new_stays_untouched, backups_are_restored)}
 
 if __name__ == "__main__":

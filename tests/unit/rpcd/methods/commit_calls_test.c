@@ -16,7 +16,7 @@
     "0x" digit digit digit digit digit digit digit digit digit digit digit digit digit digit digit digit
 #define HASH HASH_OF("1234")
 
-enum { RING_BYTES = 8 << 20 };
+enum { RING_BYTES = 8 << 20, SMALL_RING_BYTES = 1 << 20 };
 
 /* An envelope with `count` transactions of tx_bytes each; malloc'd. */
 static char *make_json(size_t count, size_t tx_bytes, size_t *ret_len)
@@ -91,6 +91,13 @@ static void dense_json_is_read_anew(void **state)
     struct payload_view view;
     assert_non_null(ring);
     assert_int_equal(read_one(ring, 300000, 0, &record, &memfd_bytes), 0);
+    assert_int_equal(record.fd, -1);
+    assert_true(record.len > (uint64_t)4 * 300000);
+    commit_body_release(&record, ring, &memfd_bytes);
+    /* the ring has room for the first try only */
+    ring_free(ring);
+    ring = ring_create(SMALL_RING_BYTES);
+    assert_int_equal(read_one(ring, 300000, 0, &record, &memfd_bytes), 0);
     assert_true(record.fd >= 0);
     uint8_t *bytes = malloc(record.len);
     assert_int_equal(fd_pread_all(record.fd, bytes, record.len, 0), 0);
@@ -99,7 +106,7 @@ static void dense_json_is_read_anew(void **state)
     free(bytes);
     commit_body_release(&record, ring, &memfd_bytes);
     /* what was reserved in vain is free again */
-    assert_non_null(ring_reserve(ring, RING_BYTES / 2, &offset));
+    assert_non_null(ring_reserve(ring, SMALL_RING_BYTES / 2, &offset));
     ring_free(ring);
 }
 

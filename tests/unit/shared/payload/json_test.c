@@ -253,37 +253,118 @@ static void test_unknown_fields_come_back(void **state)
     free(json);
 }
 
-static void test_unknown_fields_have_limits(void **state)
+/* The isthmus vector with these lists at the end of its payload and of its envelope, as the writer puts them. */
+static char *with_unknown_fields(const char *in_payload, const char *in_envelope)
 {
-    char text[256];
-    size_t len, size = PAYLOAD_UNKNOWN_FIELDS_MAX_BYTES + 4096;
+    struct payload_view view;
+    char text[256], *json;
+    size_t len;
     int64_t rc;
-    char *added = malloc(size);
-    (void)state;
-    for (int over = 0; over <= 1; over++) {
-        /* "x":"aaa…" of exactly the limit, then of one byte more. */
-        size_t want = PAYLOAD_UNKNOWN_FIELDS_MAX_BYTES - 1 + (size_t)over;
-        int head = snprintf(added, size, "\"x\":\"");
-        memset(added + head, 'a', want - (size_t)head);
-        snprintf(added + want - 1, size - want, "\",\"gasUsed\":");
-        char *json = replaced(vector_json("isthmus"), "\"gasUsed\":", added);
-        uint8_t *record = record_from_json(json, strlen(json), &len, &rc, text);
-        if (over == 0)
-            assert_non_null(record);
-        else
-            assert_non_null(strstr(text, "more unknown fields than can be kept"));
-        free(record);
-        free(json);
+    uint8_t *record = record_from_json(vector_json("isthmus"), strlen(vector_json("isthmus")), &len, &rc, text);
+    assert_int_equal(payload_view_parse(record, len, &view), 0);
+    char *plain = payload_record_to_json(&view, &len);
+    assert_true(asprintf(&json, "%.*s%s}%s}", (int)len - 2, plain, in_payload, in_envelope) > 0);
+    free(plain);
+    free(record);
+    return json;
+}
+
+/* Returns the record's version, or the parser's error. */
+static int round_trip(const char *json, const char *expected)
+{
+    struct payload_view view;
+    char text[256];
+    size_t len;
+    int64_t rc;
+    uint8_t *record = record_from_json(json, strlen(json), &len, &rc, text);
+    if (record == NULL)
+        return (int)rc;
+    assert_int_equal(payload_view_parse(record, len, &view), 0);
+    char *back = payload_record_to_json(&view, &len);
+    assert_true(strcmp(back, expected) == 0);
+    assert_in_range(len, payload_json_content_bytes(&view), payload_json_content_bytes(&view) + 2048);
+    free(back);
+    free(record);
+    return view.header.record_version;
+}
+
+/* A comma and a field of this length, or nothing for 0. */
+static char *make_field(size_t len)
+{
+    char *field = calloc(1, len + 2);
+    if (len > 0) {
+        const size_t head = (size_t)snprintf(field, len, ",\"x\":\"");
+        memset(field + head, 'a', len - head);
+        field[len] = '"';
     }
-    size_t used = 0;
-    for (int i = 0; i < 65; i++)
-        used += (size_t)snprintf(added + used, size - used, "\"f%d\":%d,", i, i);
-    snprintf(added + used, size - used, "\"gasUsed\":");
-    char *json = replaced(vector_json("isthmus"), "\"gasUsed\":", added);
-    assert_null(record_from_json(json, strlen(json), &len, &rc, text));
-    assert_non_null(strstr(text, "more unknown fields than can be kept"));
+    return field;
+}
+
+static void test_unknown_fields_count_against_the_block_limit(void **state)
+{
+    const size_t v1_max = PAYLOAD_RECORD_V1_EXTRA_MAX_BYTES, left = PAYLOAD_SSZ_MAX_BYTES - (619 - 32);
+    const struct {
+        size_t in_payload, in_envelope;
+        int want;
+    } rows[] = {
+        {0, 0, PAYLOAD_RECORD_V1},  {v1_max, 0, PAYLOAD_RECORD_V1},       {v1_max + 1, 0, PAYLOAD_RECORD_V2},
+        {0, 10, PAYLOAD_RECORD_V2}, {left - 100, 100, PAYLOAD_RECORD_V2}, {left - 100, 101, OC_ERANGE},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        char *inner = make_field(rows[i].in_payload), *outer = make_field(rows[i].in_envelope);
+        char *json = with_unknown_fields(inner, outer);
+        assert_int_equal(round_trip(json, json), rows[i].want);
+        free(json);
+        free(outer);
+        free(inner);
+    }
+}
+
+/* These bytes are on disk, so they must never change. */
+static void test_layout_of_record_version_2(void **state)
+{
+    static const uint8_t head[] = {'P', 'C', 'R', '1', 2, 0, 4, 0, 1, 0, 0, 0, 0x4b, 2, 0, 0, 5, 0, 0, 0, 6, 0, 0, 0};
+    struct payload_view view;
+    char text[256], *json = with_unknown_fields(",\"a\":1", ",\"b\":[]");
+    size_t len;
+    int64_t rc;
+    (void)state;
+    uint8_t *record = record_from_json(json, strlen(json), &len, &rc, text);
+    assert_int_equal(len, 136 + 0x24b + 11);
+    assert_memory_equal(record, head, sizeof head);
+    assert_memory_equal(record + len - 11, "\"a\":1\"b\":[]", 11);
+    record[len - 1] = '[';
+    assert_int_equal(payload_view_parse(record, len, &view), OC_ECORRUPT);
+    free(record);
     free(json);
-    free(added);
+}
+
+static void test_any_number_of_unknown_fields(void **state)
+{
+    char list[16000];
+    size_t used = 0;
+    (void)state;
+    for (int i = 0; i < 1000; i++)
+        used += (size_t)snprintf(list + used, sizeof list - used, ",\"f%d\":%d", i, i);
+    char *json = with_unknown_fields(list, list);
+    assert_int_equal(round_trip(json, json), PAYLOAD_RECORD_V2);
+    free(json);
+}
+
+/* op-node would read the escaped name as a second executionPayload. */
+static void test_unknown_fields_around_known_ones(void **state)
+{
+    (void)state;
+    char *last = with_unknown_fields(" , \"b\":2", ",\"execution\\u0050ayload\":{}, \"d\" : [ ] ");
+    char *inner = replaced(last, "\"gasUsed\":", "\"a\":1,\"gasUsed\":");
+    char *json = replaced(inner, "\"parentBeacon", "\"c\":{\"executionPayload\":1},\"parentBeacon");
+    char *expected = with_unknown_fields(",\"a\":1,\"b\":2", ",\"c\":{\"executionPayload\":1},\"d\" : [ ]");
+    assert_int_equal(round_trip(json, expected), PAYLOAD_RECORD_V2);
+    free(expected);
+    free(json);
+    free(inner);
+    free(last);
 }
 
 static void test_deep_nesting_is_refused(void **state)
@@ -421,7 +502,10 @@ int main(void)
         cmocka_unit_test(test_every_prefix_and_flipped_character),
         cmocka_unit_test(test_too_little_room),
         cmocka_unit_test(test_unknown_fields_come_back),
-        cmocka_unit_test(test_unknown_fields_have_limits),
+        cmocka_unit_test(test_unknown_fields_count_against_the_block_limit),
+        cmocka_unit_test(test_layout_of_record_version_2),
+        cmocka_unit_test(test_any_number_of_unknown_fields),
+        cmocka_unit_test(test_unknown_fields_around_known_ones),
         cmocka_unit_test(test_deep_nesting_is_refused),
         cmocka_unit_test(test_key_case_does_not_matter),
         cmocka_unit_test(test_withdrawals_both_ways),

@@ -1,0 +1,171 @@
+#!/usr/bin/env python3
+"""Blocks of a fork that this release does not know."""
+import contextlib
+import http.server
+import importlib
+import json
+import os
+import shutil
+import sys
+import tempfile
+import threading
+import types
+
+from support import ROOT, check_logs, cl, run_cases, show_logs, wait_logged
+
+sys.path.insert(0, str(ROOT / "tests/conformance"))
+fixtures, payloads, wire = map(importlib.import_module, ("fixtures", "check_payloads", "wire"))
+
+COMMIT = "conductor_commitUnsafePayload"
+SNAPSHOTS = ("--raft.snapshot-interval=1s", "--raft.snapshot-threshold=4", "--raft.trailing-logs=1")
+
+
+def forked(envelope, list_bytes):
+    """Adds the payload fields of Ethereum's Amsterdam, and a field of the envelope."""
+    payload = envelope["executionPayload"]
+    return {"executionRequests": [{"executionPayload": 1}], **envelope, "executionPayload": {
+        **payload, "blockAccessList": "0x" + "c0" * list_bytes, "slotNumber": payload["blockNumber"]}}
+
+
+def child_of(parent, list_bytes):
+    """The next block after the fork. Without a parent, it builds on the genesis block of the fake op-node."""
+    before = parent["executionPayload"] if parent else {"blockNumber": "0x0", "blockHash": "0x" + "11" * 32}
+    envelope = parent or payloads.VECTORS["jovian"]["envelope"]
+    payload = {**envelope["executionPayload"], "blockNumber": hex(int(before["blockNumber"], 16) + 1),
+               "parentHash": before["blockHash"], "blockHash": "0x" + os.urandom(32).hex()}
+    return forked({**envelope, "executionPayload": payload}, list_bytes)
+
+
+class ForkProxy(http.server.BaseHTTPRequestHandler):
+    """Sits between a simulated op-node and its conductor, and adds the fork's fields to each commit."""
+    protocol_version, wbufsize = "HTTP/1.1", -1
+
+    def do_POST(self):
+        node, request = self.server.node, json.loads(self.rfile.read(int(self.headers["Content-Length"])))
+        if request["method"] == COMMIT:
+            request["params"] = [forked(request["params"][0], node.cluster.list_bytes)]
+        answer = wire.post(node.rpc_port, json.dumps(request)).body
+        self.wfile.write(b"HTTP/1.1 200 OK\r\nContent-Length: %d\r\n\r\n%s" % (len(answer), answer))
+
+
+@contextlib.contextmanager
+def forked_chain(bin_dir, list_bytes, prepare=lambda c: None):
+    """A running chain whose blocks have access lists of `c.list_bytes`."""
+    with tempfile.TemporaryDirectory(prefix="op-conductor-test-") as directory, contextlib.ExitStack() as stack, \
+            cl.Cluster(directory, bin_dir=bin_dir, block_time_ms=500, payload_bytes=2000) as c:
+        c.list_bytes = list_bytes
+        prepare(c)
+        for n in c.nodes:
+            proxy = stack.enter_context(http.server.ThreadingHTTPServer(("127.0.0.1", 0), ForkProxy))
+            proxy.node, proxy.handle_error = n, lambda *_: None  # conductors stop during calls
+            threading.Thread(target=proxy.serve_forever, daemon=True).start()
+            stack.callback(proxy.shutdown)
+            n.proxy_flags = [f"--conductor.rpc=http://127.0.0.1:{proxy.server_port}"]
+            n.start(bootstrap=n.index == 0, sim_extra=n.proxy_flags)
+        try:
+            cl.wait_for(lambda: (c.nodes[0].try_status() or {}).get("node_head"), 30, "the first node's op-node")
+            c.form()
+            c.wait_sequencer(30)
+            c.wait_blocks(3, 30)
+            yield c
+            assert c.stop() == [0, 0, 0]
+            c.check_journals()
+            check_logs(c)
+        except BaseException:
+            show_logs(c, 25)
+            raise
+
+
+def wait_all_fields(c):
+    for n in c.nodes:
+        n.wait_rpc()
+        cl.wait_for(lambda: (e := wire.call(n.rpc_port, "conductor_latestUnsafePayload").get("result"))
+                    and e == forked(e, c.list_bytes), 60, f"a block with all fields on {n.name}")
+
+
+def access_list(bin_dir):
+    """The fork is active from the cluster's first block, which precedes the entry that makes level 5 permanent."""
+    with forked_chain(bin_dir, 70_000) as c:
+        leader = c.wait_sequencer()
+        assert leader.stop() == 0
+        c.wait_sequencer(30, not_this=leader)
+        leader.start(extra=["--raft.max-level=4"], sim_extra=leader.proxy_flags)  # too late to lower the level
+        c.list_bytes = 600_000
+        wait_all_fields(c)
+
+
+def hold_level(bin_dir, holder_bin, **env):
+    """One member keeps the cluster below level 5 until it restarts with these programs and without `env`."""
+    def prepare(c):
+        c.nodes[2].preloaded = types.SimpleNamespace(bin_dir=holder_bin, env=env)
+
+    with forked_chain(bin_dir, 30_000, prepare) as c:
+        first, holder = c.nodes[0], c.nodes[2]
+        wait_logged(first, "Dropping unknown fields of payload envelopes")
+        envelope = cl.wait_for(lambda: payloads.latest(holder), 10, "a block")
+        assert "executionRequests" not in envelope
+        assert envelope["executionPayload"]["blockAccessList"] == "0x" + "c0" * 30_000
+        c.list_bytes = 70_000
+        wait_logged(first, "upgrade and start every member, and remove --raft.max-level")
+        assert "does not understand" not in holder.log_text()
+        assert holder.stop() == 0
+        holder.preloaded = None
+        holder.start(sim_extra=holder.proxy_flags)
+        wait_all_fields(c)
+
+
+def held_level(bin_dir):
+    hold_level(bin_dir, bin_dir, OP_CONDUCTOR_RAFT_MAX_LEVEL="4")
+
+
+def asked(node, method):
+    return [json.loads(params) for name, params in node.fake.asked if name == method]
+
+
+def replay(bin_dir):
+    """An emptied member gets a snapshot and the retained payloads, and replays them to its op-node."""
+    flags = (*payloads.PATIENT, *SNAPSHOTS)
+    with fixtures.quiet_cluster(bin_dir, extra=flags) as c:
+        leader, emptied = c.nodes[:2]
+        fixtures.take_blocks(c.nodes)
+        blocks = [child_of(None, 70_000)]
+        cl.wait_for(lambda: "result" in payloads.commit(leader, blocks[0]), 20, "the first block")
+        for _ in range(11):
+            blocks.append(child_of(blocks[-1], 70_000))
+            leader.call(COMMIT, blocks[-1])
+        cl.wait_for(lambda: list(leader.raft_dir.glob("*/*.snap")), 20, "a snapshot")
+        assert emptied.stop() == 0
+        shutil.rmtree(emptied.raft_dir / emptied.name)
+        leader.call("conductor_removeServer", emptied.name, 0)
+        emptied.start(extra=flags)
+        leader.call("conductor_addServerAsVoter", emptied.name, emptied.consensus_addr, 0)
+        cl.wait_for(lambda: (s := emptied.try_status()) and s["kept"]["blocks"] == len(blocks), 40, "the payloads")
+        leader.fake.active = False
+        emptied.call("conductor_resume")
+        cl.wait_for(lambda: all([b] in asked(emptied, "admin_postUnsafePayload") for b in blocks), 40, "a replay", 0.5)
+
+
+def engine_api(bin_dir):
+    """The access list alone makes this block too large for op-node's RPC."""
+    with fixtures.directory() as path, fixtures.QuietCluster(path, bin_dir, 1) as c:
+        node, block = c.nodes[0], child_of(None, 3_000_000)
+        c.use_engine_api()
+        node.start(bootstrap=True, extra=payloads.PATIENT)
+        node.fake.answers["engine_newPayloadV5"] = '"result":{"status":"VALID"}'
+        node.wait_leading()
+        fixtures.take_blocks([node])
+        node.call(COMMIT, block)
+        node.fake.active = False
+        cl.wait_for(lambda: not node.status()["sequencer_active"], 10, "a stopped sequencer")
+        node.call("conductor_resume")
+        cl.wait_for(lambda: asked(node, "engine_forkchoiceUpdatedV4"), 30, "the Engine API calls")
+        params = asked(node, "engine_newPayloadV5")[0]
+        assert params == [block["executionPayload"], [], block["parentBeaconBlockRoot"], []]
+        assert not asked(node, "admin_postUnsafePayload")
+        check_logs(c)
+
+
+CASES = {f.__name__: f for f in (access_list, held_level, replay, engine_api)}
+
+if __name__ == "__main__":
+    sys.exit(run_cases(CASES, sys.argv))
