@@ -39,6 +39,9 @@ struct http_server_options {
     const char *(*judge_plain)(void *ctx, const struct http_request *req);
     /* Says why a client got no TLS connection. May be NULL. */
     void (*on_tls_failure)(void *ctx, const char *peer, const char *reason);
+    /* Reports a request that the server itself rejects after accepting its head, for example with status 413. Its body
+     * is incomplete. Must not answer or keep it. May be NULL. */
+    void (*on_rejected_body)(void *ctx, struct http_request *req, int status, const char *text);
     void *ctx;
 };
 

@@ -149,6 +149,9 @@ static void reject(struct http_conn *c, int status, const char *text)
     const size_t head_len =
         http_format_head(head, sizeof head, status, "text/plain; charset=utf-8", body_len, NULL, 0, "close");
     if (c->req != NULL) {
+        const struct http_server_options *o = &c->server->options;
+        if (c->state == CONN_BODY && o->on_rejected_body != NULL)
+            o->on_rejected_body(o->ctx, c->req, status, text);
         http_request_free(c->req);
         c->req = NULL;
     }
