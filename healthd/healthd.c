@@ -106,7 +106,7 @@ struct healthd *healthd_new(struct outbound *outbound, const struct config_healt
         return NULL;
     }
     if (!config->node_managed) /* if op-node is managed, the supervisor reports its exit */
-        http_watch(outbound, on_lost, d);
+        outbound_watch(outbound, on_lost, d);
     output->publish(output->ctx, monitor_page(d->monitor));
     return d;
 }

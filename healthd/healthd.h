@@ -3,7 +3,7 @@
 #ifndef OC_HEALTHD_HEALTHD_H
 #define OC_HEALTHD_HEALTHD_H
 
-#include "healthd/http.h"
+#include "shared/outbound/outbound.h"
 
 #include "shared/config/worker_config.h"
 #include "shared/proto/proto.h"

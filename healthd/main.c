@@ -5,31 +5,41 @@
 #include "shared/base/err.h"
 #include "shared/base/log.h"
 #include "shared/curl/authorities.h"
+#include "shared/loop/chan_poll.h"
 #include "shared/sandbox/sandbox.h"
 #include "shared/worker/worker.h"
 
-#include <curl/curl.h>
 #include <errno.h>
-#include <limits.h>
 #include <string.h>
 
 /* How long op-node may take to stop its sequencer after the supervisor has died. */
 #define LAST_STOP_MS 2000
+#define REPLY_MAX_BYTES ((size_t)4 << 20)
 
 struct loop {
     struct worker worker;
     struct config_healthd config;
-    struct outbound *http;
+    uv_loop_t uv;
+    uv_prepare_t before_sleep;
+    uv_timer_t wake_up;
+    struct chan_poll supervisor;
+    struct outbound *outbound;
     struct healthd *healthd; /* NULL before START */
-    int send_error;
+    int exit_code;
+    bool is_stopping_sequencer;
 };
 
 static void send_message(void *ctx, enum msg_type type, uint64_t request_id, const void *body)
 {
     struct loop *l = ctx;
-    int rc = chan_send(l->worker.sup, type, request_id, body, -1);
-    if (rc != 0 && l->send_error == 0)
-        l->send_error = rc;
+    const int rc = chan_poll_send(&l->supervisor, type, request_id, body, -1);
+    if (rc == 0 || l->supervisor.chan == NULL)
+        return;
+    if (rc != OC_ECLOSED) {
+        LOG_ERROR("the control channel has failed", LOG_E(rc));
+        l->exit_code = WORKER_EXIT_INTERNAL;
+    }
+    chan_poll_break(&l->supervisor);
 }
 
 static void publish(void *ctx, const struct page_health *page)
@@ -45,7 +55,7 @@ static int take_start(struct loop *l, const struct msg_start *start)
         return OC_EPROTO;
     if (start->log_level < LOG_LEVEL_COUNT)
         log_set_level((enum log_level)start->log_level);
-    l->healthd = healthd_new(l->http, &l->config, &output);
+    l->healthd = healthd_new(l->outbound, &l->config, &output);
     return l->healthd != NULL ? worker_ready(&l->worker) : -ENOMEM;
 }
 
@@ -74,25 +84,22 @@ static int on_message(void *ctx, struct chan_msg *msg)
     return 0;
 }
 
-/* Called when the supervisor is gone. Nothing else would stop a sequencer that this process started. */
-static void stop_sequencer(struct loop *l)
+/* Nothing else would stop a sequencer that this process started. */
+static void on_supervisor_end(void *ctx, int rc)
 {
-    const struct msg_node_cmd stop = {.verb = NODE_CMD_STOP,
-                                      .deadline_mono_ns = clock_mono_ns() + LAST_STOP_MS * MS_NS};
-    LOG_INFO("stopping the sequencer because the supervisor has exited");
-    healthd_take(l->healthd, MSG_NODE_CMD, 0, &stop, -1);
-    while (!healthd_is_idle(l->healthd)) {
-        (void)healthd_tick(l->healthd, clock_mono_ns());
-        http_step(l->http, -1, 0, 20);
+    struct loop *l = ctx;
+    chan_poll_close(&l->supervisor);
+    if (rc != OC_ECLOSED)
+        l->exit_code = WORKER_EXIT_INTERNAL;
+    if (l->healthd != NULL && healthd_may_be_active(l->healthd)) {
+        const struct msg_node_cmd stop = {.verb = NODE_CMD_STOP,
+                                          .deadline_mono_ns = clock_mono_ns() + LAST_STOP_MS * MS_NS};
+        LOG_INFO("stopping the sequencer because the supervisor has exited");
+        l->is_stopping_sequencer = true;
+        healthd_take(l->healthd, MSG_NODE_CMD, 0, &stop, -1);
+    } else {
+        uv_stop(&l->uv);
     }
-}
-
-static int wait_ms(uint64_t next_ns, uint64_t now_ns)
-{
-    if (next_ns <= now_ns)
-        return 0;
-    uint64_t ms = (next_ns - now_ns + MS_NS - 1) / MS_NS;
-    return ms > INT_MAX ? INT_MAX : (int)ms;
 }
 
 static uint64_t tick(struct loop *l, uint64_t now_ns)
@@ -106,65 +113,73 @@ static uint64_t tick(struct loop *l, uint64_t now_ns)
 }
 
 /* Lets the commands finish first, unless the supervisor's deadline passes. */
-static bool is_drained(const struct loop *l, uint64_t now_ns)
+static bool is_finished(const struct loop *l, uint64_t now_ns)
 {
-    if (!l->worker.draining)
-        return false;
-    return l->healthd == NULL || healthd_is_idle(l->healthd) || now_ns >= l->worker.drain_deadline_ns;
+    const bool is_idle = l->healthd == NULL || healthd_is_idle(l->healthd);
+    if (l->is_stopping_sequencer)
+        return is_idle;
+    return l->worker.draining && (is_idle || now_ns >= l->worker.drain_deadline_ns);
 }
 
-static int run(struct loop *l)
+static void on_wake_up(uv_timer_t *timer)
 {
-    struct chan *sup = l->worker.sup;
-    for (;;) {
-        uint64_t now_ns = clock_mono_ns();
-        uint64_t next_ns = tick(l, now_ns);
-        if (is_drained(l, now_ns))
-            return WORKER_EXIT_OK;
-        http_step(l->http, chan_fd(sup), chan_want(sup), wait_ms(next_ns, now_ns));
-        int rc = chan_step(sup, on_message, l);
-        if (rc == 0)
-            rc = l->send_error;
-        if (rc == 0)
-            continue;
-        if (l->healthd != NULL && healthd_may_be_active(l->healthd))
-            stop_sequencer(l);
-        if (rc == OC_ECLOSED)
-            return WORKER_EXIT_OK;
-        LOG_ERROR("the control channel has failed", LOG_E(rc));
-        return WORKER_EXIT_INTERNAL;
-    }
+    (void)timer;
+}
+
+/* Runs after all callbacks of an iteration, because any reply or message may make the next step due. */
+static void before_sleep(uv_prepare_t *prepare)
+{
+    struct loop *l = prepare->data;
+    const uint64_t now_ns = clock_mono_ns(), next_ns = tick(l, now_ns);
+    if (is_finished(l, now_ns))
+        uv_stop(&l->uv);
+    uv_timer_start(&l->wake_up, on_wake_up, next_ns > now_ns ? (next_ns - now_ns - 1) / MS_NS + 1 : 0, 0);
 }
 
 static void enter_sandbox(const struct config_healthd *c)
 {
     const struct sandbox_needs needs = {.urls = {c->node_rpc, c->execution_rpc, c->supervisor_rpc, c->el_p2p_rpc,
-                                                 c->boost_next_url, c->l1_rpc, c->engine_rpc}};
+                                                 c->boost_next_url, c->l1_rpc, c->l1_proxy, c->engine_rpc}};
     authorities_load_for(needs.urls, SANDBOX_URLS_MAX);
     sandbox_enter(&needs);
+}
+
+static bool open_loop(struct loop *l)
+{
+    const struct config_healthd *c = &l->config;
+    const struct outbound_options options = {
+        .reply_max_bytes = REPLY_MAX_BYTES,
+        .endpoints = {{.url = c->engine_rpc, .jwt_secret = c->engine_secret},
+                      {.url = c->l1_rpc, .proxy = c->l1_proxy, .no_proxy = c->no_proxy, .is_provider = true}},
+    };
+    l->supervisor =
+        (struct chan_poll){.peer = "supervisor", .on_message = on_message, .on_end = on_supervisor_end, .ctx = l};
+    if (uv_loop_init(&l->uv) < 0 || chan_poll_open(&l->supervisor, &l->uv, l->worker.sup) < 0)
+        return false;
+    uv_timer_init(&l->uv, &l->wake_up);
+    uv_prepare_init(&l->uv, &l->before_sleep);
+    l->before_sleep.data = l;
+    uv_prepare_start(&l->before_sleep, before_sleep);
+    l->outbound = outbound_new(&l->uv, &options);
+    return l->outbound != NULL;
 }
 
 int main(void)
 {
     static struct loop l;
-    int code = worker_open(&l.worker, ROLE_HEALTHD, &l.config, sizeof l.config, sizeof(struct page_health));
+    const int code = worker_open(&l.worker, ROLE_HEALTHD, &l.config, sizeof l.config, sizeof(struct page_health));
     if (code != 0)
         return code;
     l.worker.take_settings = take_settings;
     l.worker.ctx = &l;
     enter_sandbox(&l.config);
-    if (curl_global_init(CURL_GLOBAL_DEFAULT) == CURLE_OK)
-        l.http = http_new();
-    if (l.http != NULL) {
-        http_sign_for(l.http, l.config.engine_rpc, l.config.engine_secret);
-        code = run(&l);
-    } else {
-        LOG_ERROR("libcurl cannot be initialised");
-        code = WORKER_EXIT_INTERNAL;
+    if (!open_loop(&l)) {
+        LOG_CRIT("healthd cannot start: out of memory or file descriptors");
+        return WORKER_EXIT_TRY_LATER;
     }
+    uv_run(&l.uv, UV_RUN_DEFAULT);
     healthd_free(l.healthd);
-    http_free(l.http);
+    outbound_free(l.outbound);
     worker_close(&l.worker);
-    curl_global_cleanup();
-    return code;
+    return l.exit_code;
 }

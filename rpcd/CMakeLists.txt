@@ -15,15 +15,15 @@ target_link_libraries(oc_findings PUBLIC oc_shared PkgConfig::CJSON)
 file(GLOB OC_RPCD_SOURCES CONFIGURE_DEPENDS *.c access/*.c status/*.c rpc/*.c methods/*.c metrics/*.c status_page/*.c)
 list(FILTER OC_RPCD_SOURCES EXCLUDE REGEX "/main\\.c$")
 add_library(oc_rpcd STATIC ${OC_RPCD_SOURCES} ${CMAKE_CURRENT_BINARY_DIR}/status_page_files.c)
-target_link_libraries(oc_rpcd PUBLIC oc_findings oc_jwt oc_http oc_loop PkgConfig::CJSON PkgConfig::CRYPTO)
+target_link_libraries(oc_rpcd PUBLIC oc_findings oc_outbound oc_http oc_loop PkgConfig::CJSON PkgConfig::CRYPTO)
 
 add_executable(op-conductor-rpcd main.c)
-target_link_libraries(op-conductor-rpcd PRIVATE oc_rpcd oc_curl oc_sandbox)
+target_link_libraries(op-conductor-rpcd PRIVATE oc_rpcd oc_sandbox)
 install(TARGETS op-conductor-rpcd DESTINATION ${CMAKE_INSTALL_LIBEXECDIR}/op-conductor)
 
 # The flashblocks relay finds out who leads with the same code as rpcd.
 add_executable(op-conductor-relay relay/gate.c relay/main.c relay/relay.c status/status.c)
-target_link_libraries(op-conductor-relay PRIVATE oc_websocket oc_loop oc_sandbox)
+target_link_libraries(op-conductor-relay PRIVATE oc_outbound oc_websocket oc_loop oc_sandbox)
 install(TARGETS op-conductor-relay DESTINATION ${CMAKE_INSTALL_LIBEXECDIR}/op-conductor)
 
 # conductorctl shares the method table and the tokens with rpcd.
@@ -31,7 +31,7 @@ file(GLOB OC_CTL_SOURCES CONFIGURE_DEPENDS ctl/*.c ctl/doctor/*.c ctl/pki/*.c ct
      ctl/repair/*.c ctl/rollout/*.c)
 list(FILTER OC_CTL_SOURCES EXCLUDE REGEX "/conductorctl\\.c$")
 add_library(oc_ctl STATIC ${OC_CTL_SOURCES} access/token.c rpc/method_table.c)
-target_link_libraries(oc_ctl PUBLIC oc_findings oc_jwt oc_websocket PkgConfig::CURL PkgConfig::CJSON PkgConfig::CRYPTO)
+target_link_libraries(oc_ctl PUBLIC oc_findings oc_outbound oc_tls PkgConfig::CJSON PkgConfig::CRYPTO)
 add_executable(conductorctl ctl/conductorctl.c)
 oc_define_version(conductorctl ctl/conductorctl.c)
 target_link_libraries(conductorctl PRIVATE oc_ctl)

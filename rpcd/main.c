@@ -17,6 +17,7 @@
 #include <string.h>
 
 #define PROXY_ANSWER_MAX_BYTES (UINT64_C(64) << 20)
+#define PROXY_CONNECT_TIMEOUT_MS 2000
 
 static void enter_sandbox(const struct config_rpcd *config)
 {
@@ -37,7 +38,8 @@ static int build(struct rpcd *app)
     web_origins_init(&app->origins, &app->config.allowed_origins);
     app->metrics = metrics_new(&app->status);
     app->commits = commits_new(app);
-    app->client = http_client_new(&app->loop, PROXY_ANSWER_MAX_BYTES);
+    app->client = outbound_new(&app->loop, &(struct outbound_options){.reply_max_bytes = PROXY_ANSWER_MAX_BYTES,
+                                                                      .connect_timeout_ms = PROXY_CONNECT_TIMEOUT_MS});
     if (app->metrics == NULL || app->commits == NULL || app->client == NULL || http_servers_init(app) < 0)
         return -1;
     rpc_tls_start(app);

@@ -8,7 +8,7 @@
 #include "rpcd/rpc/calls.h"
 #include "rpcd/status/status.h"
 #include "rpcd/status_page/event_stream.h"
-#include "shared/http/client.h"
+#include "shared/outbound/outbound.h"
 #include "shared/worker/worker.h"
 
 struct channels;
@@ -32,7 +32,7 @@ struct rpcd {
     struct metrics *metrics;
     struct http_server *rpc_server;
     struct http_server *metrics_server;
-    struct http_client *client;
+    struct outbound *client;
 };
 
 #endif

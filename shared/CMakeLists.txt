@@ -13,7 +13,7 @@ file(GLOB OC_SANDBOX_SOURCES CONFIGURE_DEPENDS sandbox/*.c)
 add_library(oc_sandbox STATIC ${OC_SANDBOX_SOURCES})
 target_link_libraries(oc_sandbox PUBLIC oc_shared PRIVATE PkgConfig::SECCOMP)
 
-# Channels on a libuv loop: consensus, rpcd and the relay.
+# Channels on a libuv loop: all workers.
 add_library(oc_loop STATIC loop/chan_poll.c loop/loop_init.c)
 target_link_libraries(oc_loop PUBLIC oc_shared PkgConfig::UV)
 
@@ -35,17 +35,17 @@ target_link_libraries(oc_curl PUBLIC oc_shared PkgConfig::CURL PRIVATE PkgConfig
 add_library(oc_websocket_wire STATIC websocket/frames.c websocket/handshake.c)
 target_link_libraries(oc_websocket_wire PUBLIC oc_curl PRIVATE ${WSLAY_LIBRARY} PkgConfig::CRYPTO)
 
-# JSON-RPC calls over WebSocket and IPC: healthd and rpcd.
-file(GLOB OC_SOCKET_RPC_SOURCES CONFIGURE_DEPENDS socket_rpc/*.c)
-add_library(oc_socket_rpc STATIC ${OC_SOCKET_RPC_SOURCES})
-target_link_libraries(oc_socket_rpc PUBLIC oc_websocket_wire)
+# Outgoing requests over HTTP, WebSocket and IPC: healthd, rpcd, the relay and conductorctl.
+file(GLOB OC_OUTBOUND_SOURCES CONFIGURE_DEPENDS outbound/*.c)
+add_library(oc_outbound STATIC ${OC_OUTBOUND_SOURCES})
+target_link_libraries(oc_outbound PUBLIC oc_websocket_wire oc_jwt PkgConfig::UV)
 
-# The HTTP server (llhttp) and client (curl) on a libuv loop: rpcd and the op-node simulator.
+# The HTTP server (llhttp) on a libuv loop: rpcd and the op-node simulator.
 file(GLOB OC_HTTP_SOURCES CONFIGURE_DEPENDS http/*.c)
 add_library(oc_http STATIC ${OC_HTTP_SOURCES})
-target_link_libraries(oc_http PUBLIC oc_shared oc_tls PkgConfig::UV PRIVATE llhttp oc_socket_rpc)
+target_link_libraries(oc_http PUBLIC oc_shared oc_tls PkgConfig::UV PRIVATE llhttp)
 
-# The WebSocket server and client on a libuv loop: the relay, conductorctl and the op-node simulator.
+# The WebSocket server on a libuv loop: the relay and the op-node simulator.
 file(GLOB OC_WEBSOCKET_SOURCES CONFIGURE_DEPENDS websocket/*.c)
 list(FILTER OC_WEBSOCKET_SOURCES EXCLUDE REGEX "/(frames|handshake)\\.c$")
 add_library(oc_websocket STATIC ${OC_WEBSOCKET_SOURCES})

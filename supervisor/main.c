@@ -15,19 +15,6 @@
 /* How long to wait at the end until the log is written. */
 #define LAST_LINES_MS 500
 
-/* Opens fds 0 to 2 if they are closed. Otherwise one of our sockets would get such a number and be used as stdout. */
-static bool fill_standard_fds(void)
-{
-    int fd;
-    do {
-        fd = open("/dev/null", O_RDWR | O_CLOEXEC);
-        if (fd < 0)
-            return false;
-    } while (fd <= STDERR_FILENO);
-    fd_close(&fd);
-    return true;
-}
-
 static int run(struct options *opts, const struct config_file *config, const struct options_report *report,
                struct output *out)
 {
@@ -63,7 +50,7 @@ int main(int argc, char *argv[])
     static struct options opts;
     static struct options_report report;
     memory_hide();
-    if (!fill_standard_fds())
+    if (fd_fill_standard(O_RDWR) < 0)
         return EXIT_FAILURE;
     struct output *out = output_new(STDOUT_FILENO, OUTPUT_BUFFER_BYTES);
     if (out == NULL) {

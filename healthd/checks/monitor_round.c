@@ -26,9 +26,9 @@ struct round {
     round_done_fn done;
     void *ctx;
     struct round_slot slots[CALL_COUNT];
-    struct http_call *boost; /* a plain GET request */
-    unsigned open;           /* number of calls that are not answered yet */
-    bool el_has_no_target;   /* the execution client says that it is syncing, but to no block above its own */
+    struct outbound_call *boost; /* a plain GET request */
+    unsigned open;               /* number of calls that are not answered yet */
+    bool el_has_no_target;       /* the execution client says that it is syncing, but to no block above its own */
     struct round_facts facts;
 };
 
@@ -227,10 +227,10 @@ static enum boost_state boost_of_status(long status)
     }
 }
 
-static enum boost_state boost_of_body(const struct http_reply *reply)
+static enum boost_state boost_of_body(const struct outbound_reply *reply)
 {
     enum boost_state state = BOOST_UNREACHABLE;
-    cJSON *root = reply->http_status == 200 ? cJSON_ParseWithLength(reply->body, reply->body_len) : NULL;
+    cJSON *root = reply->status == 200 ? cJSON_ParseWithLength(reply->body, reply->body_len) : NULL;
     const cJSON *health = cJSON_GetObjectItemCaseSensitive(root, "rollup_boost_health");
     if (cJSON_IsString(health)) {
         if (strcmp(health->valuestring, "Healthy") == 0)
@@ -244,14 +244,13 @@ static enum boost_state boost_of_body(const struct http_reply *reply)
     return state;
 }
 
-static void on_boost(void *ctx, const struct http_reply *reply)
+static void on_boost(void *ctx, struct outbound_reply *reply)
 {
     struct round *r = ctx;
     r->boost = NULL;
     r->open--;
     if (reply->rc == 0)
-        r->facts.check.boost =
-            r->config->boost_next_enabled ? boost_of_body(reply) : boost_of_status(reply->http_status);
+        r->facts.check.boost = r->config->boost_next_enabled ? boost_of_body(reply) : boost_of_status(reply->status);
     finish_if_done(r);
 }
 
@@ -273,8 +272,8 @@ static void start_boost(struct round *r)
         snprintf(url, sizeof url, "%s", r->config->boost_next_url);
     else
         snprintf(url, sizeof url, "%s/healthz", r->config->execution_rpc);
-    r->boost = http_start(r->outbound, url, NULL, 0, r->config->boost_timeout_ms, on_boost, r);
-    if (r->boost != NULL)
+    const struct outbound_request request = {.url = url, .timeout_ms = r->config->boost_timeout_ms};
+    if (outbound_start(r->outbound, &request, on_boost, r, &r->boost) == 0)
         r->open++;
 }
 
@@ -358,6 +357,6 @@ void round_cancel(struct round *r)
     for (size_t i = 0; i < CALL_COUNT; i++)
         rpc_cancel(r->slots[i].call);
     if (r->boost != NULL)
-        http_cancel(r->boost);
+        outbound_cancel(r->boost);
     free(r);
 }

@@ -68,7 +68,7 @@ struct round;
 
 typedef void (*round_done_fn)(void *ctx, enum round_kind kind, const struct round_facts *facts);
 
-/* Starts the calls. Calls `done` once, from http_step, when all calls are answered or have timed out. The config must
+/* Starts the calls. Calls `done` once, from the loop, when all calls are answered or have timed out. The config must
  * stay valid. Returns NULL if out of memory. */
 struct round *round_start(struct outbound *h, const struct config_healthd *config, enum round_kind kind,
                           uint64_t timeout_ms, round_done_fn done, void *ctx);

@@ -11,8 +11,8 @@
 #ifndef OC_HEALTHD_COMMANDS_OP_NODE_COMMANDS_H
 #define OC_HEALTHD_COMMANDS_OP_NODE_COMMANDS_H
 
-#include "healthd/http.h"
 #include "healthd/rpc/node_status.h"
+#include "shared/outbound/outbound.h"
 
 #include "shared/config/worker_config.h"
 

@@ -4,7 +4,7 @@
 #ifndef OC_HEALTHD_L1_L1_WATCH_H
 #define OC_HEALTHD_L1_L1_WATCH_H
 
-#include "healthd/http.h"
+#include "shared/outbound/outbound.h"
 
 #include "shared/proto/chain_facts.h"
 

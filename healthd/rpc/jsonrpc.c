@@ -13,7 +13,7 @@
 #define MESSAGE_SIZE 4096
 
 struct rpc_call {
-    struct http_call *request;
+    struct outbound_call *request;
     rpc_done_fn done;
     void *ctx;
     char url[];
@@ -37,30 +37,33 @@ static void read_object(const cJSON *root, struct rpc_answer *ret)
     }
 }
 
-static void on_reply(void *ctx, const struct http_reply *reply)
+static void on_reply(void *ctx, struct outbound_reply *reply)
 {
     struct rpc_call *call = ctx;
     struct rpc_answer answer = {.rc = NODE_UNREACHABLE,
-                                .http_status = reply->rc == 0 ? reply->http_status : 0,
+                                .http_status = reply->rc == 0 ? reply->status : 0,
                                 .retry_after_ms = reply->retry_after_ms,
                                 .text = ""};
-    char status[64], message[MESSAGE_SIZE];
-    const char *end = NULL;
-    cJSON *root = NULL;
+    char status[MESSAGE_SIZE], message[MESSAGE_SIZE];
+    cJSON *root = cJSON_ParseWithLength(reply->body, reply->body_len);
     if (reply->rc != 0) {
         answer.rc = reply->rc == -ETIMEDOUT ? NODE_TIMEOUT : NODE_UNREACHABLE;
         answer.is_gone = reply->rc == -ECONNRESET;
         answer.is_silent = answer.is_gone || reply->rc == -EIO;
         answer.text = reply->text;
-    } else if (reply->http_status < 200 || reply->http_status > 299) {
-        snprintf(status, sizeof status, "HTTP status %ld", reply->http_status);
+    } else if (reply->status < 200 || reply->status > 299) {
+        /* A provider explains a quota error in the body. The call has still not reached the client behind it. */
+        struct rpc_answer body = {.rc = NODE_UNREACHABLE};
+        read_object(root, &body);
+        const bool has_error = body.rc == NODE_REFUSED;
+        snprintf(status, sizeof status, "HTTP status %d%s%s", reply->status, has_error ? ": " : "",
+                 has_error ? body.text : "");
+        answer.code = body.code;
         answer.text = status;
+    } else if (cJSON_IsObject(root)) {
+        read_object(root, &answer);
     } else {
-        root = cJSON_ParseWithLengthOpts(reply->body, reply->body_len, &end, 0);
-        if (cJSON_IsObject(root))
-            read_object(root, &answer);
-        else
-            answer.text = "the answer is not a JSON-RPC object";
+        answer.text = "the answer is not a JSON-RPC object";
     }
     /* Errors reach the status and the events. op-node's quote the URLs of L1 and of the conductor, a proxy's our key.
      */
@@ -91,8 +94,9 @@ struct rpc_call *rpc_start(struct outbound *h, const char *url, const char *meth
     memcpy(call->url, url, strlen(url) + 1);
     call->done = done;
     call->ctx = ctx;
-    call->request = http_start(h, url, body, (size_t)len, timeout_ms, on_reply, call);
-    if (call->request == NULL) {
+    const struct outbound_request request = {
+        .url = url, .body = body, .body_len = (size_t)len, .timeout_ms = timeout_ms};
+    if (outbound_start(h, &request, on_reply, call, &call->request) < 0) {
         free(call);
         return NULL;
     }
@@ -103,7 +107,7 @@ void rpc_cancel(struct rpc_call *call)
 {
     if (call == NULL)
         return;
-    http_cancel(call->request);
+    outbound_cancel(call->request);
     free(call);
 }
 

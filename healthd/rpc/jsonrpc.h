@@ -2,7 +2,7 @@
 #ifndef OC_HEALTHD_RPC_JSONRPC_H
 #define OC_HEALTHD_RPC_JSONRPC_H
 
-#include "healthd/http.h"
+#include "shared/outbound/outbound.h"
 
 #include "shared/clients/client_kinds.h"
 #include "shared/proto/message_bodies.h"
@@ -14,7 +14,7 @@ struct rpc_call;
 
 struct rpc_answer {
     enum node_rc rc;         /* NODE_OK, NODE_UNREACHABLE, NODE_TIMEOUT, or NODE_REFUSED (JSON-RPC error) */
-    int code;                /* of a JSON-RPC error, else 0 */
+    int code;                /* of a JSON-RPC error, even in the body of an HTTP error; else 0 */
     long http_status;        /* 0: no HTTP answer came */
     uint64_t retry_after_ms; /* from the Retry-After header, or 0 */
     bool is_silent;          /* for NODE_UNREACHABLE: no HTTP answer came */
@@ -23,7 +23,7 @@ struct rpc_answer {
     const cJSON *result;     /* for NODE_OK: never NULL, but may be a JSON null */
 };
 
-/* Called once, from http_step. The answer is only valid during the call. */
+/* Called once, from the loop. The answer is only valid during the call. */
 typedef void (*rpc_done_fn)(void *ctx, const struct rpc_answer *answer);
 
 /* params: a JSON array. Returns NULL if out of memory. */

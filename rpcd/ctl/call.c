@@ -7,10 +7,8 @@
 #include "rpcd/rpc/method_table.h"
 #include "shared/base/hide.h"
 #include "shared/base/url.h"
-#include "shared/curl/authorities.h"
-#include "shared/curl/name_lookups.h"
+#include "shared/outbound/outbound.h"
 
-#include <curl/curl.h>
 #include <errno.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -19,42 +17,18 @@
 #include <sys/socket.h>
 #include <sys/un.h>
 #include <unistd.h>
+#include <uv.h>
 
-#define CONNECT_TIMEOUT_MS 3000L
-#define POLL_TIMEOUT_MS 1000
+#define CONNECT_TIMEOUT_MS 3000
 #define ANSWER_MAX_BYTES ((size_t)128 << 20)
 #define REFUSED "refused: "
 #define PASS_ON "conductor_onMember"
 
-struct answer {
-    char *at;
-    size_t len;
-};
-
-static size_t on_data(char *data, size_t size, size_t count, void *ctx)
-{
-    struct answer *a = ctx;
-    size_t len = size * count;
-    char *at = a->len + len > ANSWER_MAX_BYTES ? NULL : realloc(a->at, a->len + len + 1);
-    if (at == NULL)
-        return 0;
-    memcpy(at + a->len, data, len);
-    a->at = at;
-    a->len += len;
-    a->at[a->len] = '\0';
-    return len;
-}
-
-/* A call on its way. */
-struct transfer {
+struct pending_call {
+    struct outbound *client;
     struct call *call;
     unsigned secret; /* which line of the secret's file makes the token */
-    CURL *easy;
-    struct curl_slist *headers;
-    char *body;
-    struct answer answer;
     const char *trust_problem;
-    char error[CURL_ERROR_SIZE];
 };
 
 __attribute__((format(printf, 3, 4))) static void fail(struct call *c, enum call_failure failure, const char *fmt, ...)
@@ -118,97 +92,68 @@ static bool authorize(const struct call *c, unsigned secret, char *ret, size_t s
     return has_token;
 }
 
-static bool add_header(struct transfer *t, const char *line)
-{
-    struct curl_slist *longer = curl_slist_append(t->headers, line);
-    if (longer != NULL)
-        t->headers = longer;
-    return longer != NULL;
-}
+static void on_reply(void *ctx, struct outbound_reply *reply);
 
-static void begin(CURLM *multi, struct transfer *t)
+static void begin(struct pending_call *t)
 {
-    const struct call *c = t->call;
+    struct call *c = t->call;
     const bool is_socket = c->rpc[0] == '/';
-    char authorization[256], user[128];
-    CURL *e = t->easy = curl_easy_init();
-    t->body = make_body(c);
-    ctl_name_user(user, sizeof user);
-    if (e == NULL || t->body == NULL || !add_header(t, "Content-Type: application/json") || !add_header(t, user) ||
-        (authorize(c, t->secret, authorization, sizeof authorization) && !add_header(t, authorization)))
+    if (url_has_websocket_scheme(c->rpc)) {
+        fail(c, CALL_NO_CONDUCTOR, "cannot reach %s: use http:// or https://", SHOWN(SECRET_IN_URL, c->rpc));
         return;
-    (void)curl_easy_setopt(e, CURLOPT_NOSIGNAL, 1L);
-    (void)curl_easy_setopt(e, CURLOPT_URL, is_socket ? "http://localhost/" : c->rpc);
-    if (is_socket) {
-        (void)curl_easy_setopt(e, CURLOPT_UNIX_SOCKET_PATH, c->rpc);
-        (void)curl_easy_setopt(e, CURLOPT_PROXY, ""); /* ignore $http_proxy */
     }
-    (void)curl_easy_setopt(e, CURLOPT_PROTOCOLS_STR, "http,https");
-    (void)curl_easy_setopt(e, CURLOPT_HTTPHEADER, t->headers);
-    (void)curl_easy_setopt(e, CURLOPT_POSTFIELDS, t->body);
-    (void)curl_easy_setopt(e, CURLOPT_ERRORBUFFER, t->error);
-    (void)curl_easy_setopt(e, CURLOPT_WRITEFUNCTION, on_data);
-    (void)curl_easy_setopt(e, CURLOPT_WRITEDATA, &t->answer);
-    (void)curl_easy_setopt(e, CURLOPT_PRIVATE, t);
-    (void)curl_easy_setopt(e, CURLOPT_TIMEOUT_MS, c->timeout_ms);
-    (void)curl_easy_setopt(e, CURLOPT_CONNECTTIMEOUT_MS, CONNECT_TIMEOUT_MS);
+    char authorization[256], user[128], *body = make_body(c);
+    if (body == NULL)
+        return;
+    ctl_name_user(user, sizeof user);
     t->trust_problem = url_find_server(c->rpc).is_tls ? ctl_load_authorities() : NULL;
-    authorities_apply(e);
-    if (!is_socket)
-        name_lookups_limit(e, c->rpc);
-    (void)curl_multi_add_handle(multi, e);
-}
-
-static void release(CURLM *multi, struct transfer *t)
-{
-    if (t->easy != NULL)
-        (void)curl_multi_remove_handle(multi, t->easy);
-    curl_easy_cleanup(t->easy);
-    curl_slist_free_all(t->headers);
-    free(t->body);
-    free(t->answer.at);
-    *t = (struct transfer){.call = t->call, .secret = t->secret};
+    const struct outbound_request request = {
+        .url = is_socket ? "http://localhost/" : c->rpc,
+        .unix_socket = is_socket ? c->rpc : NULL,
+        .body = body,
+        .body_len = strlen(body),
+        .timeout_ms = (uint64_t)c->timeout_ms,
+        .headers = {user, authorize(c, t->secret, authorization, sizeof authorization) ? authorization : NULL},
+    };
+    (void)outbound_start(t->client, &request, on_reply, t, NULL);
 }
 
 /* ---- the answer ---- */
 
-static const char *hint_at_tls(const struct transfer *t, CURLcode rc)
+static const char *hint_at_tls(const struct pending_call *t, const struct outbound_reply *reply)
 {
     const char *rpc = t->call->rpc;
-    const bool is_cut = rc == CURLE_GOT_NOTHING || rc == CURLE_RECV_ERROR || rc == CURLE_WEIRD_SERVER_REPLY;
+    const bool is_cut = reply->was_sent && (reply->rc == -ECONNRESET || reply->rc == -EIO);
     if (t->trust_problem != NULL)
         return t->trust_problem;
-    if (rc == CURLE_PEER_FAILED_VERIFICATION)
+    if (reply->is_untrusted)
         return "Use a name that its certificate has, and give the certificate of its CA with --ca FILE";
     /* OpenSSL's words for a plain answer. After any other failure, this hint would only get a token sent in the clear.
      */
-    if (rc == CURLE_SSL_CONNECT_ERROR &&
-        (strstr(t->error, "wrong version number") != NULL || strstr(t->error, "packet length too long") != NULL))
+    if (!reply->was_sent &&
+        (strstr(reply->text, "wrong version number") != NULL || strstr(reply->text, "packet length too long") != NULL))
         return "If that port has no TLS, use http://";
     return is_cut && rpc[0] != '/' && !url_find_server(rpc).is_tls ? "If that port has TLS, use https://" : NULL;
 }
 
-static void read_failure(const struct transfer *t, CURLcode rc)
+static void read_failure(const struct pending_call *t, const struct outbound_reply *reply)
 {
     struct call *c = t->call;
-    curl_off_t sent = 0;
-    const char *hint = hint_at_tls(t, rc), *text = t->error[0] != '\0' ? t->error : curl_easy_strerror(rc);
-    const int why = rc == CURLE_COULDNT_CONNECT && c->rpc[0] == '/' ? find_socket_problem(c->rpc) : 0;
-    (void)curl_easy_getinfo(t->easy, CURLINFO_SIZE_UPLOAD_T, &sent);
-    if (rc == CURLE_OPERATION_TIMEDOUT && c->member != NULL && sent > 0)
+    const char *hint = hint_at_tls(t, reply);
+    const int why = !reply->was_sent && c->rpc[0] == '/' ? find_socket_problem(c->rpc) : 0;
+    if (reply->rc == -ETIMEDOUT && c->member != NULL && reply->was_sent)
         fail(c, CALL_NOT_REACHED, "%s gave no answer within %.1f s", c->member, (double)c->timeout_ms / 1e3);
     else
         fail(c, CALL_NO_CONDUCTOR, "cannot reach %s: %s%s%s", SHOWN(SECRET_IN_URL, c->rpc),
-             why != 0 ? strerror(why) : text, hint != NULL ? ". " : "", hint != NULL ? hint : "");
+             why != 0 ? strerror(why) : reply->text, hint != NULL ? ". " : "", hint != NULL ? hint : "");
 }
 
-static void read_http_error(const struct transfer *t, long status)
+static void read_http_error(struct call *c, int status, char *body)
 {
-    struct call *c = t->call;
-    const char *rpc = SHOWN(SECRET_IN_URL, c->rpc), *text = t->answer.at != NULL ? t->answer.at : "forbidden";
-    if (t->answer.at != NULL) {
-        t->answer.at[strcspn(t->answer.at, "\r\n")] = '\0';
-        field_make_plain(t->answer.at, false);
+    const char *rpc = SHOWN(SECRET_IN_URL, c->rpc), *text = body != NULL ? body : "forbidden";
+    if (body != NULL) {
+        body[strcspn(body, "\r\n")] = '\0';
+        field_make_plain(body, false);
     }
     c->needs_token = status == 401;
     c->reason = status == 401 || status == 403 ? REASON_FORBIDDEN : REASON_NONE;
@@ -217,7 +162,7 @@ static void read_http_error(const struct transfer *t, long status)
     else if (status == 401 || status == 403)
         fail(c, CALL_REFUSED, "%s: refused: %.200s", rpc, text);
     else
-        fail(c, CALL_NO_CONDUCTOR, "%s answered with HTTP status %ld: is it an op-conductor's RPC?", rpc, status);
+        fail(c, CALL_NO_CONDUCTOR, "%s answered with HTTP status %d: is it an op-conductor's RPC?", rpc, status);
 }
 
 /* A server that lacks one of our methods is of an earlier release, or another program: usually the execution client,
@@ -241,10 +186,9 @@ static void read_error(struct call *c, const cJSON *error)
         fail(c, CALL_REFUSED, REFUSED "%s", text[0] != '\0' ? text : "no reason given");
 }
 
-static void read_answer(const struct transfer *t)
+static void read_answer(struct call *c, const struct outbound_reply *reply)
 {
-    struct call *c = t->call;
-    cJSON *root = cJSON_ParseWithLength(t->answer.at != NULL ? t->answer.at : "", t->answer.len);
+    cJSON *root = cJSON_ParseWithLength(reply->body, reply->body_len);
     const cJSON *error = field_get(root, "error");
     c->result = error == NULL ? cJSON_DetachItemFromObjectCaseSensitive(root, "result") : NULL;
     if (error != NULL)
@@ -257,66 +201,45 @@ static void read_answer(const struct transfer *t)
     cJSON_Delete(root);
 }
 
-/* Returns whether the call has begun again. */
-static bool finish(CURLM *multi, struct transfer *t, CURLcode rc)
+static void on_reply(void *ctx, struct outbound_reply *reply)
 {
+    struct pending_call *t = ctx;
     char authorization[256];
-    long status = 0;
-    (void)curl_easy_getinfo(t->easy, CURLINFO_RESPONSE_CODE, &status);
     /* While the secret changes, that conductor may know only the other one. */
-    if (status == 401 && authorize(t->call, t->secret + 1, authorization, sizeof authorization)) {
-        release(multi, t);
-        t->secret++;
-        begin(multi, t);
-        return true;
-    }
-    if (rc != CURLE_OK)
-        read_failure(t, rc);
-    else if (status != 200)
-        read_http_error(t, status);
+    if (reply->status == 401 && authorize(t->call, ++t->secret, authorization, sizeof authorization))
+        begin(t);
+    else if (reply->rc < 0)
+        read_failure(t, reply);
+    else if (reply->status != 200)
+        read_http_error(t->call, reply->status, reply->body);
     else
-        read_answer(t);
-    return false;
+        read_answer(t->call, reply);
 }
 
-static void perform(CURLM *multi)
-{
-    int running = 0, left = 0;
-    while (curl_multi_perform(multi, &running) == CURLM_OK) {
-        bool has_begun = false;
-        for (const CURLMsg *msg; (msg = curl_multi_info_read(multi, &left)) != NULL;) {
-            char *t = NULL;
-            (void)curl_easy_getinfo(msg->easy_handle, CURLINFO_PRIVATE, &t);
-            has_begun |= finish(multi, (struct transfer *)(void *)t, msg->data.result);
-        }
-        if (!has_begun && (running == 0 || curl_multi_poll(multi, NULL, 0, POLL_TIMEOUT_MS, NULL) != CURLM_OK))
-            return;
-    }
-}
-
+/* Uses a new client each time. If a reused connection broke, libcurl would send the command again. */
 void call_all(struct call *calls, unsigned count)
 {
-    struct transfer *transfers = calloc(count + 1, sizeof *transfers);
-    CURLM *multi = transfers != NULL ? curl_multi_init() : NULL;
+    static const struct outbound_options options = {
+        .reply_max_bytes = ANSWER_MAX_BYTES, .connect_timeout_ms = CONNECT_TIMEOUT_MS, .uses_proxy_variables = true};
+    uv_loop_t *loop = uv_default_loop();
+    struct pending_call *pending = calloc(count + 1, sizeof *pending);
+    struct outbound *client = loop != NULL && pending != NULL ? outbound_new(loop, &options) : NULL;
     for (unsigned i = 0; i < count; i++) {
         if (calls[i].method == NULL)
             continue;
         calls[i].result = NULL;
         calls[i].reason = REASON_NONE;
         calls[i].needs_token = false;
-        fail(&calls[i], CALL_NO_CONDUCTOR, "out of memory"); /* until it ends */
-        if (multi == NULL)
+        fail(&calls[i], CALL_NO_CONDUCTOR, "out of memory or file descriptors"); /* until it ends */
+        if (client == NULL)
             continue;
-        transfers[i].call = &calls[i];
-        begin(multi, &transfers[i]);
+        pending[i] = (struct pending_call){.client = client, .call = &calls[i]};
+        begin(&pending[i]);
     }
-    if (multi != NULL) {
-        perform(multi);
-        for (unsigned i = 0; i < count; i++)
-            release(multi, &transfers[i]);
-        (void)curl_multi_cleanup(multi);
-    }
-    free(transfers);
+    if (client != NULL)
+        uv_run(loop, UV_RUN_DEFAULT);
+    outbound_free(client);
+    free(pending);
 }
 
 const char *call_cause(const struct call *call)

@@ -3,8 +3,9 @@
 #include "rpcd/ctl/call.h"
 #include "rpcd/ctl/command_help.h"
 #include "rpcd/fields/json_field.h"
+#include "shared/base/fd.h"
 
-#include <curl/curl.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -53,6 +54,7 @@ int main(int argc, char **argv)
 {
     struct ctl_request req;
     char rpc_default[CTL_RPC_SIZE];
+    (void)fd_fill_standard(O_RDONLY); /* read-only, so that writing to a closed stdout still fails */
     ctl_default_rpc(rpc_default, sizeof rpc_default);
     int code = ctl_parse(argc, argv, rpc_default, &req);
     if (code != CTL_OK) {
@@ -62,14 +64,12 @@ int main(int argc, char **argv)
     } else if (req.is_version) {
         printf("conductorctl version %s\n", OC_VERSION);
     } else {
-        (void)curl_global_init(CURL_GLOBAL_DEFAULT);
         req.version = OC_VERSION;
         ctl_warn_of_bad_line();
         ctl_trust(req.ca);
         code = run(&req);
         if (code == CTL_UNREACHABLE && !req.is_reached)
             ctl_hint_unreachable(&req);
-        curl_global_cleanup();
     }
     free(req.params);
     int flushed = ctl_flush(); /* a truncated answer must not look complete */

@@ -139,7 +139,7 @@ static void reply_answer(void *ctx)
     free(a);
 }
 
-static void on_answer(void *ctx, struct http_client_result *result)
+static void on_answer(void *ctx, struct outbound_reply *result)
 {
     struct rpc_call *call = ctx;
     struct answer *a = result->rc < 0 ? NULL : calloc(1, sizeof *a);
@@ -170,12 +170,10 @@ static void forward(struct rpc_call *call, const char *url)
     text_add(&body, params.len > 0 ? params.at : "[]", params.len > 0 ? params.len : 2);
     text_add(&body, "}", 1);
     char *json = text_finish(&body, &len);
-    int rc = json == NULL ? -ENOMEM
-                          : http_client_post(call->app->client, url, "application/json", json, len, PROXY_TIMEOUT_MS,
-                                             on_answer, call);
+    const struct outbound_request request = {.url = url, .body = json, .body_len = len, .timeout_ms = PROXY_TIMEOUT_MS};
+    const int rc = json == NULL ? -ENOMEM : outbound_start(call->app->client, &request, on_answer, call, NULL);
     if (rc < 0)
         rpc_reply_outcome(call, rc, "");
-    free(json);
 }
 
 void ask_node(struct rpc_call *call)

@@ -46,7 +46,7 @@ static bool is_caller_waiting(const struct rpc_call *call)
     return req != NULL && !http_request_client_closed(req);
 }
 
-static void on_probe(void *ctx, struct http_client_result *result)
+static void on_probe(void *ctx, struct outbound_reply *result)
 {
     struct held_refusal *r = ctx;
     struct json_span value, error;
@@ -68,8 +68,11 @@ static bool probe_node(struct held_refusal *r)
     static const char body[] = "{\"jsonrpc\":\"2.0\",\"id\":1,\"method\":\"admin_sequencerActive\",\"params\":[]}";
     const struct rpcd *app = r->call->app;
     /* Without the proxy, the sandbox denies the connection. */
-    return app->config.enable_proxy && http_client_post(app->client, app->config.node_rpc, "application/json", body,
-                                                        sizeof body - 1, PROBE_TIMEOUT_MS, on_probe, r) == 0;
+    if (!app->config.enable_proxy)
+        return false;
+    const struct outbound_request request = {
+        .url = app->config.node_rpc, .body = strdup(body), .body_len = sizeof body - 1, .timeout_ms = PROBE_TIMEOUT_MS};
+    return request.body != NULL && outbound_start(app->client, &request, on_probe, r, NULL) == 0;
 }
 
 static bool must_hold(struct rpc_call *call, int rc)

@@ -48,19 +48,19 @@ static void on_flashblock(void *ctx, const uint8_t *payload, size_t len)
         LOG_ERROR("Lost a flashblock: out of memory", LOG_U("bytes", len));
 }
 
-static void on_source_event(void *ctx, enum websocket_client_event event, const char *reason)
+static void on_source_event(void *ctx, enum subscription_event event, const char *reason)
 {
     struct relay *r = ctx;
     const struct log_attr url = LOG_S("url", r->page.source), err = LOG_S("err", reason);
-    r->page.is_connected = event == WEBSOCKET_CONNECTED;
-    r->page.dials_ok_total += event == WEBSOCKET_CONNECTED;
-    r->page.dials_failed_total += event == WEBSOCKET_DIAL_FAILED;
+    r->page.is_connected = event == SUBSCRIPTION_CONNECTED;
+    r->page.dials_ok_total += event == SUBSCRIPTION_CONNECTED;
+    r->page.dials_failed_total += event == SUBSCRIPTION_CONNECT_FAILED;
     snprintf(r->page.source_error, sizeof r->page.source_error, "%s", reason);
     if (!may_log(&r->source_log))
         return;
-    if (event == WEBSOCKET_CONNECTED) {
+    if (event == SUBSCRIPTION_CONNECTED) {
         LOG_INFO("connected to rollup boost WebSocket", url);
-    } else if (event == WEBSOCKET_DIAL_FAILED) {
+    } else if (event == SUBSCRIPTION_CONNECT_FAILED) {
         LOG_WARN("failed to connect to rollup boost WebSocket, will retry", url, err);
     } else {
         LOG_WARN("error reading from rollup boost WebSocket", url, err);
@@ -102,8 +102,8 @@ int relay_start(struct relay *r, uv_loop_t *loop, const struct config_relay *con
 {
     const struct websocket_server_options server = {
         .clients_max = clients_max, .may_send = still_leads, .on_event = on_client_event, .ctx = r};
-    const struct websocket_client_options source = {
-        .target = {.url = config->source_url, .proxy = config->proxy, .no_proxy = config->no_proxy},
+    const struct subscription_options source = {
+        .endpoint = {.url = config->source_url, .proxy = config->proxy, .no_proxy = config->no_proxy},
         .message_max_bytes = FLASHBLOCK_MAX_BYTES,
         .on_message = on_flashblock,
         .on_event = on_source_event,
@@ -115,15 +115,14 @@ int relay_start(struct relay *r, uv_loop_t *loop, const struct config_relay *con
     hide_value(SECRET_IN_URL, config->source_url, r->page.source, sizeof r->page.source);
     snprintf(r->page.source_error, sizeof r->page.source_error, "still connecting");
     r->page.last_message_ms = clock_mono_ms();
-    websocket_client_start(&r->source, loop, &source);
-    return 0;
+    return subscription_start(&r->source, loop, &source);
 }
 
 void relay_update(struct relay *r)
 {
     /* The term comes first. What arrives after the socket was empty then belongs to that term. */
     const uint64_t now_ms = read_leadership(r);
-    if (websocket_client_is_drained(&r->source))
+    if (subscription_is_drained(&r->source))
         gate_on_drained(&r->gate, now_ms);
     r->page.forwards_since_ms = r->gate.state != GATE_CLOSED ? r->gate.since_ms : 0;
     r->page.client_count = websocket_server_client_count(r->server);

@@ -5,7 +5,7 @@
 
 #include "rpcd/relay/gate.h"
 #include "rpcd/status/status.h"
-#include "shared/websocket/client.h"
+#include "shared/outbound/subscription.h"
 #include "shared/websocket/server.h"
 
 /* Limits one kind of log line. Strangers must not be able to fill the log. */
@@ -17,7 +17,7 @@ struct log_budget {
 struct relay {
     struct status status; /* the pages that say who leads */
     struct gate gate;
-    struct websocket_client source;
+    struct subscription source;
     struct websocket_server *server;
     struct page_relay page;
     struct log_budget source_log, client_logs[WEBSOCKET_SERVER_EVENT_COUNT];

@@ -18,6 +18,18 @@ void fd_close(int *fd)
     errno = saved;
 }
 
+int fd_fill_standard(int mode)
+{
+    int fd;
+    do {
+        fd = open("/dev/null", mode | O_CLOEXEC);
+        if (fd < 0)
+            return -errno;
+    } while (fd <= STDERR_FILENO);
+    fd_close(&fd);
+    return 0;
+}
+
 int fd_set_nonblocking(int fd)
 {
     int flags = fcntl(fd, F_GETFL);

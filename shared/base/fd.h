@@ -8,6 +8,10 @@
 /* Closes *fd unless it is -1, and sets it to -1. Preserves errno. */
 void fd_close(int *fd);
 
+/* Opens /dev/null in that mode for each of the descriptors 0 to 2 that is closed. Otherwise a socket could become
+ * stdout, and libuv aborts when it closes such a number. Returns 0 or -errno. */
+int fd_fill_standard(int mode);
+
 /* Return 0 or -errno. */
 int fd_set_nonblocking(int fd);
 int fd_set_cloexec(int fd);

@@ -6,7 +6,7 @@
 
 #include <stdbool.h>
 
-#define SANDBOX_URLS_MAX 7
+#define SANDBOX_URLS_MAX 8
 
 struct sandbox_needs {
     bool serves;                        /* accepts connections */

@@ -5,7 +5,6 @@
 #include <errno.h>
 #include <netinet/tcp.h>
 #include <stdlib.h>
-#include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -19,8 +18,6 @@
 #define SERVER_READS_PER_CHECK 4
 
 /* What one connection may do in one turn of the loop. */
-#define CLIENT_READ_BYTES ((size_t)64 << 10)
-#define CLIENT_READS_MAX 4
 #define WRITE_BYTES ((size_t)256 << 10)
 #define WRITES_MAX 16
 
@@ -41,52 +38,14 @@ struct websocket {
     const char *close_reason;
     uint64_t next_ping_ms;
     uint64_t deadline_ms; /* for a sign of life, or for the end of closing; UINT64_MAX: none */
-    bool has_unread;      /* TLS may hold bytes that the socket no longer shows */
     bool is_socket_full;
-    unsigned read_count; /* of a server, since websocket_check_deadlines */
+    unsigned read_count; /* since websocket_check_deadlines */
     /* Pings, pongs and the close frame. They overtake the messages that wait. */
     uint8_t control[CONTROL_BYTES];
     size_t control_len, control_sent_bytes;
 };
 
 const char websocket_too_slow[] = "the other side does not keep up";
-
-static bool is_client(const struct websocket *ws)
-{
-    return ws->options.curl != NULL;
-}
-
-/* ---- the socket ---- */
-
-/* Returns the number of bytes, 0 at the end of the stream, or -errno. */
-static ssize_t socket_read(struct websocket *ws, uint8_t *buf, size_t size)
-{
-    if (!is_client(ws)) {
-        ssize_t n = recv(ws->options.fd, buf, size, 0);
-        return n < 0 ? -errno : n;
-    }
-    CURLcode code = curl_easy_recv(ws->options.curl, buf, size, &size);
-    return code == CURLE_OK ? (ssize_t)size : code == CURLE_AGAIN ? -EAGAIN : -ECONNRESET;
-}
-
-/* Returns the number of bytes or -errno. */
-static ssize_t socket_write(struct websocket *ws, const uint8_t *data, size_t len)
-{
-    if (!is_client(ws)) {
-        ssize_t n = send(ws->options.fd, data, len, MSG_NOSIGNAL);
-        return n < 0 ? -errno : n;
-    }
-    CURLcode code = curl_easy_send(ws->options.curl, data, len, &len);
-    return code == CURLE_OK ? (ssize_t)len : code == CURLE_AGAIN ? -EAGAIN : -ECONNRESET;
-}
-
-static void socket_close(const struct websocket_options *options)
-{
-    if (options->curl != NULL)
-        curl_easy_cleanup(options->curl);
-    else
-        (void)close(options->fd);
-}
 
 /* ---- the end ---- */
 
@@ -106,7 +65,7 @@ static void end(struct websocket *ws, const char *reason)
 {
     ws->state = STATE_ENDED;
     uv_close((uv_handle_t *)&ws->poll, on_closed);
-    socket_close(&ws->options);
+    (void)close(ws->options.fd);
     ws->options.on_end(ws->options.ctx, ws->close_reason != NULL ? ws->close_reason : reason);
 }
 
@@ -164,9 +123,9 @@ static int write_some(struct websocket *ws, size_t allowed_bytes)
         const struct unsent next = find_unsent(ws);
         if (next.len == 0)
             return 0;
-        ssize_t n = socket_write(ws, next.data, next.len < allowed_bytes ? next.len : allowed_bytes);
+        ssize_t n = send(ws->options.fd, next.data, next.len < allowed_bytes ? next.len : allowed_bytes, MSG_NOSIGNAL);
         if (n < 0)
-            return (int)n;
+            return -errno;
         *next.sent_bytes += (size_t)n;
         allowed_bytes -= (size_t)n;
     }
@@ -175,11 +134,9 @@ static int write_some(struct websocket *ws, size_t allowed_bytes)
 
 static void on_socket(uv_poll_t *poll, int status, int events);
 
-/* A client writes next to nothing. So if it waits for "writable", it comes back in the next turn. */
 static void update_events(struct websocket *ws)
 {
-    int wanted = (ws->read_count < SERVER_READS_PER_CHECK ? UV_READABLE : 0) |
-                 (ws->is_socket_full || ws->has_unread ? UV_WRITABLE : 0);
+    int wanted = (ws->read_count < SERVER_READS_PER_CHECK ? UV_READABLE : 0) | (ws->is_socket_full ? UV_WRITABLE : 0);
     if (wanted != ws->polled_events && uv_poll_start(&ws->poll, wanted, on_socket) == 0)
         ws->polled_events = wanted;
 }
@@ -189,9 +146,7 @@ static void flush(struct websocket *ws, size_t allowed_bytes)
 {
     int rc = write_some(ws, allowed_bytes);
     ws->is_socket_full = rc == -EAGAIN;
-    const bool has_failed = rc < 0 && rc != -EAGAIN && rc != OC_ENOTYET;
-    /* A client does not linger, because that would delay its next connection. */
-    if (has_failed || (ws->state == STATE_CLOSING && is_client(ws))) {
+    if (rc < 0 && rc != -EAGAIN && rc != OC_ENOTYET) {
         end(ws, explain_error(rc));
         return;
     }
@@ -200,7 +155,7 @@ static void flush(struct websocket *ws, size_t allowed_bytes)
         ws->state = STATE_LINGERING;
     }
     update_events(ws);
-    if (rc == OC_ENOTYET && !is_client(ws))
+    if (rc == OC_ENOTYET)
         ws->options.on_can_send(ws->options.ctx);
 }
 
@@ -227,13 +182,11 @@ static void on_frame(void *ctx, enum wslay_opcode opcode, const uint8_t *payload
         queue_control(ws, WSLAY_PONG, payload, len);
     else if (opcode == WSLAY_CONNECTION_CLOSE)
         begin_closing(ws, WSLAY_CODE_NORMAL_CLOSURE, "the other side closed the connection");
-    else
-        ws->options.on_message(ws->options.ctx, payload, len);
 }
 
 static void take_bytes(struct websocket *ws, const uint8_t *data, size_t len)
 {
-    ws->deadline_ms = UINT64_MAX; /* any byte will do: a server that only writes never sees our pings */
+    ws->deadline_ms = UINT64_MAX; /* any byte counts as a pong */
     int rc = frames_read(ws->frames, data, len, on_frame, ws);
     if (rc == -EMSGSIZE)
         begin_closing(ws, WSLAY_CODE_MESSAGE_TOO_BIG, "the other side sent a message that is too large");
@@ -244,24 +197,20 @@ static void take_bytes(struct websocket *ws, const uint8_t *data, size_t len)
 /* Returns 0, or a negative code if the connection is gone. */
 static int read_some(struct websocket *ws)
 {
-    uint8_t buf[CLIENT_READ_BYTES];
-    ws->has_unread = false;
-    ws->read_count += !is_client(ws);
-    for (int i = 0; i < (is_client(ws) ? CLIENT_READS_MAX : 1); i++) {
-        ssize_t n = socket_read(ws, buf, is_client(ws) ? sizeof buf : SERVER_READ_BYTES);
-        if (n <= 0)
-            return n == -EAGAIN ? 0 : n < 0 ? (int)n : OC_ECLOSED;
-        if (ws->state == STATE_OPEN)
-            take_bytes(ws, buf, (size_t)n);
-    }
-    ws->has_unread = is_client(ws);
+    uint8_t buf[SERVER_READ_BYTES];
+    ws->read_count++;
+    const ssize_t n = recv(ws->options.fd, buf, sizeof buf, 0);
+    if (n <= 0)
+        return n == 0 ? OC_ECLOSED : errno == EAGAIN ? 0 : -errno;
+    if (ws->state == STATE_OPEN)
+        take_bytes(ws, buf, (size_t)n);
     return 0;
 }
 
 static void on_socket(uv_poll_t *poll, int status, int events)
 {
     struct websocket *ws = poll->data;
-    const bool can_read = status < 0 || (events & UV_READABLE) != 0 || ws->has_unread;
+    const bool can_read = status < 0 || (events & UV_READABLE) != 0;
     int rc = can_read ? read_some(ws) : 0;
     if (rc < 0 || status < 0)
         websocket_abort(ws, explain_error(rc));
@@ -269,24 +218,16 @@ static void on_socket(uv_poll_t *poll, int status, int events)
         flush(ws, CONTROL_BYTES);
 }
 
-bool websocket_is_drained(const struct websocket *ws)
-{
-    int bytes = 0;
-    return !ws->has_unread && !frames_is_inside_message(ws->frames) && ioctl(ws->options.fd, FIONREAD, &bytes) == 0 &&
-           bytes == 0;
-}
-
 /* ---- opening, and time ---- */
 
 struct websocket *websocket_open(uv_loop_t *loop, const struct websocket_options *options)
 {
-    struct frames *frames =
-        frames_new(options->curl != NULL ? WEBSOCKET_CLIENT : WEBSOCKET_SERVER, options->message_max_bytes);
+    struct frames *frames = frames_new(WEBSOCKET_SERVER, options->message_max_bytes);
     struct websocket *ws = calloc(1, sizeof *ws);
     if (frames == NULL || ws == NULL || uv_poll_init(loop, &ws->poll, options->fd) < 0) {
         frames_free(frames);
         free(ws);
-        socket_close(options);
+        (void)close(options->fd);
         return NULL;
     }
     /* Otherwise the kernel would deliver old messages when a broken network comes back. */
@@ -296,7 +237,6 @@ struct websocket *websocket_open(uv_loop_t *loop, const struct websocket_options
     ws->frames = frames;
     ws->next_ping_ms = uv_now(loop) + PING_EVERY_MS;
     ws->deadline_ms = UINT64_MAX;
-    ws->has_unread = is_client(ws);
     update_events(ws);
     return ws;
 }

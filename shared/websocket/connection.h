@@ -1,11 +1,9 @@
-/* An open WebSocket on a libuv loop, for client.c and server.c. It answers pings, sends its own, and ends when the
- * other side stays silent after one. */
+/* The server side of an open WebSocket. It answers pings, sends its own, and ends if the client ignores one. */
 #ifndef OC_SHARED_WEBSOCKET_CONNECTION_H
 #define OC_SHARED_WEBSOCKET_CONNECTION_H
 
 #include "shared/websocket/backlog.h"
 
-#include <curl/curl.h>
 #include <uv.h>
 
 /* How often the owner calls websocket_check_deadlines. */
@@ -19,10 +17,6 @@ extern const char websocket_too_slow[];
 struct websocket_options {
     int fd;
     size_t message_max_bytes;
-    /* Only for a client: */
-    CURL *curl; /* reads and writes fd */
-    void (*on_message)(void *ctx, const uint8_t *payload, size_t len);
-    /* Only for a server: */
     struct backlog_place *outgoing; /* borrowed */
     void (*on_can_send)(void *ctx); /* more waits, and the socket has room: call websocket_send again */
 
@@ -31,14 +25,12 @@ struct websocket_options {
     void *ctx;
 };
 
-/* Takes over fd and curl, even on failure. Returns NULL if out of memory. */
+/* Takes over fd, even on failure. Returns NULL if out of memory. */
 struct websocket *websocket_open(uv_loop_t *loop, const struct websocket_options *options);
 
 /* Sends a part of the backlog. */
 void websocket_send(struct websocket *ws);
 void websocket_check_deadlines(struct websocket *ws);
-/* Whether all that has arrived was read, and no message is incomplete. */
-bool websocket_is_drained(const struct websocket *ws);
 
 /* Ends in good order: finishes the current message, and tells the other side that we go away. */
 void websocket_close(struct websocket *ws);

@@ -133,15 +133,18 @@ int handshake_write_request(const char *http_url, const char *key, char ret[HAND
     return 0;
 }
 
+const char *handshake_find_header(const char *head, const char *name)
+{
+    char start[64];
+    const int len = snprintf(start, sizeof start, "\r\n%s:", name);
+    const char *line = strcasestr(head, start);
+    return line != NULL ? line + len + strspn(line + len, " \t") : "";
+}
+
 static bool has_proof(const char *head, const char *key)
 {
-    static const char name[] = "\r\nSec-WebSocket-Accept:";
     char proof[PROOF_SIZE];
-    const char *value = strcasestr(head, name);
-    if (value == NULL)
-        return false;
-    value += strlen(name);
-    value += strspn(value, " \t");
+    const char *value = handshake_find_header(head, "Sec-WebSocket-Accept");
     make_proof(key, proof);
     return strcspn(value, " \t\r") == strlen(proof) && strncmp(value, proof, strlen(proof)) == 0;
 }

@@ -34,6 +34,8 @@ int handshake_make_key(char ret[HANDSHAKE_KEY_SIZE]);
 int handshake_write_request(const char *http_url, const char *key, char ret[HANDSHAKE_HEAD_SIZE]);
 /* `head`: the status line and the headers. Returns -1 if that is not HTTP. */
 int handshake_find_status(const char *head);
+/* Returns the start of the value within `head`, or "". */
+const char *handshake_find_header(const char *head, const char *name);
 /* Returns 0, or OC_EPROTO with a message in `error`. */
 int handshake_check_answer(const char *head, const char *key, char *error, size_t error_size);
 

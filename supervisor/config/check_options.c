@@ -492,11 +492,26 @@ static int check_relay(const struct check *c)
                               "for example ws://127.0.0.1:1112. In a password, write %%40 for @ and %%2F for /");
     o->relay_proxy = url_find_server(o->relay_source).is_tls ? find_proxy_variable(c, "HTTPS_PROXY", "https_proxy")
                                                              : find_proxy_variable(c, "HTTP_PROXY", "http_proxy");
-    o->relay_no_proxy = find_proxy_variable(c, "NO_PROXY", "no_proxy");
-    if (strlen(o->relay_proxy) >= CONFIG_URL_SIZE || strlen(o->relay_no_proxy) >= CONFIG_HOST_LIST_SIZE)
+    o->no_proxy = find_proxy_variable(c, "NO_PROXY", "no_proxy");
+    if (strlen(o->relay_proxy) >= CONFIG_URL_SIZE || strlen(o->no_proxy) >= CONFIG_HOST_LIST_SIZE)
         return FAIL_CONFIG(c, "HTTP_PROXY and HTTPS_PROXY must be shorter than %d bytes, and NO_PROXY than %d",
                            CONFIG_URL_SIZE, CONFIG_HOST_LIST_SIZE);
     return *o->relay_host != '\0' ? check_host(c, "websocket.server-addr", "invalid relay config", o->relay_host) : 0;
+}
+
+/* An L1 endpoint without TLS is on a private network, and is reached directly. Variables that are too long cannot be an
+ * error here, because earlier releases started with them. */
+static void find_l1_proxy(const struct check *c)
+{
+    struct options *o = c->opts;
+    const char *proxy = find_proxy_variable(c, "HTTPS_PROXY", "https_proxy");
+    o->no_proxy = find_proxy_variable(c, "NO_PROXY", "no_proxy");
+    if (*proxy == '\0' || !url_find_server(o->l1_rpc).is_tls)
+        return;
+    if (strlen(proxy) < CONFIG_URL_SIZE && strlen(o->no_proxy) < CONFIG_HOST_LIST_SIZE)
+        o->l1_proxy = proxy;
+    else
+        options_warn(o, "", "HTTPS_PROXY or NO_PROXY is too long, so L1 is reached without a proxy");
 }
 
 int options_check(struct options *opts, const struct given *given, char *err, size_t err_size)
@@ -515,6 +530,7 @@ int options_check(struct options *opts, const struct given *given, char *err, si
         check_rpc(&c) != 0 || check_relay(&c) != 0 || check_command(&c) != 0 ||
         options_read_l1(opts, given, err, err_size) != 0)
         return OC_ESYNTAX;
+    find_l1_proxy(&c);
     options_read_safe_lag(opts, given);
     options_read_sync_mode(opts, given);
     options_find_slip(opts, given);

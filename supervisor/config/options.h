@@ -103,10 +103,10 @@ struct options {
     uint32_t metrics_port;
 
     /* ---- flashblocks ---- */
-    char relay_source[CONFIG_URL_SIZE];       /* "": no relay */
-    char relay_host[OPTIONS_HOST_SIZE];       /* "": all addresses */
-    uint32_t relay_port;                      /* 0: the system picks */
-    const char *relay_proxy, *relay_no_proxy; /* for the source; borrowed from the environment */
+    char relay_source[CONFIG_URL_SIZE];            /* "": no relay */
+    char relay_host[OPTIONS_HOST_SIZE];            /* "": all addresses */
+    uint32_t relay_port;                           /* 0: the system picks */
+    const char *relay_proxy, *l1_proxy, *no_proxy; /* borrowed from the environment */
 
     /* ---- operation ---- */
     char config_path[CONFIG_PATH_SIZE]; /* "": none */

@@ -72,6 +72,10 @@ void worker_settings_for_healthd(const struct options *opts, uint32_t incarnatio
     pack_string(ret->el_p2p_rpc, sizeof ret->el_p2p_rpc, opts->el_p2p_rpc);
     pack_string(ret->boost_next_url, sizeof ret->boost_next_url, opts->boost_next_url);
     pack_string(ret->l1_rpc, sizeof ret->l1_rpc, opts->l1_rpc);
+    if (opts->l1_proxy != NULL) {
+        pack_string(ret->l1_proxy, sizeof ret->l1_proxy, opts->l1_proxy);
+        pack_string(ret->no_proxy, sizeof ret->no_proxy, opts->no_proxy);
+    }
     pack_string(ret->engine_rpc, sizeof ret->engine_rpc, opts->engine_rpc);
     memcpy(ret->engine_secret, opts->engine_secret, sizeof ret->engine_secret);
     ret->node_kind = opts->node_kind;
@@ -115,5 +119,5 @@ void worker_settings_for_relay(const struct options *opts, uint32_t incarnation,
     pack_common(opts, ROLE_RELAY, incarnation, sizeof *ret, &ret->common);
     pack_string(ret->source_url, sizeof ret->source_url, opts->relay_source);
     pack_string(ret->proxy, sizeof ret->proxy, opts->relay_proxy);
-    pack_string(ret->no_proxy, sizeof ret->no_proxy, opts->relay_no_proxy);
+    pack_string(ret->no_proxy, sizeof ret->no_proxy, opts->no_proxy);
 }

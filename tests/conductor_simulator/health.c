@@ -11,17 +11,17 @@
 
 struct outbound {
     struct host *host;
-    struct http_call *list;
-    http_lost_fn lost;
+    struct outbound_call *list;
+    outbound_lost_fn lost;
     void *lost_ctx;
     bool is_lost; /* its idle connection to op-node has ended */
 };
 
-struct http_call {
-    struct http_call *next;
+struct outbound_call {
+    struct outbound_call *next;
     struct outbound *http;
     uint64_t id;
-    http_done_fn done;
+    outbound_done_fn done;
     void *ctx;
     char *body;
     uint64_t arrive_ms, deadline_ms, reply_ms; /* reply_ms NEVER: not yet */
@@ -40,60 +40,59 @@ struct health {
     uint64_t wake_ns;
 };
 
-/* ---- in place of http.c ---- */
+/* ---- in place of shared/outbound ---- */
 
-struct http_call *http_start(struct outbound *p, const char *url, char *body, size_t body_len, uint64_t timeout_ms,
-                             http_done_fn done, void *ctx)
+int outbound_start(struct outbound *p, const struct outbound_request *request, outbound_done_fn done, void *ctx,
+                   struct outbound_call **ret)
 {
     struct world *w = p->host->world;
-    struct http_call *r = calloc(1, sizeof *r), **end = &p->list;
-    (void)body_len;
+    struct outbound_call *r = calloc(1, sizeof *r), **end = &p->list;
     if (r == NULL)
         abort();
-    *r = (struct http_call){.http = p,
-                            .id = ++p->host->call_count * HOSTS_MAX + p->host->index,
-                            .is_to_l1 = url[0] != '\0' && body != NULL,
-                            .http_status = 200,
-                            .done = done,
-                            .ctx = ctx,
-                            .body = body,
-                            .arrive_ms = w->now_ms + dice_below(&w->dice, 2),
-                            .deadline_ms = w->now_ms + timeout_ms,
-                            .reply_ms = NEVER};
+    *r = (struct outbound_call){.http = p,
+                                .id = ++p->host->call_count * HOSTS_MAX + p->host->index,
+                                .is_to_l1 = request->url[0] != '\0' && request->body != NULL,
+                                .http_status = 200,
+                                .done = done,
+                                .ctx = ctx,
+                                .body = request->body,
+                                .arrive_ms = w->now_ms + dice_below(&w->dice, 2),
+                                .deadline_ms = w->now_ms + request->timeout_ms,
+                                .reply_ms = NEVER};
     if (r->is_to_l1)
         r->arrive_ms += dice_below(&w->dice, 80);
     while (*end != NULL)
         end = &(*end)->next;
-    *end = r;
-    return r;
+    *ret = *end = r;
+    return 0;
 }
 
-static void request_free(struct http_call *r)
+static void request_free(struct outbound_call *r)
 {
     free(r->body);
     free(r->reply);
     free(r);
 }
 
-static void unlink_request(struct outbound *p, struct http_call *r)
+static void unlink_request(struct outbound *p, struct outbound_call *r)
 {
-    struct http_call **at = &p->list;
+    struct outbound_call **at = &p->list;
     while (*at != r)
         at = &(*at)->next;
     *at = r->next;
 }
 
-void http_cancel(struct http_call *r)
+void outbound_cancel(struct outbound_call *r)
 {
     unlink_request(r->http, r);
     request_free(r);
 }
 
 /* The id of a request tells its host. NULL: it is answered, or given up. */
-static struct http_call *find_request(const struct world *w, uint64_t id)
+static struct outbound_call *find_request(const struct world *w, uint64_t id)
 {
     const struct health *d = w->hosts[id % HOSTS_MAX].healthd;
-    for (struct http_call *r = d != NULL ? d->http.list : NULL; r != NULL; r = r->next)
+    for (struct outbound_call *r = d != NULL ? d->http.list : NULL; r != NULL; r = r->next)
         if (r->id == id && r->reply_ms == NEVER)
             return r;
     return NULL;
@@ -106,7 +105,7 @@ bool health_waits_for(const struct world *w, uint64_t id)
 
 void health_delay(struct world *w, uint64_t id, uint64_t until_ms)
 {
-    struct http_call *r = find_request(w, id);
+    struct outbound_call *r = find_request(w, id);
     if (r != NULL)
         r->delayed_ms = until_ms;
 }
@@ -114,7 +113,7 @@ void health_delay(struct world *w, uint64_t id, uint64_t until_ms)
 void health_answer(struct world *w, uint64_t id, const char *json)
 {
     static const char BEGIN[] = "{\"jsonrpc\":\"2.0\",\"id\":1,";
-    struct http_call *r = find_request(w, id);
+    struct outbound_call *r = find_request(w, id);
     if (r == NULL)
         return;
     r->reply_ms = later(w->now_ms, r->delayed_ms) + dice_below(&w->dice, r->is_to_l1 ? 80 : 2);
@@ -127,19 +126,19 @@ void health_answer(struct world *w, uint64_t id, const char *json)
     r->reply_len = (size_t)(stpcpy(stpcpy(stpcpy(r->reply, BEGIN), json), "}") - r->reply);
 }
 
-static void finish_request(struct outbound *p, struct http_call *r, bool is_late)
+static void finish_request(struct outbound *p, struct outbound_call *r, bool is_late)
 {
-    struct http_reply reply = {.rc = is_late ? -ETIMEDOUT : -ECONNRESET,
-                               .text = is_late ? "timeout" : "connection refused"};
-    if (!is_late && r->reply != NULL)
-        reply =
-            (struct http_reply){.http_status = r->http_status, .body = r->reply, .body_len = r->reply_len, .text = ""};
+    struct outbound_reply reply = {.rc = -ECONNRESET, .text = "connection refused"};
+    if (is_late)
+        reply = (struct outbound_reply){.rc = -ETIMEDOUT, .text = "timeout"};
+    else if (r->reply != NULL)
+        reply = (struct outbound_reply){.status = (int)r->http_status, .body = r->reply, .body_len = r->reply_len};
     unlink_request(p, r);
     r->done(r->ctx, &reply);
     request_free(r);
 }
 
-static void ask_builder(struct http_call *r)
+static void ask_builder(struct outbound_call *r)
 {
     r->http_status = builder_answer(r->http->host);
     health_answer(r->http->host->world, r->id, "");
@@ -149,7 +148,7 @@ static void ask_builder(struct http_call *r)
 static bool step_request(struct outbound *p)
 {
     uint64_t now = p->host->world->now_ms;
-    for (struct http_call *r = p->list; r != NULL; r = r->next) {
+    for (struct outbound_call *r = p->list; r != NULL; r = r->next) {
         if (!r->is_arrived && r->arrive_ms <= now) {
             r->is_arrived = true;
             if (r->is_to_l1)
@@ -167,7 +166,7 @@ static bool step_request(struct outbound *p)
     return false;
 }
 
-void http_watch(struct outbound *h, http_lost_fn lost, void *ctx)
+void outbound_watch(struct outbound *h, outbound_lost_fn lost, void *ctx)
 {
     h->lost = lost;
     h->lost_ctx = ctx;
@@ -179,7 +178,7 @@ void health_drop_connections(struct opnode *o)
     for (struct host *h = w->hosts; h < w->hosts + w->host_count; h++) {
         if (h->healthd == NULL || h->asks != o)
             continue;
-        for (struct http_call *r = h->healthd->http.list; r != NULL; r = r->next) {
+        for (struct outbound_call *r = h->healthd->http.list; r != NULL; r = r->next) {
             if (r->delayed_ms <= w->now_ms)
                 continue;
             free(r->reply);
@@ -242,7 +241,7 @@ void health_kill(struct host *h)
         opnode_stop_by_hand(h->asks);
     h->health = (struct process){.up_at_ms = h->world->now_ms + 5 + dice_below(&h->world->dice, 50)};
     healthd_free(d->healthd);
-    for (struct http_call *r; (r = d->http.list) != NULL; request_free(r))
+    for (struct outbound_call *r; (r = d->http.list) != NULL; request_free(r))
         d->http.list = r->next;
     free(d);
     h->healthd = NULL;
@@ -253,7 +252,7 @@ void health_kill(struct host *h)
 uint64_t health_due_ms(const struct host *h)
 {
     uint64_t due_ms = earlier(channel_due_ms(&h->channels[SUP_TO_HEALTH]), ms_from_ns(h->healthd->wake_ns));
-    for (const struct http_call *r = h->healthd->http.list; r != NULL; r = r->next)
+    for (const struct outbound_call *r = h->healthd->http.list; r != NULL; r = r->next)
         due_ms = earlier(due_ms, earlier(r->is_arrived ? r->reply_ms : r->arrive_ms, r->deadline_ms));
     return due_ms;
 }

@@ -11,7 +11,7 @@
  *   consensus/node.c, consensus/dispatch_messages.h               consensus.c
  *   consensus/disk/storage.h, consensus/disk/was_member_file.h    storage.c
  *   consensus/peers/peers.h                                       peers.c, peer_probe.c
- *   healthd/http.h, healthd/main.c                                health.c
+ *   shared/outbound/outbound.h, healthd/main.c                                health.c
  */
 #ifndef OC_TESTS_SIMULATION_WORLD_H
 #define OC_TESTS_SIMULATION_WORLD_H

@@ -45,6 +45,7 @@ oc_add_fuzz_target(op_node_commands SOURCES op_node_http.c ../unit/healthd/fake_
                    LIBS oc_shared PkgConfig::CJSON PkgConfig::CMOCKA)
 oc_add_fuzz_target(passed_call PRODUCT rpcd/access/caller.c rpcd/access/passed_call.c rpcd/rpc/jsonrpc.c
                                        rpcd/rpc/method_table.c LIBS oc_jwt)
+oc_add_fuzz_target(outbound LIBS oc_outbound)
 oc_add_fuzz_target(payload LIBS oc_consensus_core)
 oc_add_fuzz_target(storage SOURCES member.c no_checksums.c LIBS oc_consensus_core)
 oc_add_fuzz_target(websocket LIBS oc_websocket)

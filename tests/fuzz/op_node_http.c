@@ -1,47 +1,45 @@
 #include "tests/fuzz/op_node_http.h"
-#include "healthd/http.h"
 #include "shared/base/err.h"
+#include "shared/outbound/outbound.h"
 
 #include <errno.h>
 
-struct http_call {
-    struct http_call *next;
-    http_done_fn done;
+struct outbound_call {
+    struct outbound_call *next;
+    outbound_done_fn done;
     void *ctx;
 };
 
-static struct http_call *calls; /* oldest first */
+static struct outbound_call *calls; /* oldest first */
 
-struct http_call *http_start(struct outbound *h, const char *url, char *body, size_t body_len, uint64_t timeout_ms,
-                             http_done_fn done, void *ctx)
+int outbound_start(struct outbound *o, const struct outbound_request *request, outbound_done_fn done, void *ctx,
+                   struct outbound_call **ret)
 {
-    (void)h;
-    (void)url;
-    (void)timeout_ms;
-    if (body != NULL && strlen(body) != body_len)
-        fail("a request of another length", strlen(body), body_len);
-    free(body);
-    struct http_call *call = malloc(sizeof *call), **last = &calls;
-    *call = (struct http_call){.done = done, .ctx = ctx};
+    (void)o;
+    if (request->body != NULL && strlen(request->body) != request->body_len)
+        fail("a request of another length", strlen(request->body), request->body_len);
+    free(request->body);
+    struct outbound_call *call = malloc(sizeof *call), **last = &calls;
+    *call = (struct outbound_call){.done = done, .ctx = ctx};
     while (*last != NULL)
         last = &(*last)->next;
-    *last = call;
-    return call;
+    *ret = *last = call;
+    return 0;
 }
 
-void http_cancel(struct http_call *c)
+void outbound_cancel(struct outbound_call *call)
 {
-    struct http_call **link = &calls;
-    while (*link != c)
+    struct outbound_call **link = &calls;
+    while (*link != call)
         link = &(*link)->next;
-    *link = c->next;
-    free(c);
+    *link = call->next;
+    free(call);
 }
 
 bool op_node_answer(struct input *in)
 {
     static const int CODES[] = {-ETIMEDOUT, -ECONNRESET, OC_ERANGE, -EIO};
-    static const long STATUSES[] = {206, 503, 404, 100};
+    static const int STATUSES[] = {206, 503, 429, 100};
     if (calls == NULL)
         return false;
     const uint8_t how = take_byte(in);
@@ -51,13 +49,15 @@ bool op_node_answer(struct input *in)
     if (len > 0)
         memcpy(body, part.at, len);
     body[len] = '\0';
-    struct http_reply reply = {.http_status = 200, .body = body, .body_len = len, .text = ""};
-    if (how >= 0xf0)
-        reply = (struct http_reply){.rc = CODES[how % 4], .text = body};
-    else if (how >= 0xe0)
-        reply.http_status = STATUSES[how % 4];
-    const struct http_call call = *calls;
-    http_cancel(calls);
+    struct outbound_reply reply = {.status = 200, .body = len > 0 ? body : NULL, .body_len = len};
+    if (how >= 0xf0) {
+        reply = (struct outbound_reply){.rc = CODES[how % 4]};
+        snprintf(reply.text, sizeof reply.text, "%s", body);
+    } else if (how >= 0xe0) {
+        reply.status = STATUSES[how % 4];
+    }
+    const struct outbound_call call = *calls;
+    outbound_cancel(calls);
     call.done(call.ctx, &reply);
     free(body);
     return true;

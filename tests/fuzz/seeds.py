@@ -133,9 +133,19 @@ def make_websockets():
     yield b"\0\0" + b"keep-alive, Upgrade\nwebsocket\n13\ndGhlIHNhbXBsZSBub25jZQ==\nhttp://a\na"
 
 
+def make_outbound_steps():
+    """For each transport: a call, its reply, a second call on the same connection, and a disconnect."""
+    refusal = b"HTTP/1.1 429 No\r\nRetry-After: Thu, 01 Jan 2099 00:00:00 GMT\r\nContent-Length: 2\r\n\r\n{}"
+    for start, reply in ((b"\0\0\1", refusal), (b"\1\0\1", refusal), (b"\2\0\1", b'{"method":1}\n{"result":"}"}'),
+                         (b"\1\0\1\2", b"\x89\x01p\x01\x01{\x80\x01}"), (b"\1\0\1\2", b"\x88\x02\x03\xf1")):
+        send = b"\3" + len(reply).to_bytes(2, "little") + reply
+        yield start + send + b"\0" + send + b"\0\4\5"
+
+
 MAKERS = {"authorization": make_authorizations, "http": make_requests, "jsonrpc": make_calls,
           "op_node_answers": make_answers, "op_node_commands": make_commands, "payload": make_payloads,
-          "websocket": make_websockets, "passed_call": make_passed_calls, "calls": make_call_steps}
+          "websocket": make_websockets, "passed_call": make_passed_calls, "calls": make_call_steps,
+          "outbound": make_outbound_steps}
 
 
 def write(directory):

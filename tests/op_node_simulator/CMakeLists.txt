@@ -6,7 +6,7 @@ target_link_libraries(oc_sim_core PUBLIC oc_shared)
 
 add_executable(op-node-sim admin.c config.c derivation.c flashblocks.c gossip.c habits.c head.c journal.c main.c misbehave.c
                rpc.c rpc_el.c rpc_engine.c rpc_l1.c rpc_node.c sequencer.c)
-target_link_libraries(op-node-sim PRIVATE oc_sim_core oc_http oc_websocket PkgConfig::CJSON PkgConfig::CRYPTO PkgConfig::UV)
+target_link_libraries(op-node-sim PRIVATE oc_sim_core oc_outbound oc_websocket PkgConfig::CJSON PkgConfig::CRYPTO PkgConfig::UV)
 
 oc_add_unit_test(sim_chain SOURCES chain_test.c LIBS oc_sim_core)
 

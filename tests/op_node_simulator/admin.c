@@ -64,7 +64,7 @@ struct question {
     void (*then)(const struct question *q, struct json_span result, const char *error);
 };
 
-static void on_answer(void *ctx, struct http_client_result *result)
+static void on_answer(void *ctx, struct outbound_reply *result)
 {
     struct question *q = ctx;
     struct json_span answer = {result->body, result->body_len}, value = {NULL, 0};
@@ -83,8 +83,8 @@ static void ask_conductor(const char *method, struct question question)
     if (q == NULL)
         abort();
     *q = question;
-    if (http_client_post(s->conductor_client, s->cfg.conductor_rpc, "application/json", body, (size_t)n,
-                         LEADER_TIMEOUT_MS, on_answer, q) != 0) {
+    if (test_outbound_post(s->conductor_client, s->cfg.conductor_rpc, "application/json", body, (size_t)n,
+                           LEADER_TIMEOUT_MS, on_answer, q) != 0) {
         q->then(q, (struct json_span){NULL, 0}, "cannot send the request");
         free(q);
     }

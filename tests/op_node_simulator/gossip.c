@@ -80,7 +80,7 @@ void gossip_set_peers(struct gossip *g, const char *const *urls, size_t n)
 
 /* ---- pushing ---- */
 
-static void on_pushed(void *ctx, struct http_client_result *result)
+static void on_pushed(void *ctx, struct outbound_reply *result)
 {
     struct sim *s = ctx;
     if (result->rc != 0 && sim_is_moving(s))
@@ -105,8 +105,8 @@ static void push(struct sim *s, const uint8_t *record, size_t len)
         char url[512];
         snprintf(url, sizeof url, "%s/gossip", g->peers[i]);
         if (!happens(g, s->mis.value[SW_gossip_drop_out]))
-            http_client_post(s->peer_client, url, "application/octet-stream", record, len, GOSSIP_TIMEOUT_MS, on_pushed,
-                             s);
+            test_outbound_post(s->peer_client, url, "application/octet-stream", record, len, GOSSIP_TIMEOUT_MS,
+                               on_pushed, s);
     }
 }
 
@@ -261,7 +261,7 @@ static uint64_t first_wanted(const struct sim *s)
     return s->cfg.like->takes == TAKES_NEXT && !sequencer_is_active(s->sequencer) ? next : 0;
 }
 
-static void on_blocks(void *ctx, struct http_client_result *result)
+static void on_blocks(void *ctx, struct outbound_reply *result)
 {
     struct gossip *g = ctx;
     g->is_syncing = false;
@@ -282,5 +282,5 @@ static void ask_for_blocks(struct gossip *g)
     snprintf(url, sizeof url, "%s/blocks", g->peers[g->next_peer++ % g->n_peers]);
     int n = snprintf(body, sizeof body, "%" PRIu64, first);
     g->is_syncing =
-        http_client_post(s->peer_client, url, "text/plain", body, (size_t)n, SYNC_TIMEOUT_MS, on_blocks, g) == 0;
+        test_outbound_post(s->peer_client, url, "text/plain", body, (size_t)n, SYNC_TIMEOUT_MS, on_blocks, g) == 0;
 }

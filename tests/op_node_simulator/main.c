@@ -388,8 +388,9 @@ static int run(struct sim *s)
         fprintf(stderr, "op-node-sim: cannot write %s: %s\n", s->cfg.port_file, err_text(rc));
     if (rc != 0)
         return EXIT_CONFIG;
-    s->conductor_client = http_client_new(s->loop, ANSWER_MAX_BYTES);
-    s->peer_client = http_client_new(s->loop, ANSWER_MAX_BYTES);
+    const struct outbound_options client_options = {.reply_max_bytes = ANSWER_MAX_BYTES, .connect_timeout_ms = 2000};
+    s->conductor_client = outbound_new(s->loop, &client_options);
+    s->peer_client = outbound_new(s->loop, &client_options);
     if (s->conductor_client == NULL || s->peer_client == NULL)
         abort();
     s->derivation = derivation_new(s);

@@ -308,7 +308,7 @@ struct attempt {
     uint64_t number;
 };
 
-static void on_commit_answer(void *ctx, struct http_client_result *result)
+static void on_commit_answer(void *ctx, struct outbound_reply *result)
 {
     struct attempt attempt = *(struct attempt *)ctx;
     struct sequencer *q = attempt.q;
@@ -318,7 +318,7 @@ static void on_commit_answer(void *ctx, struct http_client_result *result)
     char text[256];
     struct json_span answer = {result->body, result->body_len}, error, value, message;
     if (result->rc != 0) {
-        snprintf(text, sizeof text, "%s", result->text);
+        snprintf(text, sizeof text, "%.255s", result->text);
     } else if (result->status != 200) {
         snprintf(text, sizeof text, "HTTP status %d", result->status);
     } else if (json_member(answer, "error", &error) != 0 || json_member(answer, "result", &value) != 0) {
@@ -368,8 +368,8 @@ static void try_commit(struct sequencer *q)
     if (attempt == NULL)
         abort();
     *attempt = (struct attempt){q, ++q->attempt};
-    if (http_client_post(s->conductor_client, s->cfg.conductor_rpc, "application/json", q->request, q->request_len,
-                         (uint32_t)(q->commit_deadline_ms - now), on_commit_answer, attempt) != 0) {
+    if (test_outbound_post(s->conductor_client, s->cfg.conductor_rpc, "application/json", q->request, q->request_len,
+                           (uint32_t)(q->commit_deadline_ms - now), on_commit_answer, attempt) != 0) {
         free(attempt);
         on_commit_failed(q, "cannot send the request");
     }

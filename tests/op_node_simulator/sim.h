@@ -3,7 +3,6 @@
 #define OC_SIM_SIM_H
 
 #include "shared/config/jwt_secret.h"
-#include "shared/http/client.h"
 #include "shared/http/server.h"
 #include "tests/op_node_simulator/chain.h"
 #include "tests/op_node_simulator/config.h"
@@ -11,6 +10,7 @@
 #include "tests/op_node_simulator/l1.h"
 #include "tests/op_node_simulator/misbehave.h"
 #include "tests/op_node_simulator/rpc.h"
+#include "tests/outbound_loop.h"
 
 #include <uv.h>
 
@@ -35,8 +35,8 @@ struct sim {
     struct sequencer *sequencer;
     struct gossip *gossip;
     struct flashblocks *flashblocks; /* NULL: none */
-    struct http_client *conductor_client;
-    struct http_client *peer_client;
+    struct outbound *conductor_client;
+    struct outbound *peer_client;
     struct http_server *node_server, *el_server;
     uint16_t rpc_port, el_port;
     struct misbehave mis;

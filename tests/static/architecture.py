@@ -20,7 +20,7 @@ LIBC = {"libc", "ld-linux-x86-64", "ld-linux-aarch64"}
 MAY_LINK = {
     "op-conductor": set(),
     "op-conductor-consensus": {"libraft", "libuv", "libssl", "libcrypto", "libseccomp"},
-    "op-conductor-healthd": {"libcurl", "libcjson", "libssl", "libcrypto", "libwslay", "libseccomp"},
+    "op-conductor-healthd": {"libuv", "libcurl", "libcjson", "libssl", "libcrypto", "libwslay", "libseccomp"},
     "op-conductor-rpcd": {"libuv", "libcurl", "libcjson", "libllhttp", "libssl", "libcrypto", "libwslay", "libseccomp"},
     "op-conductor-relay": {"libuv", "libcurl", "libwslay", "libllhttp", "libssl", "libcrypto", "libseccomp"},
     "conductorctl": {"libcurl", "libcjson", "libssl", "libcrypto", "libuv", "libwslay"},

@@ -7,9 +7,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <uv.h>
 
 #define ACCOUNT_DIR "/var/run/secrets/kubernetes.io/serviceaccount/"
-#define BODY_SIZE ((size_t)8 << 20)
+#define REPLY_MAX_BYTES ((size_t)8 << 20)
 #define API_TIMEOUT_MS 5000L
 #define PROBE_TIMEOUT_MS 1000L
 
@@ -36,8 +37,10 @@ static void format_origin(char *ret, size_t size, const char *scheme, const char
 int kube_open(struct kube_client *c)
 {
     const char *host = getenv("KUBERNETES_SERVICE_HOST"), *port = getenv("KUBERNETES_SERVICE_PORT");
-    *c = (struct kube_client){.curl = curl_easy_init(), .body = malloc(BODY_SIZE), .error = "out of memory"};
-    if (c->curl == NULL || c->body == NULL)
+    *c = (struct kube_client){.error = "out of memory or file descriptors"};
+    if (uv_default_loop() != NULL)
+        c->outbound = outbound_new(uv_default_loop(), &(struct outbound_options){.reply_max_bytes = REPLY_MAX_BYTES});
+    if (c->outbound == NULL)
         return -ENOMEM;
     if (host == NULL || port == NULL) {
         snprintf(c->error, sizeof c->error, "KUBERNETES_SERVICE_HOST or _PORT is not set: run this command in a pod");
@@ -49,47 +52,34 @@ int kube_open(struct kube_client *c)
 
 void kube_close(struct kube_client *c)
 {
-    curl_easy_cleanup(c->curl);
-    free(c->body);
+    outbound_free(c->outbound);
+    free(c->reply.body);
 }
 
-static size_t on_data(char *data, size_t size, size_t count, void *context)
+static void on_reply(void *ctx, struct outbound_reply *reply)
 {
-    struct kube_client *c = context;
-    const size_t bytes = size * count;
-    if (bytes >= BODY_SIZE - c->body_bytes)
-        return 0;
-    memcpy(c->body + c->body_bytes, data, bytes);
-    c->body_bytes += bytes;
-    return bytes;
+    struct kube_client *c = ctx;
+    c->reply = *reply;
+    reply->body = NULL;
 }
 
-/* Returns the HTTP status, or 0. Resets the options, so that the token never goes to a pod. Connections stay open. */
-static long perform(struct kube_client *c, const char *url, long timeout_ms)
+/* Returns the HTTP status, or 0. */
+static long perform(struct kube_client *c, struct outbound_request *request, const char *body)
 {
-    long status = 0;
-    c->body_bytes = 0;
-    (void)curl_easy_setopt(c->curl, CURLOPT_URL, url);
-    (void)curl_easy_setopt(c->curl, CURLOPT_PROXY, "");
-    (void)curl_easy_setopt(c->curl, CURLOPT_TIMEOUT_MS, timeout_ms);
-    /* With HTTP/2, a timeout would leave a dead connection in use. */
-    (void)curl_easy_setopt(c->curl, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
-    (void)curl_easy_setopt(c->curl, CURLOPT_MAXCONNECTS, 16L);
-    (void)curl_easy_setopt(c->curl, CURLOPT_WRITEFUNCTION, on_data);
-    (void)curl_easy_setopt(c->curl, CURLOPT_WRITEDATA, c);
-    const CURLcode code = curl_easy_perform(c->curl);
-    if (code == CURLE_OK)
-        (void)curl_easy_getinfo(c->curl, CURLINFO_RESPONSE_CODE, &status);
-    else
-        snprintf(c->error, sizeof c->error, "%.700s: %s", url, curl_easy_strerror(code));
-    c->body[code == CURLE_OK ? c->body_bytes : 0] = '\0';
-    curl_easy_reset(c->curl);
-    return status;
+    request->body = body != NULL ? strdup(body) : NULL;
+    request->body_len = body != NULL ? strlen(body) : 0;
+    free(c->reply.body);
+    c->reply = (struct outbound_reply){.rc = -ENOMEM, .text = "out of memory"};
+    if ((body == NULL || request->body != NULL) && outbound_start(c->outbound, request, on_reply, c, NULL) == 0)
+        uv_run(uv_default_loop(), UV_RUN_DEFAULT);
+    if (c->reply.rc < 0)
+        snprintf(c->error, sizeof c->error, "%.600s: %s", request->url, c->reply.text);
+    return c->reply.status;
 }
 
 static int take_response(struct kube_client *c, long status, cJSON **ret)
 {
-    cJSON *json = cJSON_Parse(c->body);
+    cJSON *json = cJSON_Parse(c->reply.body);
     int rc = 0;
     if (status / 100 != 2 || json == NULL) {
         snprintf(c->error, sizeof c->error, "the Kubernetes API answered %ld: %s", status, field_text(json, "message"));
@@ -105,24 +95,21 @@ static int take_response(struct kube_client *c, long status, cJSON **ret)
 int kube_call(struct kube_client *c, const char *method, const char *group, const char *path, const char *body,
               cJSON **ret)
 {
-    char url[1024], token[8192] = "";
+    char url[1024], token[8192] = "", authorization[sizeof token + 32];
     const int rc = read_line(c, ACCOUNT_DIR "token", token, sizeof token); /* each time, because kubelet rotates it */
     if (rc < 0)
         return rc;
-    struct curl_slist *headers =
-        curl_slist_append(NULL, strcmp(method, "PATCH") == 0 ? "Content-Type: application/merge-patch+json"
-                                                             : "Content-Type: application/json");
     snprintf(url, sizeof url, "%s/%s/namespaces/%s/%s", c->server, group, c->namespace, path);
-    (void)curl_easy_setopt(c->curl, CURLOPT_CUSTOMREQUEST, method);
-    (void)curl_easy_setopt(c->curl, CURLOPT_HTTPHEADER, headers);
-    (void)curl_easy_setopt(c->curl, CURLOPT_USERAGENT, "conductorctl"); /* also the name of the field manager */
-    (void)curl_easy_setopt(c->curl, CURLOPT_CAINFO, ACCOUNT_DIR "ca.crt");
-    (void)curl_easy_setopt(c->curl, CURLOPT_HTTPAUTH, CURLAUTH_BEARER);
-    (void)curl_easy_setopt(c->curl, CURLOPT_XOAUTH2_BEARER, token);
-    if (body != NULL)
-        (void)curl_easy_setopt(c->curl, CURLOPT_POSTFIELDS, body);
-    const long status = perform(c, url, API_TIMEOUT_MS);
-    curl_slist_free_all(headers);
+    snprintf(authorization, sizeof authorization, "Authorization: Bearer %s", token);
+    struct outbound_request request = {
+        .url = url,
+        .timeout_ms = API_TIMEOUT_MS,
+        .method = method,
+        .content_type = strcmp(method, "PATCH") == 0 ? "application/merge-patch+json" : NULL,
+        .headers = {authorization, "User-Agent: conductorctl"}, /* which also names the field manager */
+        .ca_file = ACCOUNT_DIR "ca.crt",
+    };
+    const long status = perform(c, &request, body);
     return status == 0 ? -EIO : take_response(c, status, ret);
 }
 
@@ -131,6 +118,6 @@ const char *kube_probe(struct kube_client *c, const char *address, unsigned port
     char origin[128], url[256];
     format_origin(origin, sizeof origin, "http", address, port);
     snprintf(url, sizeof url, "%s%s", origin, path);
-    (void)perform(c, url, PROBE_TIMEOUT_MS);
-    return c->body;
+    (void)perform(c, &(struct outbound_request){.url = url, .timeout_ms = PROBE_TIMEOUT_MS}, NULL);
+    return c->reply.body != NULL ? c->reply.body : "";
 }

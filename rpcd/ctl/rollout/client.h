@@ -2,15 +2,15 @@
 #ifndef OC_RPCD_CTL_ROLLOUT_CLIENT_H
 #define OC_RPCD_CTL_ROLLOUT_CLIENT_H
 
+#include "shared/outbound/outbound.h"
+
 #include <cjson/cJSON.h>
-#include <curl/curl.h>
 
 struct kube_client {
-    CURL *curl;
+    struct outbound *outbound;
     char server[128], namespace[64];
-    char *body; /* of the last response */
-    size_t body_bytes;
-    char error[1024]; /* why the last function failed */
+    struct outbound_reply reply; /* the last one */
+    char error[1024];            /* why the last function failed */
 };
 
 /* Returns 0 or a negative code. Call kube_close in either case. */

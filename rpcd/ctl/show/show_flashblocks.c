@@ -5,8 +5,8 @@
 #include "shared/base/clock.h"
 #include "shared/base/hide.h"
 #include "shared/base/url.h"
+#include "shared/outbound/subscription.h"
 #include "shared/payload/size_limits.h"
-#include "shared/websocket/client.h"
 
 #include <inttypes.h>
 #include <signal.h>
@@ -17,7 +17,7 @@
 #define URL_SIZE 320
 
 struct followed {
-    struct websocket_client client;
+    struct subscription client;
     char name[URL_SIZE];
     bool is_json;
     bool is_away; /* and the user has been told */
@@ -54,14 +54,14 @@ static void on_message(void *ctx, const uint8_t *payload, size_t len)
         _exit(CTL_REFUSED);
 }
 
-static void on_event(void *ctx, enum websocket_client_event event, const char *reason)
+static void on_event(void *ctx, enum subscription_event event, const char *reason)
 {
     struct followed *f = ctx;
-    if (event == WEBSOCKET_CONNECTED)
+    if (event == SUBSCRIPTION_CONNECTED)
         fprintf(stderr, "conductorctl: connected to %s\n", f->name);
     else if (!f->is_away)
         fprintf(stderr, "conductorctl: waiting for %s: %s\n", f->name, reason);
-    f->is_away = event != WEBSOCKET_CONNECTED;
+    f->is_away = event != SUBSCRIPTION_CONNECTED;
 }
 
 /* Merges the streams, as the websocket proxy does. Runs until Ctrl-C. */
@@ -69,15 +69,11 @@ static int follow(char *const *urls, unsigned count, bool is_json)
 {
     static struct followed all[CTL_WORDS_MAX];
     uv_loop_t *loop = uv_default_loop();
-    if (loop == NULL) {
-        fprintf(stderr, "conductorctl: out of memory or file descriptors\n");
-        return CTL_REFUSED;
-    }
     ctl_exit_on_interrupt();
     (void)signal(SIGPIPE, SIG_IGN);
     for (unsigned i = 0; i < count; i++) {
-        const struct websocket_client_options options = {
-            .target = {.url = urls[i], .proxy = "", .no_proxy = ""},
+        const struct subscription_options options = {
+            .endpoint = {.url = urls[i]},
             .message_max_bytes = FLASHBLOCK_MAX_BYTES,
             .on_message = on_message,
             .on_event = on_event,
@@ -85,7 +81,10 @@ static int follow(char *const *urls, unsigned count, bool is_json)
         };
         hide_value(SECRET_IN_URL, urls[i], all[i].name, sizeof all[i].name);
         all[i].is_json = is_json;
-        websocket_client_start(&all[i].client, loop, &options);
+        if (loop == NULL || subscription_start(&all[i].client, loop, &options) < 0) {
+            fprintf(stderr, "conductorctl: out of memory or file descriptors\n");
+            return CTL_REFUSED;
+        }
     }
     uv_run(loop, UV_RUN_DEFAULT);
     return CTL_REFUSED;

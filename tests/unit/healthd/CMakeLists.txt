@@ -1,12 +1,11 @@
 if(TARGET oc_healthd)
   oc_add_unit_test(health_check SOURCES check_test.c LIBS oc_healthd)
   oc_add_unit_test(health_catch_up SOURCES catch_up_test.c fake_blocks.c LIBS oc_healthd)
-  oc_add_unit_test(health_http SOURCES http_test.c LIBS oc_healthd)
   oc_add_unit_test(health_client_kinds SOURCES client_kinds_test.c LIBS oc_healthd)
   oc_add_unit_test(health_client_watch SOURCES client_watch_test.c LIBS oc_healthd)
   oc_add_unit_test(health_node_facts SOURCES node_facts_test.c LIBS oc_healthd)
   oc_add_unit_test(health_l1_watch SOURCES l1_watch_test.c fake_node.c fake_blocks.c LIBS oc_healthd Threads::Threads)
-  target_link_options(health_l1_watch PRIVATE -Wl,--wrap=http_start)
+  target_link_options(health_l1_watch PRIVATE -Wl,--wrap=outbound_start)
   oc_add_unit_test(health_facts SOURCES facts_test.c fake_node.c fake_blocks.c LIBS oc_healthd Threads::Threads)
   foreach(name op_node_commands leave_commands client_commands)
     oc_add_unit_test(health_${name} SOURCES ${name}_test.c commands_bench.c fake_node.c fake_blocks.c

@@ -31,8 +31,9 @@ static int teardown(void **state)
 
 static void use_engine(struct bench *b)
 {
-    fake_node_url(el, b->config.engine_rpc, sizeof b->config.engine_rpc);
-    http_sign_for(b->http, b->config.engine_rpc, b->config.engine_secret);
+    char server[64];
+    fake_node_url(el, server, sizeof server);
+    snprintf(b->config.engine_rpc, sizeof b->config.engine_rpc, "%s/engine", server);
 }
 
 static void move(struct fake_node *n, uint64_t number)
@@ -297,7 +298,7 @@ static void test_the_engine_api_takes_it_and_a_reset_shows_it(void **state)
     expect_large(b, NODE_UNAWARE);
     assert_int_equal(fake_node_calls(el, FAKE_EXECUTE), 3);
     assert_int_equal(fake_node_head(el).number, 104);
-    assert_int_equal(fake_node_tokens(el), 6); /* no other call has one, although the address is the same */
+    assert_int_equal(fake_node_tokens(el), 6); /* no other call has one, although the server is the same */
     assert_int_equal(fake_node_tokens(b->node), 0);
     assert_int_equal(fake_node_calls(b->node, FAKE_RESET), 1);
 }

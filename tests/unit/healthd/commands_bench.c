@@ -1,6 +1,7 @@
 #include "commands_bench.h"
 
 #include "shared/base/clock.h"
+#include "tests/outbound_loop.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -28,7 +29,8 @@ int bench_open(void **state)
     const struct commands_events events = {.ctx = b, .result = on_result, .status = on_status};
     assert_non_null(b);
     b->node = fake_node_new(100);
-    b->http = http_new();
+    b->http = test_outbound_new(
+        &(struct outbound_endpoint){.url = b->config.engine_rpc, .jwt_secret = b->config.engine_secret});
     fake_node_url(b->node, b->config.node_rpc, sizeof b->config.node_rpc);
     fake_node_url(b->node, b->config.execution_rpc, sizeof b->config.execution_rpc);
     b->kind = CLIENT_OP_NODE;
@@ -42,7 +44,7 @@ int bench_close(void **state)
 {
     struct bench *b = *state;
     commands_free(b->commands);
-    http_free(b->http);
+    test_outbound_free(b->http);
     fake_node_free(b->node);
     free(b);
     return 0;
@@ -52,7 +54,7 @@ void turn(struct bench *b)
 {
     uint64_t now_ns = clock_mono_ns(), next_ns = commands_tick(b->commands, now_ns);
     uint64_t wait_ms = next_ns > now_ns ? (next_ns - now_ns) / MS_NS + 1 : 0;
-    http_step(b->http, -1, 0, wait_ms < 20 ? (int)wait_ms : 20);
+    test_loop_step(wait_ms < 20 ? (int)wait_ms : 20);
 }
 
 void run_until(struct bench *b, size_t results)

@@ -6,6 +6,7 @@
 #include "shared/base/fd.h"
 #include "shared/base/log.h"
 #include "shared/clients/client_kinds.h"
+#include "tests/outbound_loop.h"
 
 #include <curl/curl.h>
 #include <setjmp.h>
@@ -35,7 +36,7 @@ static void turn(uint64_t limit_ns)
 {
     assert_true(clock_mono_ns() < limit_ns);
     (void)healthd_tick(b.healthd, clock_mono_ns());
-    http_step(b.http, -1, 0, 5);
+    test_loop_step(5);
 }
 
 static void on_send(void *ctx, enum msg_type type, uint64_t request_id, const void *body)
@@ -68,7 +69,7 @@ static int setup(void **state)
     memset(&b, 0, sizeof b);
     log_set_level(LOG_LEVEL_COUNT);
     b.node = fake_node_new(100);
-    b.http = http_new();
+    b.http = test_outbound_new(NULL);
     b.config.interval_ms = b.config.unsafe_interval_ms = 60000;
     fake_node_url(b.node, b.config.node_rpc, sizeof b.config.node_rpc);
     fake_node_url(b.node, b.config.execution_rpc, sizeof b.config.execution_rpc);
@@ -80,7 +81,7 @@ static int teardown(void **state)
 {
     (void)state;
     healthd_free(b.healthd);
-    http_free(b.http);
+    test_outbound_free(b.http);
     fake_node_free(b.node);
     return 0;
 }

@@ -4,6 +4,7 @@
 #include "healthd/l1/l1_watch.h"
 #include "shared/base/clock.h"
 #include "shared/base/log.h"
+#include "tests/outbound_loop.h"
 
 #include <curl/curl.h>
 #include <setjmp.h>
@@ -26,7 +27,7 @@ static struct {
     enum l1_endpoint state;
     struct l1_view view;
     uint64_t now_ns, chain_id;
-    http_done_fn waiting; /* for the answer to the one call that is under way */
+    outbound_done_fn waiting; /* for the answer to the one call that is under way */
     unsigned reports, lines, leaks;
 } b;
 
@@ -51,22 +52,22 @@ uint64_t clock_wall_ms(void)
     return clock_wall_ns() / MS;
 }
 
-/* The linker puts counted_start in place of http_start, so that the test knows when a check has ended. */
-__typeof__(http_start) real_start __asm__("__real_http_start"), counted_start __asm__("__wrap_http_start");
+/* The linker puts counted_start in place of outbound_start, so that the test knows when a check has ended. */
+__typeof__(outbound_start) real_start __asm__("__real_outbound_start"), counted_start __asm__("__wrap_outbound_start");
 
-static void on_reply(void *ctx, const struct http_reply *reply)
+static void on_reply(void *ctx, struct outbound_reply *reply)
 {
-    const http_done_fn done = b.waiting;
+    const outbound_done_fn done = b.waiting;
     b.waiting = NULL;
     done(ctx, reply);
 }
 
-struct http_call *counted_start(struct outbound *h, const char *url, char *body, size_t body_len, uint64_t timeout_ms,
-                                http_done_fn done, void *ctx)
+int counted_start(struct outbound *o, const struct outbound_request *request, outbound_done_fn done, void *ctx,
+                  struct outbound_call **ret)
 {
     assert_true(b.waiting == NULL);
     b.waiting = done;
-    return real_start(h, url, body, body_len, timeout_ms, on_reply, ctx);
+    return real_start(o, request, on_reply, ctx, ret);
 }
 
 static void on_change(void *ctx, enum l1_endpoint state, uint64_t chain_id, const struct l1_view *view)
@@ -96,7 +97,7 @@ static int setup(void **state)
     b.l1 = fake_node_new(HEAD);
     fake_node_url(b.l1, url, sizeof url);
     snprintf(b.url, sizeof b.url, "http://user:" KEY "@%s/v2/" KEY "?key=" KEY, url + strlen("http://"));
-    b.http = http_new();
+    b.http = test_outbound_new(NULL);
     b.watch = l1_watch_new(b.http, b.url, on_change, NULL);
     b.question = (struct msg_question){.l1_id = 1, .first_origin = FIRST, .origin_count = ORIGINS_ASKED_MAX};
     for (unsigned i = 0; i < ORIGINS_ASKED_MAX; i++)
@@ -109,7 +110,7 @@ static int teardown(void **state)
 {
     (void)state;
     l1_watch_free(b.watch);
-    http_free(b.http);
+    test_outbound_free(b.http);
     fake_node_free(b.l1);
     assert_int_equal(b.leaks, 0);
     return 0;
@@ -128,7 +129,7 @@ static unsigned pass(uint64_t ms)
     (void)l1_watch_tick(b.watch, now_ns);
     for (unsigned turns = 0; b.waiting != NULL; turns++) {
         assert_true(turns < 3000);
-        http_step(b.http, -1, 0, 10);
+        test_loop_step(10);
     }
     assert_true(l1_watch_tick(b.watch, now_ns) > now_ns);
     return count_requests() - before;

@@ -3,6 +3,7 @@
 
 #include "healthd/checks/monitor_round.h"
 #include "shared/base/clock.h"
+#include "tests/outbound_loop.h"
 
 #include <curl/curl.h>
 #include <setjmp.h>
@@ -29,7 +30,7 @@ static int bench_open(void **state)
     struct bench *b = calloc(1, sizeof *b);
     assert_non_null(b);
     b->node = fake_node_new(100);
-    b->http = http_new();
+    b->http = test_outbound_new(NULL);
     assert_non_null(b->http);
     fake_node_url(b->node, b->config.node_rpc, sizeof b->config.node_rpc);
     fake_node_url(b->node, b->config.execution_rpc, sizeof b->config.execution_rpc);
@@ -41,7 +42,7 @@ static int bench_open(void **state)
 static int bench_close(void **state)
 {
     struct bench *b = *state;
-    http_free(b->http);
+    test_outbound_free(b->http);
     fake_node_free(b->node);
     free(b);
     return 0;
@@ -62,7 +63,7 @@ static const struct round_facts *run_round_within(struct bench *b, enum round_ki
     b->done = false;
     assert_non_null(round_start(b->http, &b->config, kind, timeout_ms, on_done, b));
     while (!b->done && clock_mono_ns() < limit_ns)
-        http_step(b->http, -1, 0, 20);
+        test_loop_step(20);
     assert_true(b->done);
     assert_int_equal(b->kind, kind);
     return &b->facts;
@@ -212,10 +213,10 @@ static void test_a_cancelled_round_calls_nobody(void **state)
     fake_node_set_mood(b->node, FAKE_PEERS, FAKE_HANGS, NULL);
     struct round *r = round_start(b->http, &b->config, ROUND_FULL, TIMEOUT_MS, on_done, b);
     for (int i = 0; i < 10; i++)
-        http_step(b->http, -1, 0, 10);
+        test_loop_step(10);
     round_cancel(r);
     for (int i = 0; i < 3; i++)
-        http_step(b->http, -1, 0, 10);
+        test_loop_step(10);
     assert_false(b->done);
 }
 
@@ -247,19 +248,19 @@ static void test_lost_connections_are_told(void **state)
 {
     struct bench *b = *state;
     unsigned losses = 0;
-    http_watch(b->http, count_loss, &losses);
+    outbound_watch(b->http, count_loss, &losses);
     (void)run_round(b, ROUND_FULL);
     for (int i = 0; i < 3; i++)
-        http_step(b->http, -1, 0, 10);
+        test_loop_step(10);
     assert_int_equal(losses, 0);
     fake_node_free(b->node);
     b->node = NULL;
     for (int i = 0; i < 20; i++)
-        http_step(b->http, -1, 0, 10);
+        test_loop_step(10);
     assert_true(losses >= 1 && losses <= 8); /* the fake closes one after the other */
     unsigned told = losses;
     for (int i = 0; i < 5; i++)
-        http_step(b->http, -1, 0, 10);
+        test_loop_step(10);
     assert_int_equal(losses, told);
 
     b->node = fake_node_new(100);
@@ -269,11 +270,11 @@ static void test_lost_connections_are_told(void **state)
     assert_non_null(round_start(b->http, &b->config, ROUND_PROBE, TIMEOUT_MS, on_done, b));
     b->done = false;
     for (int i = 0; i < 10; i++)
-        http_step(b->http, -1, 0, 10);
+        test_loop_step(10);
     fake_node_free(b->node);
     b->node = NULL;
     for (int i = 0; i < 200 && !b->done; i++)
-        http_step(b->http, -1, 0, 10);
+        test_loop_step(10);
     assert_true(b->done && !b->facts.check.sync.ok);
     assert_int_equal(losses, told);
 }

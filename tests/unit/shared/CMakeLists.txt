@@ -24,14 +24,15 @@ oc_add_unit_test(payload_hex SOURCES payload/hex_test.c LIBS oc_shared)
 
 foreach(test server client)
   oc_add_unit_test(http_${test} SOURCES http/${test}_test.c http/http_fixture.c ../rpcd/http_helper.c
-                   LIBS oc_http Threads::Threads)
+                   LIBS oc_http oc_outbound Threads::Threads)
 endforeach()
 oc_add_unit_test(http_stream SOURCES http/stream_test.c ../rpcd/http_helper.c LIBS oc_http llhttp)
 oc_add_unit_test(http_tls SOURCES http/tls_test.c http/http_fixture.c ../rpcd/http_helper.c ../consensus/tls/make_certificate.c
                  LIBS oc_http oc_consensus_peers llhttp Threads::Threads)
 oc_add_unit_test(http_share SOURCES http/share_test.c LIBS oc_http)
 oc_add_unit_test(websocket_backlog SOURCES websocket/backlog_test.c LIBS oc_websocket)
-oc_add_unit_test(socket_rpc SOURCES socket_rpc/pool_test.c LIBS oc_healthd)
-oc_add_unit_test(name_lookups SOURCES curl/name_lookups_test.c LIBS oc_healthd oc_http)
+oc_add_unit_test(outbound_pool SOURCES outbound/pool_test.c LIBS oc_outbound)
+oc_add_unit_test(outbound_http SOURCES outbound/http_test.c LIBS oc_outbound)
+oc_add_unit_test(name_lookups SOURCES curl/name_lookups_test.c LIBS oc_outbound)
 
 oc_add_remaining_unit_tests(shared oc_websocket oc_jwt oc_loop PkgConfig::CJSON)

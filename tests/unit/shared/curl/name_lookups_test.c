@@ -1,11 +1,11 @@
-/* A silent name server, for the clients of rpcd and healthd. libcurl takes this getaddrinfo instead of the C library's.
+/* A silent name server. libcurl takes this getaddrinfo instead of the C library's.
  */
 #include "../testing.h"
 
-#include "healthd/http.h"
 #include "shared/base/clock.h"
 #include "shared/curl/name_lookups.h"
-#include "shared/http/client.h"
+#include "shared/outbound/outbound.h"
+#include "tests/outbound_loop.h"
 
 #include <netdb.h>
 #include <stdatomic.h>
@@ -21,9 +21,7 @@ static atomic_bool is_silent;
 /* Look-ups of other names fail at once. A thread of an earlier play may start late, and must not count for this one. */
 static const char *_Atomic played_name;
 static atomic_uint waiting_count, other_count;
-static uv_loop_t loop;
-static struct http_client *client;
-static struct outbound *http;
+static struct outbound *client;
 static bool is_done;
 
 int getaddrinfo(const char *name, const char *service, const struct addrinfo *req, struct addrinfo **pai)
@@ -43,38 +41,22 @@ int getaddrinfo(const char *name, const char *service, const struct addrinfo *re
     return EAI_AGAIN;
 }
 
-static void on_result(void *ctx, struct http_client_result *result)
-{
-    (void)ctx;
-    assert_true(result->rc < 0);
-    is_done = true;
-    uv_stop(&loop);
-}
-
-static void ask_as_rpcd(const char *url, uint32_t timeout_ms)
-{
-    is_done = false;
-    assert_int_equal(http_client_post(client, url, "application/json", "{}", 2, timeout_ms, on_result, NULL), 0);
-    while (!is_done)
-        uv_run(&loop, UV_RUN_ONCE);
-}
-
-static void on_reply(void *ctx, const struct http_reply *reply)
+static void on_reply(void *ctx, struct outbound_reply *reply)
 {
     (void)ctx;
     assert_true(reply->rc < 0);
     is_done = true;
 }
 
-static void ask_as_healthd(const char *url, uint32_t timeout_ms)
+static void ask(const char *url, uint32_t timeout_ms)
 {
     is_done = false;
-    assert_non_null(http_start(http, url, strdup("{}"), 2, timeout_ms, on_reply, NULL));
-    while (!is_done)
-        http_step(http, -1, 0, 1);
+    assert_int_equal(test_outbound_post(client, url, NULL, "{}", 2, timeout_ms, on_reply, NULL), 0);
+    uv_run(uv_default_loop(), UV_RUN_DEFAULT);
+    assert_true(is_done);
 }
 
-static void play(void (*ask)(const char *, uint32_t), const char *url)
+static void play(const char *url)
 {
     const uint64_t end_ms = clock_mono_ms() + PATIENCE_MS;
     played_name = strstr(url, "//") + 2;
@@ -95,14 +77,10 @@ static void play(void (*ask)(const char *, uint32_t), const char *url)
 static void nothing_blocks_and_threads_are_limited(void **state)
 {
     (void)state;
-    assert_int_equal(uv_loop_init(&loop), 0);
-    client = http_client_new(&loop, 1000);
-    http = http_new();
-    play(ask_as_rpcd, "http://a.invalid");
-    play(ask_as_rpcd, "ws://b.invalid");
-    play(ask_as_healthd, "http://c.invalid");
-    play(ask_as_healthd, "ws://d.invalid");
-    http_free(http);
+    client = test_outbound_new(NULL);
+    play("http://a.invalid");
+    play("ws://b.invalid");
+    test_outbound_free(client);
 }
 
 int main(void)

@@ -1,6 +1,6 @@
 /* Finds the ends of JSON messages in a stream that has no other framing, as on geth's IPC socket. Pure. */
-#ifndef OC_SHARED_SOCKET_RPC_JSON_STREAM_H
-#define OC_SHARED_SOCKET_RPC_JSON_STREAM_H
+#ifndef OC_SHARED_OUTBOUND_JSON_STREAM_H
+#define OC_SHARED_OUTBOUND_JSON_STREAM_H
 
 #include <stdbool.h>
 #include <stddef.h>

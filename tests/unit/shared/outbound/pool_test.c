@@ -1,13 +1,13 @@
-/* Calls over WebSocket and IPC, through healthd's client. The test is the server, in the same thread. */
+/* Calls over WebSocket and IPC. The test is the server, in the same thread. */
 #include "../testing.h"
 
-#include "healthd/http.h"
 #include "shared/base/clock.h"
 #include "shared/base/err.h"
-#include "shared/socket_rpc/pool.h"
+#include "shared/outbound/outbound.h"
 #include "shared/websocket/frames.h"
 #include "shared/websocket/handshake.h"
 #include "tests/listen.h"
+#include "tests/outbound_loop.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -23,7 +23,7 @@
 #define PATIENCE_MS 20000
 #define REQUEST "{\"id\":1}"
 #define STEP_UNTIL(condition)                                                                                          \
-    for (const uint64_t end_ms = clock_mono_ms() + PATIENCE_MS; !(condition); http_step(http, -1, 0, 1))               \
+    for (const uint64_t end_ms = clock_mono_ms() + PATIENCE_MS; !(condition); test_loop_step(1))                       \
     assert_true(clock_mono_ms() < end_ms)
 
 struct outcome {
@@ -31,6 +31,7 @@ struct outcome {
     int rc;
     long status;
     size_t len;
+    uint64_t retry_after_ms;
     char body[128], text[256];
 };
 
@@ -50,6 +51,7 @@ static int set_up(void **state)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     uint16_t port = 0;
+    assert_non_null(uv_default_loop());
     open_fds = count_open_fds();
     is_websocket = *state != NULL;
     if (is_websocket) {
@@ -61,38 +63,46 @@ static int set_up(void **state)
         listener = socket(AF_UNIX, SOCK_STREAM, 0);
         assert_int_equal(bind(listener, (struct sockaddr *)&address, sizeof address), 0);
     }
-    assert_int_equal(listen(listener, 2 * SOCKET_POOL_LINKS_MAX), 0);
+    assert_int_equal(listen(listener, 2 * OUTBOUND_CONNECTIONS_MAX), 0);
     assert_int_equal(fcntl(listener, F_SETFL, O_NONBLOCK), 0);
-    http = http_new();
+    http = test_outbound_new(NULL);
     lost_count = 0;
-    http_watch(http, on_lost, NULL);
+    outbound_watch(http, on_lost, NULL);
     return 0;
 }
 
 static int tear_down(void **state)
 {
     (void)state;
-    http_free(http);
+    test_outbound_free(http);
     (void)close(listener);
     if (!is_websocket)
         (void)unlink(url);
     return count_open_fds() != open_fds;
 }
 
-static void on_reply(void *ctx, const struct http_reply *reply)
+static void on_reply(void *ctx, struct outbound_reply *reply)
 {
     struct outcome *o = ctx;
     assert_false(o->is_done);
-    *o = (struct outcome){.is_done = true, .rc = reply->rc, .status = reply->http_status, .len = reply->body_len};
-    snprintf(o->body, sizeof o->body, "%s", reply->body);
-    snprintf(o->text, sizeof o->text, "%s", reply->text);
+    *o = (struct outcome){.is_done = true,
+                          .rc = reply->rc,
+                          .status = reply->status,
+                          .len = reply->body_len,
+                          .retry_after_ms = reply->retry_after_ms};
+    snprintf(o->body, sizeof o->body, "%s", reply->body != NULL ? reply->body : "");
+    snprintf(o->text, sizeof o->text, "%.255s", reply->text);
 }
 
-static struct http_call *ask(struct outcome *o, const char *body, uint64_t timeout_ms)
+static struct outbound_call *ask(struct outcome *o, const char *body, uint64_t timeout_ms)
 {
     *o = (struct outcome){0};
-    struct http_call *call = http_start(http, url, strdup(body), strlen(body), timeout_ms, on_reply, o);
-    assert_non_null(call);
+    const struct outbound_request request = {.url = url,
+                                             .body = body != NULL ? strdup(body) : NULL,
+                                             .body_len = body != NULL ? strlen(body) : 0,
+                                             .timeout_ms = timeout_ms};
+    struct outbound_call *call = NULL;
+    assert_int_equal(outbound_start(http, &request, on_reply, o, &call), 0);
     return call;
 }
 
@@ -228,7 +238,7 @@ static void calls_do_not_wait_for_each_other(void **state)
         write_bytes(first, "\r\n", 2);
     for (const char *c = tricky; *c != '\0'; c++) {
         write_bytes(first, c, 1);
-        http_step(http, -1, 0, 0);
+        test_loop_step(0);
     }
     expect(&slow, 0, 200, tricky);
     answer(second, "[\"unasked\"]");
@@ -245,18 +255,18 @@ static void a_call_that_is_given_up_takes_its_connection_along(void **state)
     const uint64_t start_ms = clock_mono_ms();
     ask(&o, REQUEST, 50);
     while (!o.is_done)
-        http_step(http, -1, 0, PATIENCE_MS);
+        uv_run(uv_default_loop(), UV_RUN_DEFAULT);
     assert_in_range(clock_mono_ms() - start_ms, 50, PATIENCE_MS / 2);
     assert_int_equal(o.rc, -ETIMEDOUT);
     expect_end(take_request(fd, REQUEST));
-    struct http_call *call = ask(&o, REQUEST, PATIENCE_MS);
+    struct outbound_call *call = ask(&o, REQUEST, PATIENCE_MS);
     fd = take_request(accept_one(), REQUEST);
-    http_cancel(call);
+    outbound_cancel(call);
     expect_end(fd);
     assert_false(o.is_done);
     assert_int_equal(lost_count, 0);
-    ask(&o, REQUEST, PATIENCE_MS); /* for http_free */
-    http_step(http, -1, 0, 0);
+    ask(&o, REQUEST, PATIENCE_MS); /* for outbound_free */
+    test_loop_step(0);
 }
 
 static void the_end_of_the_server_is_noticed(void **state)
@@ -291,14 +301,14 @@ static void the_end_of_the_server_is_noticed(void **state)
 static void large_messages(void **state)
 {
     struct outcome o;
-    char *request = make_large((size_t)6 << 20), *most = make_large(HTTP_REPLY_MAX_BYTES);
-    char *too_much = make_large(HTTP_REPLY_MAX_BYTES + 1);
+    char *request = make_large((size_t)6 << 20), *most = make_large(TEST_REPLY_MAX_BYTES);
+    char *too_much = make_large(TEST_REPLY_MAX_BYTES + 1);
     (void)state;
     ask(&o, request, PATIENCE_MS);
     const int fd = take_request(accept_one(), request);
     answer(fd, most);
     STEP_UNTIL(o.is_done);
-    assert_int_equal(o.len, HTTP_REPLY_MAX_BYTES);
+    assert_int_equal(o.len, TEST_REPLY_MAX_BYTES);
     ask(&o, REQUEST, PATIENCE_MS);
     answer(take_request(fd, REQUEST), too_much);
     expect(&o, OC_ERANGE, 0, "");
@@ -310,18 +320,18 @@ static void large_messages(void **state)
 
 static void further_calls_wait_for_a_connection(void **state)
 {
-    struct outcome o[SOCKET_POOL_LINKS_MAX + 1];
-    int fds[SOCKET_POOL_LINKS_MAX];
+    struct outcome o[OUTBOUND_CONNECTIONS_MAX + 1];
+    int fds[OUTBOUND_CONNECTIONS_MAX];
     (void)state;
-    for (size_t i = 0; i <= SOCKET_POOL_LINKS_MAX; i++)
-        ask(&o[i], i < SOCKET_POOL_LINKS_MAX ? REQUEST : "[\"last\"]", PATIENCE_MS);
-    for (size_t i = 0; i < SOCKET_POOL_LINKS_MAX; i++)
+    for (size_t i = 0; i <= OUTBOUND_CONNECTIONS_MAX; i++)
+        ask(&o[i], i < OUTBOUND_CONNECTIONS_MAX ? REQUEST : "[\"last\"]", PATIENCE_MS);
+    for (size_t i = 0; i < OUTBOUND_CONNECTIONS_MAX; i++)
         fds[i] = take_request(accept_one(), REQUEST);
     assert_true(accept(listener, NULL, NULL) < 0);
     answer(fds[3], "{}");
     answer(take_request(fds[3], "[\"last\"]"), "[3]");
-    expect(&o[SOCKET_POOL_LINKS_MAX], 0, 200, "[3]");
-    for (size_t i = 0; i < SOCKET_POOL_LINKS_MAX; i++)
+    expect(&o[OUTBOUND_CONNECTIONS_MAX], 0, 200, "[3]");
+    for (size_t i = 0; i < OUTBOUND_CONNECTIONS_MAX; i++)
         (void)close(fds[i]);
 }
 
@@ -333,6 +343,8 @@ static void garbage(void **state)
     const int fd = take_request(accept_one(), REQUEST);
     write_bytes(fd, "HTTP/1.1 400 Bad Request\r\n\r\n", 28);
     expect(&o, -EIO, 0, "");
+    if (is_websocket)
+        expect_message(fd, WSLAY_CONNECTION_CLOSE, "\x03\xea");
     expect_end(fd);
 }
 
@@ -343,13 +355,14 @@ static void only_on_websocket(void **state)
         int rc, status;
     } rows[] = {
         {"HTTP/1.1 401 Unauthorized\r\n\r\n", 0, 401},
+        {"HTTP/1.1 429 Too Many Requests\r\nretry-after: 7\r\n\r\n", 0, 429},
         {"HTTP/1.1 503 Later\r\n\r\n", 0, 503},
         {"HTTP/1.1 200 OK\r\n\r\n", -EIO, 0},
         {"HTTP/1.1 101 Without proof\r\n\r\n", -EIO, 0},
     };
     struct outcome o = {0};
     (void)state;
-    assert_non_null(http_start(http, url, NULL, 0, PATIENCE_MS, on_reply, &o)); /* as for rollup-boost's /healthz */
+    ask(&o, NULL, PATIENCE_MS); /* as for rollup-boost's /healthz */
     int fd = accept_silently();
     assert_null(strstr(head, "Upgrade"));
     write_bytes(fd, "HTTP/1.0 206 Partly\r\n\r\n", 23);
@@ -360,6 +373,7 @@ static void only_on_websocket(void **state)
         fd = accept_silently();
         write_bytes(fd, rows[i].answer, strlen(rows[i].answer));
         expect(&o, rows[i].rc, rows[i].status, "");
+        assert_int_equal(o.retry_after_ms, rows[i].status == 429 ? 7000 : 0);
         expect_end(fd);
     }
     fd = make_idle_one();
@@ -370,6 +384,7 @@ static void only_on_websocket(void **state)
     ask(&o, REQUEST, PATIENCE_MS);
     send_message(take_request(fd, REQUEST), WSLAY_CONNECTION_CLOSE, "\x03\xf1too big");
     expect(&o, 0, 413, "");
+    expect_message(fd, WSLAY_CONNECTION_CLOSE, "\x03\xe8");
     expect_end(fd);
 }
 

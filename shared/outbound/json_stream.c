@@ -1,4 +1,4 @@
-#include "shared/socket_rpc/json_stream.h"
+#include "shared/outbound/json_stream.h"
 
 #include "shared/base/err.h"
 

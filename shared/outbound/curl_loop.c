@@ -1,0 +1,172 @@
+/* Runs libcurl's transfers on the loop, and watches the idle connections, which libcurl ignores. */
+#include "shared/outbound/outbound_internal.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+/* An idle connection is polled for the same events as one that awaits a reply, which saves four epoll_ctl per call. */
+#define READ_EVENTS (UV_READABLE | UV_DISCONNECT)
+
+struct polled_socket {
+    struct polled_socket *next;
+    struct outbound *client;
+    uv_poll_t poll;
+    int fd, events;
+    bool watches_idle, is_idle;
+};
+
+static void drive(struct outbound *o, curl_socket_t fd, int flags)
+{
+    int left;
+    (void)curl_multi_socket_action(o->multi, fd, flags, &left);
+    for (const CURLMsg *msg; (msg = curl_multi_info_read(o->multi, &left)) != NULL;) {
+        struct transfer *t = NULL;
+        (void)curl_easy_getinfo(msg->easy_handle, CURLINFO_PRIVATE, (char **)&t);
+        t->done(t->ctx, msg->data.result);
+    }
+}
+
+static void on_timer(uv_timer_t *timer)
+{
+    drive(timer->data, CURL_SOCKET_TIMEOUT, 0);
+}
+
+static int set_timer(CURLM *multi, long timeout_ms, void *ctx)
+{
+    struct outbound *o = ctx;
+    (void)multi;
+    if (timeout_ms < 0)
+        uv_timer_stop(&o->curl_timer);
+    else
+        uv_timer_start(&o->curl_timer, on_timer, (uint64_t)timeout_ms, 0);
+    return 0;
+}
+
+static void on_event(uv_poll_t *poll, int status, int events);
+
+static void poll_for(struct polled_socket *s, int events)
+{
+    if (events != s->events && uv_poll_start(&s->poll, events, on_event) == 0)
+        s->events = events;
+}
+
+static void on_event(uv_poll_t *poll, int status, int events)
+{
+    struct polled_socket *s = poll->data;
+    struct outbound *o = s->client;
+    /* libuv stops polling after an error. libcurl must still read, because a server may send 413 and then reset. */
+    if (status < 0) {
+        events = s->events;
+        (void)uv_poll_start(poll, events, on_event);
+    }
+    if (!s->is_idle) {
+        drive(o, s->fd,
+              ((events & READ_EVENTS) != 0 ? CURL_CSELECT_IN : 0) |
+                  ((events & UV_WRITABLE) != 0 ? CURL_CSELECT_OUT : 0));
+    } else if ((events & UV_DISCONNECT) == 0) {
+        poll_for(s, UV_DISCONNECT); /* nobody reads these bytes, such as a TLS alert, before the next request */
+    } else {
+        poll_for(s, 0);
+        o->lost(o->lost_ctx);
+    }
+}
+
+static struct polled_socket **find_socket(struct outbound *o, int fd)
+{
+    struct polled_socket **link = &o->sockets;
+    while (*link != NULL && (*link)->fd != fd)
+        link = &(*link)->next;
+    return link;
+}
+
+static struct polled_socket *add_socket(struct outbound *o, int fd)
+{
+    struct polled_socket *s = malloc(sizeof *s);
+    if (s == NULL)
+        return NULL;
+    *s = (struct polled_socket){.next = o->sockets, .client = o, .fd = fd};
+    if (uv_poll_init(o->loop, &s->poll, fd) < 0) {
+        free(s);
+        return NULL;
+    }
+    s->poll.data = o->sockets = s;
+    uv_unref((uv_handle_t *)&s->poll);
+    return s;
+}
+
+static void on_poll_closed(uv_handle_t *handle)
+{
+    free(handle->data);
+}
+
+static void forget_socket(struct outbound *o, int fd)
+{
+    struct polled_socket **link = find_socket(o, fd), *s = *link;
+    if (s == NULL)
+        return;
+    *link = s->next;
+    uv_close((uv_handle_t *)&s->poll, on_poll_closed);
+}
+
+/* Never reports a failure, because libcurl would abort every transfer. The one call ends at its deadline instead. */
+static int set_socket(CURL *easy, curl_socket_t fd, int what, void *ctx, void *socket_ctx)
+{
+    struct polled_socket *s = *find_socket(ctx, fd);
+    (void)easy;
+    (void)socket_ctx;
+    if (s == NULL && what != CURL_POLL_REMOVE)
+        s = add_socket(ctx, fd);
+    if (s == NULL)
+        return 0;
+    s->is_idle = what == CURL_POLL_REMOVE;
+    if (!s->is_idle)
+        poll_for(s, ((what & CURL_POLL_IN) != 0 ? READ_EVENTS : 0) | ((what & CURL_POLL_OUT) != 0 ? UV_WRITABLE : 0));
+    else if (s->watches_idle)
+        poll_for(s, READ_EVENTS);
+    else
+        forget_socket(ctx, fd);
+    return 0;
+}
+
+static curl_socket_t open_socket(void *ctx, curlsocktype purpose, struct curl_sockaddr *address)
+{
+    struct transfer *t = ctx;
+    (void)purpose;
+    const int fd = socket(address->family, address->socktype | SOCK_CLOEXEC, address->protocol);
+    t->has_address = true;
+    t->socket_errno = fd < 0 ? errno : 0;
+    /* A fast server can finish the first request before libcurl ever asks us to poll this socket. */
+    struct polled_socket *s = fd >= 0 && t->watches_idle ? add_socket(t->client, fd) : NULL;
+    if (s != NULL) {
+        s->watches_idle = s->is_idle = true;
+        poll_for(s, READ_EVENTS);
+    }
+    return fd < 0 ? CURL_SOCKET_BAD : fd;
+}
+
+static int close_socket(void *ctx, curl_socket_t fd)
+{
+    forget_socket(ctx, fd);
+    return close(fd);
+}
+
+void curl_loop_track_sockets(struct transfer *t)
+{
+    (void)curl_easy_setopt(t->easy, CURLOPT_OPENSOCKETFUNCTION, open_socket);
+    (void)curl_easy_setopt(t->easy, CURLOPT_OPENSOCKETDATA, t);
+    (void)curl_easy_setopt(t->easy, CURLOPT_CLOSESOCKETFUNCTION, close_socket);
+    (void)curl_easy_setopt(t->easy, CURLOPT_CLOSESOCKETDATA, t->client); /* a connection outlives its transfer */
+}
+
+void curl_loop_attach(struct outbound *o)
+{
+    uv_timer_init(o->loop, &o->curl_timer);
+    uv_unref((uv_handle_t *)&o->curl_timer);
+    o->curl_timer.data = o;
+    (void)curl_multi_setopt(o->multi, CURLMOPT_SOCKETFUNCTION, set_socket);
+    (void)curl_multi_setopt(o->multi, CURLMOPT_SOCKETDATA, o);
+    (void)curl_multi_setopt(o->multi, CURLMOPT_TIMERFUNCTION, set_timer);
+    (void)curl_multi_setopt(o->multi, CURLMOPT_TIMERDATA, o);
+    (void)curl_multi_setopt(o->multi, CURLMOPT_MAXCONNECTS, 2L * OUTBOUND_CONNECTIONS_MAX);
+}

@@ -1,0 +1,112 @@
+/* How libcurl connects, and what its errors mean. */
+#include "shared/outbound/outbound_internal.h"
+
+#include "shared/base/url.h"
+#include "shared/curl/authorities.h"
+#include "shared/curl/name_lookups.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define LOOPBACK_HOSTS "localhost,127.0.0.0/8,::1"
+
+/* op-node reads the same NO_PROXY. Go also accepts "*.domain", "host:port" and a "*" among other entries, which
+ * libcurl would ignore. */
+static char *translate_no_proxy(const char *list, uint16_t port)
+{
+    char suffix[8], *result = malloc(sizeof LOOPBACK_HOSTS + strlen(list) + 1);
+    if (result == NULL)
+        return NULL;
+    const size_t suffix_len = (size_t)snprintf(suffix, sizeof suffix, ":%u", port);
+    char *end = stpcpy(result, LOOPBACK_HOSTS);
+    for (size_t len = 0; *(list += strspn(list, ", ")) != '\0'; list += len) {
+        list += strncmp(list, "*.", 2) == 0;
+        len = strcspn(list, ", ");
+        if (len == 1 && *list == '*')
+            return memcpy(result, "*", sizeof "*");
+        const bool has_port = len > suffix_len && memcmp(list + len - suffix_len, suffix, suffix_len) == 0;
+        *end++ = ',';
+        end = mempcpy(end, list, has_port ? len - suffix_len : len);
+    }
+    *end = '\0';
+    return result;
+}
+
+static CURLcode set_proxy(struct transfer *t, const char *url)
+{
+    const struct outbound_endpoint *endpoint = outbound_find_endpoint(t->client, url);
+    if (endpoint->proxy == NULL || endpoint->proxy[0] == '\0')
+        return t->client->options.uses_proxy_variables ? CURLE_OK : curl_easy_setopt(t->easy, CURLOPT_PROXY, "");
+    char *no_proxy = translate_no_proxy(endpoint->no_proxy, url_find_server(url).port);
+    const CURLcode code = no_proxy != NULL ? curl_easy_setopt(t->easy, CURLOPT_NOPROXY, no_proxy) : CURLE_OUT_OF_MEMORY;
+    free(no_proxy);
+    (void)curl_easy_setopt(t->easy, CURLOPT_HTTPPROXYTUNNEL, 1L);
+    /* libcurl's default port is 1080, which the sandbox does not expect. */
+    (void)curl_easy_setopt(t->easy, CURLOPT_PROXYPORT, (long)url_find_server(endpoint->proxy).port);
+    return code != CURLE_OK ? code : curl_easy_setopt(t->easy, CURLOPT_PROXY, endpoint->proxy);
+}
+
+int transfer_open(struct transfer *t, const char *url, const char *ca_file, uint64_t timeout_ms)
+{
+    const uint64_t connect_ms = t->client->options.connect_timeout_ms;
+    char http_url[URL_HTTP_SIZE];
+    CURL *easy = t->easy = curl_easy_init();
+    if (easy == NULL || set_proxy(t, url) != CURLE_OK)
+        return -ENOMEM;
+    if (url_has_websocket_scheme(url)) {
+        url_websocket_to_http(url, http_url);
+        url = http_url;
+    }
+    (void)curl_easy_setopt(easy, CURLOPT_PRIVATE, t);
+    (void)curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, t->error);
+    (void)curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
+    (void)curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "http,https");
+    (void)curl_easy_setopt(easy, CURLOPT_USERAGENT, "op-conductor");
+    /* With HTTP/2, a timeout ends only the stream. After a NAT has forgotten the connection, every later request would
+     * time out on it too. */
+    (void)curl_easy_setopt(easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
+    /* libcurl divides this time among the addresses of a name. */
+    (void)curl_easy_setopt(easy, CURLOPT_CONNECTTIMEOUT_MS, (long)(connect_ms > 0 ? connect_ms : timeout_ms));
+    curl_loop_track_sockets(t);
+    name_lookups_limit(easy, url);
+    if (ca_file == NULL)
+        authorities_apply(easy);
+    else if (curl_easy_setopt(easy, CURLOPT_CAINFO, ca_file) != CURLE_OK)
+        return -ENOMEM;
+    return curl_easy_setopt(easy, CURLOPT_URL, url) == CURLE_OK ? 0 : -ENOMEM;
+}
+
+int transfer_start(struct transfer *t)
+{
+    return curl_multi_add_handle(t->client->multi, t->easy) == CURLM_OK ? 0 : -ENOMEM;
+}
+
+void transfer_close(struct transfer *t)
+{
+    if (t->easy == NULL)
+        return;
+    (void)curl_multi_remove_handle(t->client->multi, t->easy);
+    curl_easy_cleanup(t->easy);
+    t->easy = NULL;
+}
+
+void transfer_explain(const struct transfer *t, CURLcode code, struct outbound_reply *ret)
+{
+    const bool is_broken = code == CURLE_COULDNT_CONNECT || code == CURLE_SEND_ERROR || code == CURLE_RECV_ERROR ||
+                           code == CURLE_GOT_NOTHING || code == CURLE_PARTIAL_FILE;
+    const int rc = is_broken ? -ECONNRESET : code == CURLE_OPERATION_TIMEDOUT ? -ETIMEDOUT : -EIO;
+    const char *text = t->error[0] != '\0' ? t->error : curl_easy_strerror(code);
+    long redirect_count = 0;
+    (void)curl_easy_getinfo(t->easy, CURLINFO_REDIRECT_COUNT, &redirect_count);
+    ret->is_untrusted = code == CURLE_PEER_FAILED_VERIFICATION;
+    if (strstr(text, "Unsupported proxy") != NULL) /* libcurl quotes the URL with its password */
+        reply_fail(ret, rc, "the URL in HTTP_PROXY or HTTPS_PROXY is malformed");
+    else if (redirect_count > 0)
+        reply_fail(ret, rc, "a redirect failed, so configure its target instead: %s", text);
+    else if (t->socket_errno != 0)
+        reply_fail(ret, rc, "%s (%s)", text, strerror(t->socket_errno));
+    else
+        reply_fail(ret, rc, "%s", text);
+}
