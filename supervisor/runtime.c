@@ -132,6 +132,7 @@ static void report_ready(struct runtime *rt)
     }
     rt->said_ready = true;
     LOG_INFO("OpConductor started", LOG_S("server", rt->opts->server_id), LOG_S("version", options_version()));
+    options_log_l1(rt->opts);
     service_manager_send(&rt->service_manager, "READY=1\nSTATUS=running");
 }
 

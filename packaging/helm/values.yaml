@@ -46,9 +46,9 @@ volumes: []
 volumeClaimTemplates: []
 ports: []
 
-# The HTTP(S) URL of an L1 node (--l1.rpc), used to confirm L1 reorgs; "none" disables it. If the URL contains an API key,
+# The HTTP(S) or WS(S) URL of an L1 node (--l1.rpc), used to confirm L1 reorgs; "none" disables it. If the URL contains an API key,
 # store it as l1-rpc in a Secret and set l1Secret instead. If neither is set, the chart uses --l1=URL or OP_NODE_L1_ETH_RPC
-# of opNode.container, provided that it is a literal value and not a WebSocket URL.
+# of opNode.container, provided that it is a literal value.
 l1Url: ""
 l1Secret: ""
 

@@ -29,9 +29,9 @@ first_address() {
 node_has_l1() {
     [ -n "$NODE_COMMAND" ] || return 1
     case " $NODE_COMMAND" in
-        *[[:space:]]--l1[\ =]*|*[[:space:]]-l1[\ =]*) printf ' %s' "$NODE_COMMAND" | grep -Eq "(^|[[:blank:]])--?l1[ =]+[\"']?https?://" ;;
+        *[[:space:]]--l1[\ =]*|*[[:space:]]-l1[\ =]*) printf ' %s' "$NODE_COMMAND" | grep -Eq "(^|[[:blank:]])--?l1[ =]+[\"']?(http|ws)s?://" ;;
         *) { configured OP_NODE_L1_ETH_RPC; printf '%s' "$node_variables" | sed -n 's/^OP_NODE_L1_ETH_RPC=//p'; } |
-            tail -n 1 | grep -Eq '^https?://' ;;
+            tail -n 1 | grep -Eq '^(http|ws)s?://' ;;
     esac
 }
 lacks_l1() { [ -z "$L1_RPC$(configured L1_RPC)" ] && ! is_given l1.rpc && ! node_has_l1; }
@@ -102,7 +102,7 @@ ask_questions() {
     ask EXECUTION_RPC EXECUTION_RPC "The execution client's RPC" http://127.0.0.1:8545
     ask MIN_PEER_COUNT HEALTHCHECK_MIN_PEER_COUNT "Number of peers below which op-node counts as unhealthy" 1
     if lacks_l1 && [ $is_new -eq 1 ] && may_ask; then
-        prompt 'HTTP or HTTPS URL of an L1 node, to prove reorgs of L1 (leave empty to do without)'
+        prompt 'HTTP(S) or WebSocket URL of an L1 node, to prove reorgs of L1 (leave empty to do without)'
         L1_RPC=$value
     fi
 }
@@ -126,7 +126,7 @@ check_answers() {
     check_port rpc-port "$RPC_PORT"
     check_endpoint node-rpc "$NODE_RPC"
     check_endpoint execution-rpc "$EXECUTION_RPC"
-    case $L1_RPC in ''|none|http://?*|https://?*) ;; *) die "--l1-rpc is not an http:// or https:// URL, or none" ;; esac
+    case $L1_RPC in ''|none|http://?*|https://?*|ws://?*|wss://?*) ;; *) die "--l1-rpc is not an HTTP(S) or WebSocket URL, or none" ;; esac
     case $MIN_PEER_COUNT in *[!0-9]*) die "--min-peer-count $MIN_PEER_COUNT is not a number" ;; esac
     case $NODE_COMMAND in
         /home/*|/root/*|/tmp/*) die "--node-command: the service cannot read /home, /root and /tmp; install op-node in /usr/local/bin" ;;

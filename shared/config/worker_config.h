@@ -75,7 +75,7 @@ struct config_healthd {
     char supervisor_rpc[CONFIG_URL_SIZE];
     char el_p2p_rpc[CONFIG_URL_SIZE];
     char boost_next_url[CONFIG_URL_SIZE];
-    char l1_rpc[CONFIG_URL_SIZE];   /* http or https; may hold a key, so never log it */
+    char l1_rpc[CONFIG_URL_SIZE];   /* HTTP(S) or WebSocket; may hold a key, so never log it */
     char l1_proxy[CONFIG_URL_SIZE]; /* "": none */
     char no_proxy[CONFIG_HOST_LIST_SIZE];
     char engine_rpc[CONFIG_URL_SIZE];

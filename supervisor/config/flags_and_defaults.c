@@ -112,8 +112,8 @@ const struct flag flag_table[] = {
      "URL of op-supervisor's RPC. If set, the health check includes op-supervisor.",
      FIELD_THAT(URL_KEY, supervisor_rpc)},
     {"l1.rpc", FLAG_STRING, GROUP_NODE, NEED_NO, "URL", "",
-     "HTTP(S) URL of an L1 node, used to confirm L1 reorgs. Defaults to the L1 endpoint of a managed op-node; the "
-     "value none disables it.", TEXT_THAT(SECRET)},
+     "HTTP(S) or WebSocket URL of an L1 node, used to confirm L1 reorgs. Defaults to the L1 endpoint of a managed "
+     "op-node; the value none disables it.", TEXT_THAT(SECRET)},
     {"sequencer.max-safe-lag", FLAG_UINT, GROUP_NODE, NEED_NO, "N", "",
      "Value of op-node's flag of the same name. A leader that stops at this limit keeps leadership unless another "
      "voter can build blocks. Defaults to the value of a managed op-node.", FIELD_THAT(MATCHES, max_safe_lag)},

@@ -1,8 +1,10 @@
 /* Chooses the L1 endpoint: --l1.rpc, or else the one that the managed op-node uses. Providers put keys into the path,
- * the query or the password of such a URL, so no message here repeats any part of it. */
+ * the query or the password of such a URL, so no message here repeats those. */
 #include "supervisor/config/options_internal.h"
 
 #include "shared/base/err.h"
+#include "shared/base/hide.h"
+#include "shared/base/log.h"
 #include "shared/base/url.h"
 
 #include <stdio.h>
@@ -16,10 +18,8 @@ static bool starts_with(const char *text, const char *prefix)
 /* Why healthd cannot ask this URL. NULL: it can. */
 static const char *find_obstacle(const char *url)
 {
-    if (starts_with(url, "ws://") || starts_with(url, "wss://"))
-        return "is a WebSocket URL";
-    if (!starts_with(url, "http://") && !starts_with(url, "https://"))
-        return "does not start with http:// or https://";
+    if (!starts_with(url, "http://") && !starts_with(url, "https://") && !url_has_websocket_scheme(url))
+        return "does not start with http://, https://, ws:// or wss://";
     if (strlen(url) >= CONFIG_URL_SIZE)
         return "is too long";
     for (const char *c = url; *c != '\0'; c++)
@@ -39,12 +39,13 @@ static void take_node_url(struct options *opts, const struct given *given)
         if (opts->node_kind <= CLIENT_UNKNOWN || opts->node_kind == kind)
             url = options_find_node_setting(opts, given->envp, CLIENT_L1_FLAG, client_of(kind)->l1_variable);
     const char *obstacle = url != NULL ? find_obstacle(url) : "is not in its command or in OP_NODE_L1_ETH_RPC";
+    opts->is_l1_from_node = obstacle == NULL;
     if (obstacle == NULL)
         snprintf(opts->l1_rpc, sizeof opts->l1_rpc, "%s", url);
     else
         options_warn(opts, "",
                      "This node cannot ask L1 about reorgs, because op-node's L1 address %s. Set --l1.rpc to an "
-                     "http:// or https:// URL of L1, or to none",
+                     "HTTP(S) or WebSocket URL of L1, or to none",
                      obstacle);
 }
 
@@ -64,10 +65,38 @@ int options_read_l1(struct options *opts, const struct given *given, char *err, 
         return 0;
     const char *obstacle = find_obstacle(url);
     if (obstacle != NULL) {
-        snprintf(err, err_size, "invalid config: --l1.rpc %s: give an http:// or https:// URL of L1, or none",
+        snprintf(err, err_size, "invalid config: --l1.rpc %s: give an HTTP(S) or WebSocket URL of L1, or none",
                  obstacle);
         return OC_ESYNTAX;
     }
     memcpy(opts->l1_rpc, url, strlen(url) + 1);
     return 0;
+}
+
+/* Some providers put the key into a subdomain. So the first label is hidden, and at most the last two are shown. */
+static const char *find_domain(const char *host)
+{
+    const char *last = strrchr(host, '.');
+    const char *before = last != NULL ? memrchr(host, '.', (size_t)(last - host)) : NULL;
+    return before != NULL ? before : last != NULL ? last : host;
+}
+
+void options_log_l1(const struct options *opts)
+{
+    const char *url = opts->l1_rpc, *authority = strstr(url, "://");
+    if (authority == NULL) {
+        LOG_INFO("No L1 endpoint is configured (--l1.rpc)");
+        return;
+    }
+    authority += strlen("://");
+    const struct url_server server = url_find_server(url);
+    /* With an unescaped slash in the password, the credentials are taken for the host and the port. */
+    const bool is_ambiguous = strchr(authority + strcspn(authority, "/?#"), '@') != NULL;
+    const char *shown = is_ambiguous ? "" : url_server_is_address(&server) ? server.host : find_domain(server.host);
+    char scheme[sizeof "https"], host[sizeof HIDDEN + sizeof server.host];
+    snprintf(scheme, sizeof scheme, "%.*s", (int)strcspn(url, ":"), url);
+    snprintf(host, sizeof host, "%s%s", shown != server.host ? HIDDEN : "", shown);
+    LOG_INFO(opts->is_l1_from_node ? "Using op-node's L1 endpoint and sharing its quota, because --l1.rpc is not set"
+                                   : "Using the L1 endpoint from --l1.rpc",
+             LOG_S("scheme", scheme), LOG_S("host", host), LOG_U("port", is_ambiguous ? 0 : server.port));
 }

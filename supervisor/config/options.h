@@ -57,6 +57,7 @@ struct options {
     uint8_t engine_secret[JWT_SECRET_BYTES]; /* read from that file */
     char supervisor_rpc[CONFIG_URL_SIZE];
     char l1_rpc[CONFIG_URL_SIZE]; /* "": none. May hold a key, so never log it */
+    bool is_l1_from_node;         /* it is the managed op-node's URL */
     uint64_t min_deadline_ms, max_deadline_ms;
     uint64_t max_safe_lag; /* in blocks, as op-node has it; 0: no limit */
     uint64_t health_interval_ms;
@@ -149,6 +150,8 @@ enum options_outcome options_parse(int argc, char *const argv[], char *const env
 const char *options_error_cause(const struct options_report *report);
 
 void options_log_warnings(const struct options *opts);
+/* Logs which L1 endpoint is used and why, without its key. */
+void options_log_l1(const struct options *opts);
 
 /* Both accept zeroed structs. */
 void options_free(struct options *opts);

@@ -92,9 +92,10 @@ INSTALLS = (
     (("--bootstrap", "--id", "a@b"), "error: --id 'a@b'"),
     (("--bootstrap", "--consensus-addr", "http://10.0.0.2"), "error: --consensus-addr http://10.0.0.2"),
     (("--bootstrap",), "will not ask L1"),
-    (("--bootstrap", "--node-command", "true --l1=wss://l1 --l1.beacon=http://b"), "will not ask L1"),
+    (("--bootstrap", "--node-command", "true --l1=/run/geth.ipc --l1.beacon=http://b"), "will not ask L1"),
     (("--bootstrap", "--l1-rpc", "https://l1/key"), "would set: OP_CONDUCTOR_L1_RPC=(hidden)\n"),
-    (("--bootstrap", "--l1-rpc", "wss://l1/key"), "error: --l1-rpc is not an http"),
+    (("--bootstrap", "--l1-rpc", "wss://l1/key"), "would set: OP_CONDUCTOR_L1_RPC=(hidden)\n"),
+    (("--bootstrap", "--l1-rpc", "l1/key"), "error: --l1-rpc is not an HTTP"),
     (("--join", "b"), "would run: conductorctl --rpc http://b:8547 add-voter a 127.0.0.2:50050"),
     (("--join", "b:1"), "--rpc http://b:1 "),
     (("--join", "http://b"), "--rpc http://b:8547 "),
@@ -128,7 +129,8 @@ def check_installer(errors):
             said = output_of(PACKAGING / "install", *DRY, *arguments)
             if want not in said or ("error: " in said) != (not re.search("^would ", said, re.M)):
                 errors.append(f"packaging/install {' '.join(map(str, arguments))} does not say '{want}', but:\n{said}")
-    for arguments in (("--node-command", "true -l1 'https://l1'"), ("--set", "l1.rpc=none"), ("--l1-rpc", "none")):
+    for arguments in (("--node-command", "true -l1 'https://l1'"), ("--node-command", "true --l1=wss://l1"),
+                      ("--set", "l1.rpc=none"), ("--l1-rpc", "none")):
         said = output_of(PACKAGING / "install", *DRY, "--bootstrap", *arguments)
         if "will not ask L1" in said or "would set" not in said:
             errors.append(f"packaging/install {' '.join(arguments)} misses an L1 endpoint")

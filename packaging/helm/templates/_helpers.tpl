@@ -175,7 +175,7 @@ securityContext:
   {{- end }}
 {{- end }}
 {{- /* op-node's container may have variables that the conductor's lacks. */}}
-{{- if not (regexMatch "^https?://[^$ ]+$" $url) }}{{ $url = "" }}{{ end }}
+{{- if not (regexMatch "^(http|ws)s?://[^$ ]+$" $url) }}{{ $url = "" }}{{ end }}
 {{- if .Values.l1Secret }}
 # Without this Secret the pod starts all the same, and conductorctl doctor says that it does not ask L1.
 - {name: OP_CONDUCTOR_L1_RPC, valueFrom: {secretKeyRef: {name: {{ quote .Values.l1Secret }}, key: l1-rpc, optional: true}}}

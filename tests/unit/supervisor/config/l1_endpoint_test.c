@@ -1,5 +1,6 @@
 /* What is taken from the managed op-node's settings, and that no message shows a key in a URL. */
 #include "options_helper.h"
+#include "shared/base/log.h"
 #include "supervisor/config/worker_settings.h"
 
 #include <setjmp.h>
@@ -36,7 +37,8 @@ static void test_the_flag_or_else_the_url_of_op_node(void **state)
         {"-- op-node --l1=http://a --l1 http://b", "OP_NODE_L1_ETH_RPC=http://c", "http://b", NULL},
         {"--node.command=op-node", "OP_NODE_L1_ETH_RPC=http://c?key=" KEY, "http://c?key=" KEY, NULL},
         {"", "OP_CONDUCTOR_NODE_COMMAND=op-node --l1 'http://a/b'", "http://a/b", NULL},
-        {"-- op-node --l1=wss://a/" KEY, "OP_NODE_L1_ETH_RPC=http://c", "", "is a WebSocket URL"},
+        {"-- op-node --l1=wss://a/" KEY, "OP_NODE_L1_ETH_RPC=http://c", "wss://a/" KEY, NULL},
+        {"--l1.rpc=ws://a:8546", "", "ws://a:8546", NULL},
         {"-- op-node --l1=/run/" KEY "/geth.ipc", "", "", "does not start with http"},
         {"-- op-node --l1.beacon=http://b", "OP_NODE_L1_ETH_RPC=", "", "is not in its command"},
         {"-- op-node --l1", "", "", "is not in its command"},
@@ -65,6 +67,38 @@ static void test_the_flag_or_else_the_url_of_op_node(void **state)
     parsed_free(&parsed);
 }
 
+enum { LINE_SIZE = 1024 };
+
+static void keep_line(void *ctx, const char *line, size_t len)
+{
+    snprintf(ctx, LINE_SIZE, "%.*s", (int)len, line);
+}
+
+static void test_the_log_names_the_endpoint_without_the_key(void **state)
+{
+    static const char *const cases[][2] = {
+        {"", "No L1 endpoint"},
+        {"--l1.rpc=http://u:" KEY "@10.0.0.9:8545/" KEY, "host=10.0.0.9 port=8545"},
+        {"--l1.rpc=ws://geth?key=" KEY, "scheme=ws host=geth port=80"},
+        {"--l1.rpc=https://eth." KEY ".example.com", "(hidden).example.com"},
+        {"--l1.rpc=https://" KEY ".example", "from --l1.rpc"},
+        {"--l1.rpc=https://" KEY ":12/x@l1", "(hidden)"},
+        {"-- op-node --l1=wss://a/" KEY, "op-node's L1 endpoint"},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        char line[LINE_SIZE], logged[LINE_SIZE] = "";
+        snprintf(line, sizeof line, REQUIRED QUIET "%s", cases[i][0]);
+        assert_int_equal(parse_line(&parsed, line, ""), OPTIONS_RUN);
+        log_set_sink(keep_line, logged);
+        options_log_l1(&parsed.opts);
+        log_set_sink(NULL, NULL);
+        assert_non_null(strstr(logged, cases[i][1]));
+        assert_null(strstr(logged, KEY));
+        parsed_free(&parsed);
+    }
+}
+
 static void expect_refused(const char *env, const char *why)
 {
     assert_int_equal(parse_line(&parsed, REQUIRED, env), OPTIONS_CONFIG_ERROR);
@@ -77,7 +111,7 @@ static void test_a_mistake_is_named_without_the_key(void **state)
 {
     char env[CONFIG_URL_SIZE + 64];
     (void)state;
-    expect_refused("OP_CONDUCTOR_L1_RPC=wss://l1/" KEY, "--l1.rpc is a WebSocket URL");
+    expect_refused("OP_CONDUCTOR_L1_RPC=wss:///" KEY, "--l1.rpc has no valid host");
     expect_refused("OP_CONDUCTOR_L1_RPC=l1/" KEY, "--l1.rpc does not start with");
     expect_refused("OP_CONDUCTOR_L1_RPC=https://l1/" KEY " ", "--l1.rpc contains whitespace");
     expect_refused("OP_CONDUCTOR_L1_RPC=https:///" KEY, "--l1.rpc has no valid host");
@@ -165,6 +199,7 @@ static void test_the_limit_on_the_safe_lag(void **state)
 
 const struct CMUnitTest l1_endpoint_tests[] = {
     cmocka_unit_test(test_the_flag_or_else_the_url_of_op_node),
+    cmocka_unit_test(test_the_log_names_the_endpoint_without_the_key),
     cmocka_unit_test(test_a_mistake_is_named_without_the_key),
     cmocka_unit_test(test_a_url_in_the_wrong_place_is_not_repeated),
     cmocka_unit_test(test_the_limit_on_the_safe_lag),
