@@ -76,10 +76,11 @@ static void on_status(void *ctx, const struct node_status *status)
     commands_note_left(d->commands, monitor_page(d->monitor)->last.left_count);
 }
 
-static void on_l1(void *ctx, enum l1_endpoint state, uint64_t chain_id, const struct l1_view *view)
+static void on_l1(void *ctx, enum l1_endpoint state, uint64_t chain_id, const struct l1_view *view,
+                  const struct endpoint_report *report)
 {
     struct healthd *d = ctx;
-    monitor_note_endpoint(d->monitor, state, chain_id, view);
+    monitor_note_endpoint(d->monitor, state, chain_id, view, report);
 }
 
 static void on_lost(void *ctx)

@@ -181,9 +181,16 @@ const struct epoch *chain_record_epoch_of(const struct chain_record *r, uint64_t
 
 const struct epoch *chain_record_epoch_on(const struct chain_record *r, const struct block_id *origin)
 {
-    const struct epoch *e;
+    const struct epoch *e = chain_record_epoch_back(r, 0);
+    if (e == NULL || !hash_is_known(origin->hash))
+        return NULL;
+    /* Origins have consecutive numbers, unless some blocks name none. */
+    const uint64_t depth = e->origin.number - origin->number;
+    if (depth < ORIGINS_DEPTH_MAX && (e = chain_record_epoch_back(r, depth)) != NULL &&
+        block_id_equal(&e->origin, origin))
+        return e;
     for (size_t back = 0; back < ORIGINS_ASKED_MAX && (e = chain_record_epoch_back(r, back)) != NULL; back++)
-        if (hash_is_known(origin->hash) && block_id_equal(&e->origin, origin))
+        if (block_id_equal(&e->origin, origin))
             return e;
     return NULL;
 }

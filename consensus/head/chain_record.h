@@ -51,7 +51,7 @@ bool chain_record_has(const struct chain_record *r, const struct block_id *block
 const struct epoch *chain_record_epoch_of(const struct chain_record *r, uint64_t number);
 /* The newest epoch is number 0; NULL: there are not so many. */
 const struct epoch *chain_record_epoch_back(const struct chain_record *r, size_t back);
-/* The epoch on this L1 block, if it is one of the newest ORIGINS_ASKED_MAX. Else NULL. */
+/* The epoch on this L1 block, if it is one of the newest ORIGINS_DEPTH_MAX. Else NULL. */
 const struct epoch *chain_record_epoch_on(const struct chain_record *r, const struct block_id *origin);
 /* Why this block was given up. REWIND_NONE: it was not, or it has come back. */
 enum rewind_reason chain_record_gave_up(const struct chain_record *r, const struct block_id *block);

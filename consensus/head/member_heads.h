@@ -19,6 +19,7 @@ struct member_head {
     struct block_id origin;                                    /* of its head */
     struct block_id went_back, went_back_from, unacknowledged; /* see msg_self_record */
     struct chain_facts facts;
+    uint64_t l1_timestamp; /* of its op-node's L1 head */
     struct derivation_report derivation;
     uint64_t retained_from; /* the oldest payload that it may retain; 0: its release reports neither of these two */
     uint64_t applied_index; /* 0: its release does not report it */

@@ -30,6 +30,11 @@ static uint64_t l1_head_of(const struct chain_record *record, const struct membe
     return m->facts.node_l1.head.number;
 }
 
+static uint64_t l1_time_of(const struct chain_record *record, const struct member_head *m)
+{
+    return l1_head_of(record, m) != 0 ? m->l1_timestamp : 0;
+}
+
 /* The highest number that a quorum has reached; 0: none. */
 static uint64_t find_reached(const struct chain_record *record, const struct member_heads *members, number_fn number_of)
 {
@@ -73,12 +78,15 @@ void prune_mark_update(struct prune_mark *mark, const struct chain_record *recor
     if (head == NULL)
         return;
     if (safe != 0 && l1_number != 0) {
+        const uint64_t l1_s = find_reached(record, members, l1_time_of);
         mark->next = limit_shorter(mark->next, safe);
-        if (mark->next > mark->number && l1_number >= mark->next_l1 + SAFE_MARGIN_L1_BLOCKS)
+        if (mark->next > mark->number && l1_number >= mark->next_l1 + SAFE_MARGIN_L1_BLOCKS &&
+            l1_s >= mark->next_l1_s + LIMIT_SAFE_MARGIN_S)
             mark->number = mark->next;
         if (mark->next <= mark->number) {
             mark->next = safe;
             mark->next_l1 = l1_number;
+            mark->next_l1_s = l1_s;
         }
     }
     mark->number = limit_shorter(limit_longer(mark->number, stored.finalized), stored.safe);

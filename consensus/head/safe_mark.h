@@ -5,8 +5,8 @@
 #include "consensus/head/chain.h"
 #include "consensus/head/member_heads.h"
 
-/* An L1 reorg can remove a batch again. So a payload is pruned only when its block has been safe for one L1 epoch, or
- * is finalized. */
+/* An L1 reorg can remove a batch again. So a payload is pruned only when its block has been safe for one Ethereum
+ * epoch, both in L1 blocks and in L1 time, or is finalized. */
 #define SAFE_MARGIN_L1_BLOCKS 32
 
 /* The marks of the record, or what a quorum reports now if that is higher. */
@@ -18,6 +18,7 @@ void safe_marks_attach(const struct chain *chain, const struct member_heads *mem
 struct prune_mark {
     uint64_t number;        /* payloads up to this block may be deleted. It never exceeds the record's safe mark */
     uint64_t next, next_l1; /* a higher safe block, and L1's height when it became safe */
+    uint64_t next_l1_s;     /* L1's timestamp then */
     /* The highest block that any one op-node has called safe. After execution-layer sync, op-node does that without
      * asking L1, so this only silences the alarm about the retention cap. */
     uint64_t claimed;

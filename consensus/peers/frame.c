@@ -215,6 +215,14 @@ static void failover_fields(struct layout *l, struct failover_report *r)
     u64(l, &r->empty_blocks);
 }
 
+static void endpoint_fields(struct layout *l, struct endpoint_report *r)
+{
+    uint64_t code = (uint64_t)r->quota_code;
+    u64(l, &r->head_timestamp);
+    u64(l, &code);
+    r->quota_code = (int64_t)code;
+}
+
 static void member_fields(struct layout *l, struct member *m)
 {
     uint32_t role = m->role;
@@ -381,6 +389,7 @@ void frame_put_record(struct frame_out *out, const struct frame_record *record)
     pause_fields(&l, &r.record);
     recovery_fields(&l, &r.record);
     failover_fields(&l, &r.record.failover);
+    endpoint_fields(&l, &r.record.endpoint);
     finish_small(out, (struct frame_fields){.kind = FRAME_RECORD}, &l);
 }
 
@@ -498,6 +507,9 @@ int frame_get_record(const uint8_t *data, size_t len, struct frame_record *ret)
     end += sizeof ret->record.failover;
     if (len >= end)
         failover_fields(&l, &ret->record.failover);
+    end += sizeof ret->record.endpoint;
+    if (len >= end)
+        endpoint_fields(&l, &ret->record.endpoint);
     if (ret->record.failover.gossip > GOSSIP_MISSING)
         ret->record.failover.gossip = GOSSIP_UNKNOWN; /* from a later version */
     if (ret->record.pause_word >= WORD_COUNT)

@@ -23,13 +23,28 @@ static uint64_t find_current_l1(const struct member_heads *members, const struct
     return current_l1;
 }
 
-static uint64_t find_l1_head(const struct member_heads *members)
+static uint64_t find_l1_head(const struct member_heads *members, uint64_t *ret_timestamp)
 {
     uint64_t number = 0;
-    for (const struct member_head *m = members->of; m < members->of + members->count; m++)
-        if (member_head_is_live(m))
-            number = limit_longer(number, m->facts.node_l1.head.number);
+    *ret_timestamp = 0;
+    for (const struct member_head *m = members->of; m < members->of + members->count; m++) {
+        if (member_head_is_live(m) && m->facts.node_l1.head.number > number) {
+            number = m->facts.node_l1.head.number;
+            *ret_timestamp = m->l1_timestamp;
+        }
+    }
     return number;
+}
+
+/* The L1 blocks that take as long as L1_FINALITY_BLOCKS on Ethereum, at L1's speed since the stall began. */
+static uint64_t find_l1_margin(const struct member_heads *members, const struct stall_watch *w)
+{
+    uint64_t timestamp;
+    const uint64_t number = find_l1_head(members, &timestamp);
+    if (number <= w->stall_l1 || timestamp <= w->stall_l1_s)
+        return L1_FINALITY_BLOCKS;
+    const uint64_t blocks = (number - w->stall_l1) * L1_FINALITY_BLOCKS * L1_SLOT_S / (timestamp - w->stall_l1_s);
+    return limit_shorter(limit_longer(blocks, L1_FINALITY_BLOCKS), ORIGINS_DEPTH_MAX);
 }
 
 /* op-node may stay some blocks below L1's head for ever (--verifier.l1-confs), and a stuck endpoint makes it look as
@@ -37,10 +52,11 @@ static uint64_t find_l1_head(const struct member_heads *members)
  * reports of all members must be newer than that moment, too. */
 static void watch_derivation(const struct recovery_case *c, struct stall_watch *w, struct recovery_advice *a)
 {
-    if (limit_longer(w->stall_l1, w->target_l1) > c->heads->members->l1_number + ORIGINS_ASKED_MAX)
+    const uint64_t margin = find_l1_margin(c->heads->members, w);
+    if (limit_longer(w->stall_l1, w->target_l1) > c->heads->members->l1_number + margin)
         *w = (struct stall_watch){0}; /* the target came from a member that was connected to another network */
     if (w->stall_l1 == 0)
-        w->stall_l1 = find_l1_head(c->heads->members);
+        w->stall_l1 = find_l1_head(c->heads->members, &w->stall_l1_s);
     a->head = find_highest(c->heads);
     if (a->head.number > w->peak.number)
         w->peak = (struct progress_sample){.number = a->head.number, .at_ms = c->now_ms};
@@ -53,7 +69,7 @@ static void watch_derivation(const struct recovery_case *c, struct stall_watch *
     a->target_l1 = w->target_l1;
     /* An L1 node that restarted as well reports a low head at first. */
     w->is_l1_exhausted = a->current_l1 > w->target_l1 && c->now_ms >= w->highest_ms + LIMIT_EVIDENCE_MS &&
-                         a->current_l1 + ORIGINS_ASKED_MAX >= c->heads->members->l1_number;
+                         a->current_l1 + margin >= c->heads->members->l1_number;
 }
 
 /* Seconds until `number` reaches `goal` at its average speed so far; 0: unknown. */

@@ -17,6 +17,7 @@ struct stall_watch {
     struct block_id highest;                            /* the best head of any op-node on the chain … */
     uint64_t highest_ms, target_l1;                     /* … when it was reached, and L1's height at that time */
     uint64_t stall_l1;                                  /* the highest L1 head of an op-node when the stall began */
+    uint64_t stall_l1_s;                                /* its timestamp */
     struct progress_sample first_block, first_l1, peak; /* peak: the greatest value of `highest` */
     bool is_l1_exhausted;                               /* see struct discard_case */
 };

@@ -471,11 +471,13 @@ void monitor_take_question(struct monitor *m, const struct msg_question *questio
         emit_facts(m);
 }
 
-void monitor_note_endpoint(struct monitor *m, enum l1_endpoint state, uint64_t chain_id, const struct l1_view *view)
+void monitor_note_endpoint(struct monitor *m, enum l1_endpoint state, uint64_t chain_id, const struct l1_view *view,
+                           const struct endpoint_report *report)
 {
     m->page.last.facts.endpoint_state = state;
     m->page.last.facts.endpoint_id = chain_id;
     m->page.last.facts.endpoint = *view;
+    m->page.last.endpoint = *report;
     emit_facts(m);
 }
 

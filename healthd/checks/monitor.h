@@ -65,7 +65,8 @@ void monitor_note_status(struct monitor *m, const struct node_status *status, ui
 
 /* These publish facts for consensus (chain_facts.h), if they have changed. */
 void monitor_take_question(struct monitor *m, const struct msg_question *question);
-void monitor_note_endpoint(struct monitor *m, enum l1_endpoint state, uint64_t chain_id, const struct l1_view *view);
+void monitor_note_endpoint(struct monitor *m, enum l1_endpoint state, uint64_t chain_id, const struct l1_view *view,
+                           const struct endpoint_report *report);
 /* See node_facts_note_taken. */
 void monitor_note_taken(struct monitor *m, const struct block_id *block);
 /* Publishes it with the next report. All zero: no block is known to be invalid. */

@@ -1,14 +1,8 @@
 #include "healthd/l1/l1_heads.h"
 
-const uint8_t *question_origin(const struct msg_question *q, uint64_t number)
-{
-    uint64_t i = number - q->first_origin;
-    return number >= q->first_origin && i < q->origin_count && i < ORIGINS_ASKED_MAX ? q->origins[i] : NULL;
-}
-
 static const uint8_t *find(const struct l1_heads *h, uint64_t number)
 {
-    return number >= h->first && number < h->end ? h->hashes[number % ORIGINS_ASKED_MAX] : NULL;
+    return number >= h->first && number < h->end ? h->hashes[number % L1_HEADS_MAX] : NULL;
 }
 
 static bool is_same(const uint8_t *a, const uint8_t *b)
@@ -23,6 +17,46 @@ static struct block_id block_of(uint64_t number, const uint8_t hash[HASH_SIZE])
     return block;
 }
 
+static size_t count_older(const struct msg_question *q)
+{
+    return q->older_count < ORIGINS_OLDER_MAX ? q->older_count : ORIGINS_OLDER_MAX;
+}
+
+struct block_id question_origin_at(const struct msg_question *q, size_t position)
+{
+    const size_t older = count_older(q);
+    return position < older ? q->older[position]
+                            : block_of(q->first_origin + position - older, q->origins[position - older]);
+}
+
+size_t question_count_up_to(const struct msg_question *q, uint64_t number)
+{
+    size_t low = 0, end = count_older(q) + (q->origin_count < ORIGINS_ASKED_MAX ? q->origin_count : ORIGINS_ASKED_MAX);
+    while (low < end) {
+        const size_t middle = low + (end - low) / 2;
+        if (question_origin_at(q, middle).number <= number)
+            low = middle + 1;
+        else
+            end = middle;
+    }
+    return low;
+}
+
+const uint8_t *question_origin(const struct msg_question *q, uint64_t number)
+{
+    const uint64_t i = number - q->first_origin;
+    if (number >= q->first_origin)
+        return i < q->origin_count && i < ORIGINS_ASKED_MAX ? q->origins[i] : NULL;
+    const size_t count = question_count_up_to(q, number);
+    return count > 0 && count <= count_older(q) && q->older[count - 1].number == number ? q->older[count - 1].hash
+                                                                                        : NULL;
+}
+
+bool l1_heads_has(const struct l1_heads *h, const struct block_id *block)
+{
+    return is_same(find(h, block->number), block->hash);
+}
+
 bool l1_heads_note(struct l1_heads *h, const struct block_id *head, const uint8_t parent_hash[HASH_SIZE])
 {
     const uint8_t *there = find(h, head->number), *below = find(h, head->number - 1);
@@ -32,10 +66,10 @@ bool l1_heads_note(struct l1_heads *h, const struct block_id *head, const uint8_
     if (!builds_on)
         h->first = head->number - hash_is_known(parent_hash);
     h->end = head->number + 1;
-    if (h->end - h->first > ORIGINS_ASKED_MAX)
-        h->first = h->end - ORIGINS_ASKED_MAX;
-    memcpy(h->hashes[(head->number - 1) % ORIGINS_ASKED_MAX], parent_hash, HASH_SIZE);
-    memcpy(h->hashes[head->number % ORIGINS_ASKED_MAX], head->hash, HASH_SIZE);
+    if (h->end - h->first > L1_HEADS_MAX)
+        h->first = h->end - L1_HEADS_MAX;
+    memcpy(h->hashes[(head->number - 1) % L1_HEADS_MAX], parent_hash, HASH_SIZE);
+    memcpy(h->hashes[head->number % L1_HEADS_MAX], head->hash, HASH_SIZE);
     return there != NULL || (below != NULL && !builds_on && hash_is_known(parent_hash));
 }
 

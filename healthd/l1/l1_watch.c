@@ -1,17 +1,20 @@
 #include "healthd/l1/l1_watch.h"
 
+#include "healthd/l1/l1_errors.h"
 #include "healthd/l1/l1_heads.h"
-#include "healthd/rpc/jsonrpc.h"
+#include "healthd/l1/l1_schedule.h"
 #include "shared/base/clock.h"
-#include "shared/base/known_secrets.h"
 #include "shared/base/log.h"
-#include "shared/base/url.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 #define CALL_TIMEOUT_MS 4000
+/* A load balancer may have served the head and the origin from different branches, so that pair is not kept for long.
+ */
+#define RECONFIRM_MS 60000
+#define SERVICE_UNAVAILABLE 503
 
 struct l1_watch {
     struct outbound *outbound;
@@ -19,24 +22,36 @@ struct l1_watch {
     l1_watch_fn changed;
     void *ctx;
     struct msg_question question;
-    bool has_news;
-    uint64_t begun_ns, answered_ns; /* of the last check, and of the last one that succeeded; 0: never */
-    enum l1_endpoint state;
+    bool has_news, has_begun;
+    struct l1_schedule schedule;
     uint64_t chain_id; /* 0: the next check asks for it */
+    struct l1_heads heads;
+    struct block_id confirmed_on; /* the head when a request last confirmed an origin */
+    uint64_t reconfirm_ms;
+    int64_t quota_code;
+    /* The last result: */
+    enum l1_endpoint state;
     struct l1_view view;
-    bool has_warned;
+    struct endpoint_report report;
+    uint64_t answered_id, expires_ms;
     /* The check that is under way: */
     struct rpc_call *call;
     struct msg_question asked;
     struct l1_view found;
-    uint64_t number;    /* that was asked for */
-    uint64_t low, high; /* the first lost origin is among these, if `is_any_lost` */
+    uint64_t head_timestamp;
+    size_t position; /* of the requested origin in `asked` */
+    size_t low, end; /* the positions that the bisection has not decided yet */
     bool is_any_lost;
 };
 
-static void report(struct l1_watch *w, enum l1_endpoint state, const struct l1_view *view)
+static uint64_t read_clock_ms(void)
 {
-    if (state == w->state && memcmp(view, &w->view, sizeof *view) == 0)
+    return clock_mono_ns() / MS_NS;
+}
+
+static void report(struct l1_watch *w, enum l1_endpoint state, const struct l1_view *view, uint64_t head_timestamp)
+{
+    if (state == w->state && memcmp(view, &w->view, sizeof *view) == 0 && w->quota_code == w->report.quota_code)
         return;
     if (state == L1_ENDPOINT_OTHER_CHAIN && w->state != state)
         LOG_ERROR("Ignoring --l1.rpc: it has a different chain ID, or none of this chain's L1 origins",
@@ -47,36 +62,54 @@ static void report(struct l1_watch *w, enum l1_endpoint state, const struct l1_v
                  LOG_HASH("instead", view->instead));
     w->state = state;
     w->view = *view;
-    w->changed(w->ctx, state, w->chain_id, view);
+    w->report = (struct endpoint_report){.head_timestamp = head_timestamp, .quota_code = w->quota_code};
+    w->changed(w->ctx, state, w->answered_id, view, &w->report);
 }
 
 static void finish(struct l1_watch *w, enum l1_endpoint state)
 {
-    w->answered_ns = clock_mono_ns();
-    w->has_warned = false;
-    report(w, state, state == L1_ENDPOINT_ANSWERS ? &w->found : &(struct l1_view){0});
-    if (state != L1_ENDPOINT_ANSWERS || w->is_any_lost) /* the URL may lead to another server by now */
+    struct l1_schedule *s = &w->schedule;
+    if (s->failures > 1)
+        LOG_INFO("--l1.rpc responds again", LOG_U("failures", s->failures));
+    s->failures = 0;
+    s->is_ignored = state != L1_ENDPOINT_ANSWERS;
+    w->quota_code = 0;
+    w->answered_id = w->chain_id;
+    w->expires_ms = read_clock_ms() + (l1_schedule_due_ms(s, L1_TRIGGER_PERIOD) - s->begun_ms) + L1_WATCH_GRACE_MS;
+    report(w, state, s->is_ignored ? &(struct l1_view){0} : &w->found, s->is_ignored ? 0 : w->head_timestamp);
+    if (s->is_ignored || w->is_any_lost) /* the URL may lead to another server by now */
         w->chain_id = 0;
 }
 
-/* A provider's own error message may repeat the key in the URL, and libcurl's the host, which may be a key, too. */
 static void fail(struct l1_watch *w, const struct rpc_answer *a)
 {
-    if (!w->has_warned) {
-        const struct url_server server = url_find_server(w->url);
-        struct known_secrets host = {.count = 0};
-        char text[256];
-        snprintf(text, sizeof text, "%s",
-                 a->rc == NODE_OK        ? "the result is malformed"
-                 : a->rc == NODE_REFUSED ? "a JSON-RPC error"
-                                         : a->text);
-        if (!url_server_is_address(&server))
-            known_secrets_add(&host, server.host, strlen(server.host));
-        known_secrets_cover(&host, text, strlen(text));
-        LOG_WARN("Request to --l1.rpc failed", LOG_S("err", text));
-    }
-    w->has_warned = true;
-    w->chain_id = 0;
+    struct l1_schedule *s = &w->schedule;
+    const int64_t quota_code = l1_error_quota_code(a);
+    s->failures++;
+    s->failed_ms = read_clock_ms();
+    s->retry_after_ms = a->retry_after_ms;
+    s->is_overloaded = quota_code != 0 || a->http_status == SERVICE_UNAVAILABLE;
+    if (s->failures == 1 || quota_code != w->quota_code)
+        l1_error_log(a, w->url, l1_schedule_backoff_ms(s));
+    w->quota_code = quota_code;
+    if (quota_code == 0) /* under a rate limit, the extra request could make every retry fail */
+        w->chain_id = 0;
+    report(w, w->state, &w->view, w->report.head_timestamp);
+}
+
+static void ask(struct l1_watch *w, const char *method, const char *params, rpc_done_fn done)
+{
+    l1_schedule_note_request(&w->schedule, read_clock_ms());
+    w->call = rpc_start(w->outbound, w->url, method, params, CALL_TIMEOUT_MS, done, w);
+    if (w->call == NULL)
+        fail(w, &(struct rpc_answer){.rc = NODE_UNREACHABLE, .text = "out of memory"});
+}
+
+static void ask_block(struct l1_watch *w, uint64_t number, rpc_done_fn done)
+{
+    char params[48];
+    snprintf(params, sizeof params, "[\"0x%" PRIx64 "\",false]", number);
+    ask(w, "eth_getBlockByNumber", params, done);
 }
 
 static bool read_block(const struct rpc_answer *a, struct block_id *ret, uint8_t ret_parent[HASH_SIZE])
@@ -90,12 +123,10 @@ static bool read_block(const struct rpc_answer *a, struct block_id *ret, uint8_t
 
 static void on_origin(void *ctx, const struct rpc_answer *a);
 
-static void ask_origin(struct l1_watch *w, uint64_t number)
+static void ask_origin(struct l1_watch *w, size_t position)
 {
-    char params[48];
-    w->number = number;
-    snprintf(params, sizeof params, "[\"0x%" PRIx64 "\",false]", number);
-    w->call = rpc_start(w->outbound, w->url, "eth_getBlockByNumber", params, CALL_TIMEOUT_MS, on_origin, w);
+    w->position = position;
+    ask_block(w, question_origin_at(&w->asked, position).number, on_origin);
 }
 
 /* One header must both contradict an origin and confirm the one before: a load balancer may answer each request from
@@ -103,7 +134,8 @@ static void ask_origin(struct l1_watch *w, uint64_t number)
 static void on_origin(void *ctx, const struct rpc_answer *a)
 {
     struct l1_watch *w = ctx;
-    const uint8_t *origin = question_origin(&w->asked, w->number), *before = question_origin(&w->asked, w->number - 1);
+    const struct block_id origin = question_origin_at(&w->asked, w->position);
+    const uint8_t *before = question_origin(&w->asked, origin.number - 1);
     struct block_id block;
     uint8_t parent_hash[HASH_SIZE];
     w->call = NULL;
@@ -111,51 +143,91 @@ static void on_origin(void *ctx, const struct rpc_answer *a)
         finish(w, L1_ENDPOINT_ANSWERS);
         return;
     }
-    if (!read_block(a, &block, parent_hash) || block.number != w->number) {
+    if (!read_block(a, &block, parent_hash) || block.number != origin.number) {
         fail(w, a);
         return;
     }
-    if (memcmp(block.hash, origin, HASH_SIZE) == 0) {
+    if (block_id_equal(&block, &origin)) {
         w->found.confirmed = block;
-        w->low = block.number + 1;
-    } else if (before == NULL) {
+        w->confirmed_on = w->found.head;
+        w->reconfirm_ms = w->schedule.begun_ms + RECONFIRM_MS;
+        w->low = w->position + 1;
+    } else if (w->position == 0) {
         finish(w, L1_ENDPOINT_OTHER_CHAIN);
         return;
-    } else if (memcmp(parent_hash, before, HASH_SIZE) == 0) {
-        w->found.confirmed.number = block.number - 1;
-        memcpy(w->found.confirmed.hash, before, HASH_SIZE);
-        w->found.lost.number = block.number;
-        memcpy(w->found.lost.hash, origin, HASH_SIZE);
+    } else if (before != NULL && memcmp(parent_hash, before, HASH_SIZE) == 0) {
+        w->found.confirmed = question_origin_at(&w->asked, w->position - 1);
+        w->found.lost = origin;
         memcpy(w->found.instead, block.hash, HASH_SIZE);
         w->is_any_lost = true;
-        w->low = w->high + 1;
+        w->low = w->end;
     } else {
         w->is_any_lost = true;
-        w->high = block.number - 1;
+        w->end = w->position;
     }
-    if (w->low <= w->high)
-        ask_origin(w, w->low + (w->high - w->low + 1) / 2);
+    if (w->low < w->end)
+        ask_origin(w, w->low + (w->end - w->low) / 2);
     else
         finish(w, L1_ENDPOINT_ANSWERS);
+}
+
+/* Whether the head descends from this origin, or from a head on which it was confirmed recently. */
+static bool is_confirmed(const struct l1_watch *w, const struct block_id *origin)
+{
+    const bool was_confirmed = block_id_equal(origin, &w->view.confirmed) && w->schedule.begun_ms < w->reconfirm_ms &&
+                               l1_heads_has(&w->heads, &w->confirmed_on);
+    return l1_heads_has(&w->heads, &w->found.head) && (l1_heads_has(&w->heads, origin) || was_confirmed);
+}
+
+static void check_origins(struct l1_watch *w)
+{
+    (void)l1_heads_note(&w->heads, &w->found.head, w->found.parent_hash);
+    w->low = 0;
+    w->end = question_count_up_to(&w->asked, w->found.head.number);
+    const struct block_id newest = w->end > 0 ? question_origin_at(&w->asked, w->end - 1) : (struct block_id){0};
+    if (w->end == 0 || is_confirmed(w, &newest)) {
+        w->found.confirmed = newest;
+        finish(w, L1_ENDPOINT_ANSWERS);
+        return;
+    }
+    /* A bisection takes long, and a rewind needs the head to be current when it ends. */
+    const uint64_t lost = w->view.lost.number;
+    const bool was_lost =
+        hash_is_known(w->view.instead) && lost <= newest.number && question_origin(&w->asked, lost) != NULL;
+    ask_origin(w, (was_lost ? question_count_up_to(&w->asked, lost) : w->end) - 1);
+}
+
+static void on_parent(void *ctx, const struct rpc_answer *a)
+{
+    struct l1_watch *w = ctx;
+    struct block_id block;
+    uint8_t parent_hash[HASH_SIZE];
+    w->call = NULL;
+    if (read_block(a, &block, parent_hash))
+        (void)l1_heads_note(&w->heads, &block, parent_hash);
+    if (a->rc == NODE_OK)
+        check_origins(w);
+    else
+        fail(w, a);
 }
 
 static void on_head(void *ctx, const struct rpc_answer *a)
 {
     struct l1_watch *w = ctx;
+    const uint64_t last_number = w->view.head.number, last_timestamp = w->report.head_timestamp;
     w->call = NULL;
     if (!read_block(a, &w->found.head, w->found.parent_hash)) {
         fail(w, a);
         return;
     }
-    uint64_t newest = w->asked.first_origin + w->asked.origin_count - 1;
-    w->low = w->asked.first_origin;
-    w->high = newest < w->found.head.number ? newest : w->found.head.number;
-    /* A bisection takes long, and a rewind needs the head to be current when it ends. */
-    bool was_lost = hash_is_known(w->view.instead) && w->view.lost.number >= w->low && w->view.lost.number <= w->high;
-    if (question_origin(&w->asked, w->high) != NULL)
-        ask_origin(w, was_lost ? w->view.lost.number : w->high);
+    (void)rpc_get_quantity(cJSON_GetObjectItemCaseSensitive(a->result, "timestamp"), &w->head_timestamp);
+    if (last_timestamp != 0 && w->head_timestamp >= last_timestamp && w->found.head.number > last_number)
+        w->schedule.block_ms = (w->head_timestamp - last_timestamp) * 1000 / (w->found.head.number - last_number);
+    /* One skipped head would otherwise cost a second request per check, until the origins have passed it. */
+    if (w->heads.end != 0 && w->found.head.number - 1 == w->heads.end && !w->schedule.is_urgent)
+        ask_block(w, w->heads.end, on_parent);
     else
-        finish(w, L1_ENDPOINT_ANSWERS);
+        check_origins(w);
 }
 
 static void ask_head(struct l1_watch *w)
@@ -163,8 +235,7 @@ static void ask_head(struct l1_watch *w)
     if (w->asked.l1_id != 0 && w->chain_id != w->asked.l1_id)
         finish(w, L1_ENDPOINT_OTHER_CHAIN);
     else
-        w->call =
-            rpc_start(w->outbound, w->url, "eth_getBlockByNumber", "[\"latest\",false]", CALL_TIMEOUT_MS, on_head, w);
+        ask(w, "eth_getBlockByNumber", "[\"latest\",false]", on_head);
 }
 
 static void on_chain_id(void *ctx, const struct rpc_answer *a)
@@ -177,23 +248,28 @@ static void on_chain_id(void *ctx, const struct rpc_answer *a)
         fail(w, a);
 }
 
-static void begin(struct l1_watch *w, uint64_t now_ns)
+static void begin(struct l1_watch *w, uint64_t now_ms)
 {
-    w->begun_ns = now_ns;
+    if (w->has_news || w->is_any_lost || w->schedule.is_urgent || w->schedule.failures > 0)
+        w->reconfirm_ms = 0;
+    w->schedule.begun_ms = now_ms;
+    w->has_begun = true;
+    w->head_timestamp = 0;
     w->has_news = w->is_any_lost = false;
     w->asked = w->question;
     w->found = (struct l1_view){0};
     if (w->chain_id != 0)
         ask_head(w);
     else
-        w->call = rpc_start(w->outbound, w->url, "eth_chainId", "[]", CALL_TIMEOUT_MS, on_chain_id, w);
+        ask(w, "eth_chainId", "[]", on_chain_id);
 }
 
 struct l1_watch *l1_watch_new(struct outbound *h, const char *url, l1_watch_fn changed, void *ctx)
 {
     struct l1_watch *w = malloc(sizeof *w);
     if (w != NULL)
-        *w = (struct l1_watch){.outbound = h, .url = url, .changed = changed, .ctx = ctx};
+        *w = (struct l1_watch){
+            .outbound = h, .url = url, .changed = changed, .ctx = ctx, .schedule.block_ms = L1_SLOT_S * 1000};
     return w;
 }
 
@@ -206,29 +282,32 @@ void l1_watch_free(struct l1_watch *w)
 
 void l1_watch_ask(struct l1_watch *w, const struct msg_question *question)
 {
-    w->has_news |= question->l1_news != w->question.l1_news || question->l1_id != w->question.l1_id;
+    w->has_news |= question->l1_news != w->question.l1_news || question->l1_id != w->question.l1_id ||
+                   question->suspects_reorg > w->question.suspects_reorg;
+    w->schedule.is_urgent = question->suspects_reorg != 0;
     w->question = *question;
 }
 
-/* A rewind waits for an endpoint that has the newest L1 block. One that gets each block a moment after the news would
- * be one behind at every check. */
-static bool is_about_to_count(const struct l1_watch *w)
+static enum l1_trigger find_trigger(const struct l1_watch *w)
 {
-    return hash_is_known(w->view.instead) && w->view.head.number + 1 == w->question.l1_number;
+    const uint64_t highest = w->question.l1_number;
+    const bool is_behind = w->state == L1_ENDPOINT_ANSWERS && w->view.head.number < highest;
+    if (w->has_news)
+        return L1_TRIGGER_NEWS;
+    if (highest != w->asked.l1_number && (is_behind || w->schedule.is_urgent))
+        return L1_TRIGGER_BLOCK;
+    /* An endpoint that gets each block a moment after the others would be one behind at every check. */
+    return hash_is_known(w->view.instead) && w->view.head.number + 1 == highest ? L1_TRIGGER_EVIDENCE
+                                                                                : L1_TRIGGER_PERIOD;
 }
 
 uint64_t l1_watch_tick(struct l1_watch *w, uint64_t now_ns)
 {
-    uint64_t expires_ns = w->answered_ns + L1_WATCH_VALID_MS * MS_NS;
-    uint64_t wait_ms = w->has_news ? L1_WATCH_PAUSE_MS : is_about_to_count(w) ? L1_WATCH_AGAIN_MS : L1_WATCH_PERIOD_MS;
-    uint64_t due_ns = w->begun_ns + wait_ms * MS_NS;
-    if (w->answered_ns == 0 || now_ns >= expires_ns) {
-        report(w, L1_ENDPOINT_SILENT, &(struct l1_view){0});
-        expires_ns = UINT64_MAX;
-    }
-    if (w->call == NULL && (w->begun_ns == 0 || now_ns >= due_ns)) {
-        begin(w, now_ns);
-        due_ns = now_ns + L1_WATCH_PERIOD_MS * MS_NS;
-    }
-    return w->call == NULL && due_ns < expires_ns ? due_ns : expires_ns;
+    const uint64_t now_ms = now_ns / MS_NS;
+    if (now_ms >= w->expires_ms)
+        report(w, L1_ENDPOINT_SILENT, &(struct l1_view){0}, 0);
+    if (w->call == NULL && (!w->has_begun || now_ms >= l1_schedule_due_ms(&w->schedule, find_trigger(w))))
+        begin(w, now_ms);
+    return limit_shorter(w->call == NULL ? l1_schedule_due_ms(&w->schedule, find_trigger(w)) * MS_NS : UINT64_MAX,
+                         now_ms < w->expires_ms ? w->expires_ms * MS_NS : UINT64_MAX);
 }

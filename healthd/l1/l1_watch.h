@@ -1,6 +1,6 @@
-/* Asks --l1.rpc whether L1 still has the chain's origins. A check costs two requests: the newest block, and the block
- * at the newest origin's number. Only if that is another one, a bisection finds the first origin that is lost.
- * The next check begins there. */
+/* Asks --l1.rpc whether L1 still has the chain's origins. A check requests the newest block. That is enough if the
+ * parent hashes of the heads seen so far lead to the newest origin. Otherwise it requests the block at that origin's
+ * number. If that is another block, a bisection finds the first lost origin, and the next check begins there. */
 #ifndef OC_HEALTHD_L1_L1_WATCH_H
 #define OC_HEALTHD_L1_L1_WATCH_H
 
@@ -8,18 +8,14 @@
 
 #include "shared/proto/chain_facts.h"
 
-/* A check follows each piece of news about L1, but not sooner than the pause. Without news, the period counts. */
-#define L1_WATCH_PAUSE_MS 200
-#define L1_WATCH_PERIOD_MS 6000
-/* While it has found a lost origin, and lacks only the newest block. */
-#define L1_WATCH_AGAIN_MS 500
-/* How long a result stays valid if the next checks fail. */
-#define L1_WATCH_VALID_MS 15000
+/* How long a result stays valid beyond the period, if the next checks fail. */
+#define L1_WATCH_GRACE_MS 9000
 
 struct l1_watch;
 
 /* Called when the result changes. */
-typedef void (*l1_watch_fn)(void *ctx, enum l1_endpoint state, uint64_t chain_id, const struct l1_view *view);
+typedef void (*l1_watch_fn)(void *ctx, enum l1_endpoint state, uint64_t chain_id, const struct l1_view *view,
+                            const struct endpoint_report *report);
 
 /* outbound and url must stay valid. Returns NULL if out of memory. */
 struct l1_watch *l1_watch_new(struct outbound *h, const char *url, l1_watch_fn changed, void *ctx);

@@ -239,7 +239,7 @@ groups:
           runbook: docs/runbooks.md#opconductorl1endpointuseless
 
       - alert: OpConductorL1EndpointBehind
-        expr: op_conductor_l1_endpoint_lag_blocks > 5
+        expr: op_conductor_l1_endpoint_lag_blocks > 5 unless op_conductor_l1_endpoint_lag_seconds <= 30
         for: 2m
         labels: {severity: warning}
         annotations:

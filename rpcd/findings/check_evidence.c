@@ -5,8 +5,9 @@
 #include <inttypes.h>
 #include <string.h>
 
-/* A minute of Ethereum. Providers often differ by a block or two. */
+/* Providers often differ by a block or two, and a fast L1 adds many blocks between two checks. */
 #define ENDPOINT_LAG_MAX_BLOCKS 5
+#define ENDPOINT_LAG_MAX_S 30
 #define NAMES_SIZE 160
 
 static void check_chain(struct doctor_report *r, const struct conductor_status *s, const struct member_status *m)
@@ -48,7 +49,12 @@ static void check_shared_op_node(struct doctor_report *r, const struct conductor
 
 static void check_endpoint(struct doctor_report *r, const struct conductor_status *s, const struct member_status *m)
 {
-    if (m->l1.state == L1_ENDPOINT_SILENT)
+    if (m->l1.quota_code != 0)
+        doctor_add(r, DOCTOR_WARNING, FINDING_L1_ENDPOINT_FAULTY,
+                   "raise the quota, or set --l1.rpc on that node to another endpoint. The default is the --l1 of its "
+                   "managed op-node, which then has the same problem",
+                   "the L1 endpoint of %s reports an exceeded rate limit or quota (code %d)", m->id, m->l1.quota_code);
+    else if (m->l1.state == L1_ENDPOINT_SILENT)
         doctor_add(
             r, DOCTOR_WARNING, FINDING_L1_ENDPOINT_FAULTY,
             "check --l1.rpc on that node, its API key and its quota. The default is the --l1 of its managed op-node",
@@ -62,7 +68,7 @@ static void check_endpoint(struct doctor_report *r, const struct conductor_statu
         doctor_add(r, DOCTOR_WARNING, FINDING_L1_ENDPOINT_FAULTY,
                    "wait if it is still syncing. Otherwise set --l1.rpc on that node to an endpoint of this chain's L1",
                    "the L1 endpoint of %s has none of the L1 blocks that the chain builds on", m->id);
-    else if (m->l1.lag > ENDPOINT_LAG_MAX_BLOCKS)
+    else if (m->l1.lag > ENDPOINT_LAG_MAX_BLOCKS && m->l1.lag_s > ENDPOINT_LAG_MAX_S)
         doctor_add(
             r, DOCTOR_WARNING, FINDING_L1_ENDPOINT_FAULTY,
             "repair that L1 node, or set --l1.rpc to another one. While it is behind, it cannot confirm an L1 reorg",
@@ -93,8 +99,8 @@ static void check_attesting_voters(struct doctor_report *r, const struct conduct
                    without_view);
     if (without_endpoint[0] != '\0')
         doctor_advise(r, FINDING_L1_RPC_MISSING,
-                      "set --l1.rpc there to an http:// or https:// URL of L1. A managed op-node's --l1 is the "
-                      "default, unless it is a WebSocket URL or an IPC path",
+                      "set --l1.rpc there to an HTTP(S) or WebSocket URL of L1. A managed op-node's --l1 is the "
+                      "default, unless it is an IPC path",
                       "an L1 reorg is easier to confirm if every voter queries L1. These do not: %s", without_endpoint);
 }
 

@@ -341,13 +341,15 @@ static void put_l1_endpoint(struct text *out, const struct page_consensus *p, co
 {
     const struct page_server *self = find_member(p, own_id);
     const bool is_known = self->record_age_ms != UINT64_MAX;
+    const struct endpoint_lag lag = heads_endpoint_lag(p, self);
     metrics_put_head(out, "op_conductor_l1_endpoint", "gauge", "1 for the state of this node's L1 endpoint.");
     for (uint64_t state = 0; state < L1_ENDPOINT_COUNT; state++)
         text_put(out, "op_conductor_l1_endpoint{state=\"%s\"} %d\n", status_name_of(NAMES_OF_ENDPOINT, state),
                  is_known && self->record.facts.endpoint_state == state);
     metrics_put_gauge(out, "op_conductor_l1_endpoint_lag_blocks",
-                      "Blocks by which --l1.rpc is behind the newest L1 block that any member knows.",
-                      is_known ? heads_endpoint_lag(p, self) : 0);
+                      "Blocks by which --l1.rpc is behind the newest L1 block that any member knows.", lag.blocks);
+    metrics_put_gauge(out, "op_conductor_l1_endpoint_lag_seconds",
+                      "Seconds by which --l1.rpc is behind the newest L1 block that any member knows.", lag.seconds);
 }
 
 static void put_failover(struct text *out, const struct page_consensus *p, const struct page_supervisor *supervisor,

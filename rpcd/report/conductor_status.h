@@ -57,7 +57,8 @@ struct member_status {
     struct status_chain chain;
     struct {
         enum l1_endpoint state; /* L1_ENDPOINT_COUNT: not reported */
-        uint64_t chain_id, lag;
+        uint64_t chain_id, lag, lag_s;
+        int quota_code;
         struct status_block head;
     } l1;
 };

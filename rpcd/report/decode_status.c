@@ -112,6 +112,9 @@ static void decode_report(struct conductor_status *s, const cJSON *json, struct 
     m->l1.state = status_value_of(NAMES_OF_ENDPOINT, text(s, l1, "state"), L1_ENDPOINT_COUNT);
     m->l1.chain_id = number(s, l1, "chain_id");
     m->l1.lag = number(s, l1, "lag");
+    m->l1.lag_s = get(s, l1, "lag_s", cJSON_Number) != NULL ? number(s, l1, "lag_s") : m->l1.lag * L1_SLOT_S;
+    const cJSON *quota_code = get(s, l1, "quota_code", cJSON_Number);
+    m->l1.quota_code = quota_code != NULL ? quota_code->valueint : 0;
     m->l1.head = block(s, l1, "head");
     decode_fitness(s, object(s, json, "fitness"), m);
     decode_failover(s, object(s, json, "failover"), m);

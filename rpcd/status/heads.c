@@ -41,22 +41,26 @@ bool heads_are_forked(const struct page_consensus *c, const struct page_server *
             are_rivals(&member->record.unsafe_origin, &leader->record.unsafe_origin));
 }
 
-uint64_t heads_endpoint_lag(const struct page_consensus *c, const struct page_server *member)
+struct endpoint_lag heads_endpoint_lag(const struct page_consensus *c, const struct page_server *member)
 {
-    const uint64_t own = member->record.facts.endpoint.head.number;
-    uint64_t highest = own;
+    const uint64_t own = member->record.facts.endpoint.head.number, own_s = member->record.endpoint.head_timestamp;
+    uint64_t highest = own, newest_s = own_s;
     if (member->record_age_ms > LIMIT_CONTACT_MS || member->record.facts.endpoint_state != L1_ENDPOINT_ANSWERS)
-        return 0;
+        return (struct endpoint_lag){0};
     for (uint64_t i = 0; i < c->server_count; i++) {
-        const struct chain_facts *f = &c->servers[i].record.facts;
-        if (c->servers[i].record_age_ms > LIMIT_CONTACT_MS || chain_id_differs(&f->chain, &c->chain))
+        const struct msg_self_record *r = &c->servers[i].record;
+        if (c->servers[i].record_age_ms > LIMIT_CONTACT_MS || chain_id_differs(&r->facts.chain, &c->chain))
             continue;
-        if (f->endpoint_state == L1_ENDPOINT_ANSWERS && f->endpoint.head.number > highest)
-            highest = f->endpoint.head.number;
-        if (f->node_l1.head.number > highest)
-            highest = f->node_l1.head.number;
+        if (r->facts.endpoint_state == L1_ENDPOINT_ANSWERS) {
+            highest = limit_longer(highest, r->facts.endpoint.head.number);
+            newest_s = limit_longer(newest_s, r->endpoint.head_timestamp);
+        }
+        highest = limit_longer(highest, r->facts.node_l1.head.number);
+        newest_s = limit_longer(newest_s, r->fitness.l1_timestamp);
     }
-    return highest - own;
+    /* An earlier release reports no timestamp. */
+    return (struct endpoint_lag){.blocks = highest - own,
+                                 .seconds = own_s != 0 ? newest_s - own_s : (highest - own) * L1_SLOT_S};
 }
 
 enum gossip_state heads_gossip(const struct page_consensus *c, const struct page_server *member)

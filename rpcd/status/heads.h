@@ -21,9 +21,13 @@ uint64_t heads_l1_lag_s(const struct msg_health *h, uint64_t wall_s);
  * height as their safe head, or as the L1 block on which their unsafe head builds. */
 bool heads_are_forked(const struct page_consensus *c, const struct page_server *member);
 
-/* By how many blocks the member's L1 endpoint is behind the newest L1 block that an endpoint or an op-node of this
+struct endpoint_lag {
+    uint64_t blocks, seconds;
+};
+
+/* How far the member's L1 endpoint is behind the newest L1 block that an endpoint or an op-node of this
  * chain reports. 0 unless it answers. */
-uint64_t heads_endpoint_lag(const struct page_consensus *c, const struct page_server *member);
+struct endpoint_lag heads_endpoint_lag(const struct page_consensus *c, const struct page_server *member);
 /* What the member reports about gossip in the current term, and about timeouts at the current consensus head. */
 enum gossip_state heads_gossip(const struct page_consensus *c, const struct page_server *member);
 uint64_t heads_timeouts(const struct page_consensus *c, const struct page_server *member);

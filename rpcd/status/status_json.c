@@ -62,15 +62,16 @@ static void put_chain(struct text *o, const struct chain_id *c)
 static void put_facts(struct text *o, const struct page_consensus *p, const struct page_server *s)
 {
     const struct chain_facts *f = &s->record.facts;
+    const struct endpoint_lag lag = heads_endpoint_lag(p, s);
     put_chain(o, &f->chain);
     if (f->node_id != 0)
         text_put(o, ",\"node_id\":\"%016" PRIx64 "\"", f->node_id);
     else
         text_put(o, ",\"node_id\":\"\"");
     text_put(o, ",\"l1_endpoint\":{\"state\":\"%s\",\"chain_id\":%" PRIu64 ",\"lag\":%" PRIu64 ",\"head\":",
-             status_name_of(NAMES_OF_ENDPOINT, f->endpoint_state), f->endpoint_id, heads_endpoint_lag(p, s));
+             status_name_of(NAMES_OF_ENDPOINT, f->endpoint_state), f->endpoint_id, lag.blocks);
     put_block(o, f->endpoint_state == L1_ENDPOINT_ANSWERS, &f->endpoint.head);
-    text_put(o, "}");
+    text_put(o, ",\"lag_s\":%" PRIu64 ",\"quota_code\":%" PRId64 "}", lag.seconds, s->record.endpoint.quota_code);
 }
 
 static void put_fitness(struct text *o, const struct msg_self_record *r)

@@ -101,6 +101,10 @@ static inline uint64_t limit_verdict_ms(const struct pace *p)
 #define LIMIT_RETURN_MS (2 * LIMIT_NOTICE_MS)
 /* After this long without a block, consensus looks for the cause among the op-nodes' heads. */
 #define LIMIT_NO_BLOCK_MS UINT64_C(10000)
+/* In L1 time, because a number of blocks means little on a fast L1. A safe block's payload is retained for one Ethereum
+ * epoch. The pause between two resets of op-node doubles nine times, to four epochs. */
+#define LIMIT_SAFE_MARGIN_S UINT64_C(384)
+#define LIMIT_RESET_AGAIN_S UINT64_C(3)
 
 /* ---- handovers ---- */
 

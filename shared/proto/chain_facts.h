@@ -85,17 +85,37 @@ struct derivation_report {
     uint64_t current_l1; /* the L1 block that it is reading; 0 while it resets or its execution client syncs */
 };
 
-/* L1 is final after 96 blocks at most. */
-#define ORIGINS_ASKED_MAX 128
+/* More about --l1.rpc, for operators. No decision depends on it. */
+struct endpoint_report {
+    uint64_t head_timestamp;
+    /* If the last request exceeded a rate limit or quota: its JSON-RPC error code, or else its HTTP status. */
+    int64_t quota_code;
+};
+
+/* Margins in L1 blocks are chosen for Ethereum. On a faster L1, they must last as long as this many seconds a block. */
+#define L1_SLOT_S UINT64_C(12)
+/* Ethereum is normally final after 96 blocks at most. */
+#define L1_FINALITY_BLOCKS 128
+
+/* How many origins a reorg may remove: the same time at four L1 blocks a second. They do not fit into one message, so
+ * a question names the newest ones, and one per stride of the older ones. */
+#define ORIGINS_DEPTH_MAX (L1_FINALITY_BLOCKS * L1_SLOT_S * 4)
+#define ORIGINS_ASKED_MAX L1_FINALITY_BLOCKS
+#define ORIGINS_STRIDE 64
+#define ORIGINS_OLDER_MAX (ORIGINS_DEPTH_MAX / ORIGINS_STRIDE + ORIGINS_STRIDE)
 
 /* What consensus wants to know from healthd. */
 struct msg_question {
     uint64_t ancestor_number; /* see chain_facts.ancestor; 0: none */
     uint64_t l1_id;           /* of the chain */
     uint64_t l1_number;       /* the highest L1 head that any member has */
-    uint64_t l1_news;         /* changes when a member has learnt something about L1: then ask the endpoint again */
+    uint64_t l1_news;         /* changes with each new sign of a reorg: then ask the endpoint again */
+    uint64_t suspects_reorg;  /* a decision may be waiting for the endpoint, so the request budget does not apply */
     uint64_t first_origin, origin_count;
     uint8_t origins[ORIGINS_ASKED_MAX][HASH_SIZE]; /* the newest ones of the chain, oldest first */
+    /* Ascending. The stride of the origin that the endpoint last confirmed is complete: a deep reorg begins there. */
+    uint64_t older_count;
+    struct block_id older[ORIGINS_OLDER_MAX];
 };
 
 /* ---- conclusions ---- */

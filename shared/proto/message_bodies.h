@@ -276,6 +276,7 @@ struct msg_self_record {
     uint64_t retained_from, applied_index; /* consensus fills them in: see kept_report() */
     struct block_id unacknowledged; /* from consensus: the head, if this member proposed but never acknowledged it */
     struct failover_report failover;
+    struct endpoint_report endpoint;
     /* Not for peers: */
     uint64_t asks_for_halt;   /* see pause_watch.h */
     uint64_t goes_later;      /* in an election, better voters go first */
@@ -357,6 +358,7 @@ struct msg_health {
     uint64_t left_count; /* how often; 0: never */
     struct block_id left_head, left_for;
     struct chain_facts facts;
+    struct endpoint_report endpoint;
     struct client_report client;
     char text[TEXT_SIZE]; /* what failed, "" when nothing */
 };

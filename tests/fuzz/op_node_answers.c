@@ -22,8 +22,10 @@ static void check_view(const struct l1_view *view)
         fail("an origin is lost without evidence", view->lost.number, view->confirmed.number);
 }
 
-static void on_l1(void *ctx, enum l1_endpoint state, uint64_t chain_id, const struct l1_view *view)
+static void on_l1(void *ctx, enum l1_endpoint state, uint64_t chain_id, const struct l1_view *view,
+                  const struct endpoint_report *report)
 {
+    (void)report;
     (void)ctx;
     if (state == L1_ENDPOINT_ANSWERS && chain_id != known.question.l1_id)
         fail("another network counts", chain_id, 0);

@@ -6,3 +6,5 @@ add_test(NAME monitoring.queries COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/que
 set_tests_properties(monitoring.queries PROPERTIES TIMEOUT 120 COST 10 ENVIRONMENT "PYTHONDONTWRITEBYTECODE=1")
 add_test(NAME monitoring.l1_endpoints COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/l1_endpoints.py ${CMAKE_SOURCE_DIR}/build/release/bin)
 set_tests_properties(monitoring.l1_endpoints PROPERTIES TIMEOUT 120 COST 10 ENVIRONMENT "PYTHONDONTWRITEBYTECODE=1")
+add_test(NAME monitoring.l1_provider COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/l1_provider.py ${CMAKE_SOURCE_DIR}/build/release/bin)
+set_tests_properties(monitoring.l1_provider PROPERTIES TIMEOUT 120 COST 10 ENVIRONMENT "PYTHONDONTWRITEBYTECODE=1")

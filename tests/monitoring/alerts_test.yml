@@ -353,6 +353,9 @@ tests:
     interval: 5s
     input_series:
       - {series: 'op_conductor_l1_endpoint_lag_blocks{job="conductors",instance="a"}', values: '0x10 6x50'}
+      - {series: 'op_conductor_l1_endpoint_lag_seconds{job="conductors",instance="a"}', values: '0x10 72x50'}
+      - {series: 'op_conductor_l1_endpoint_lag_blocks{job="conductors",instance="fast_l1"}', values: '16x60'}
+      - {series: 'op_conductor_l1_endpoint_lag_seconds{job="conductors",instance="fast_l1"}', values: '4x60'}
     alert_rule_test:
       - {eval_time: 170s, alertname: OpConductorL1EndpointBehind}
       - eval_time: 175s

@@ -90,6 +90,7 @@ struct op_node_news op_node_take_health(struct op_node *n, const struct msg_heal
 {
     struct op_node_news news = {0};
     take_endpoint(&n->health.facts, &h->facts);
+    n->health.endpoint = h->endpoint;
     /* healthd may not have looked yet, or at a managed op-node that has exited since. A witness has none. */
     if (h->checked_mono_ns == 0 || n->sequencer == SEQUENCER_DOWN ||
         (n->is_managed && h->node_incarnation != n->incarnation))

@@ -49,6 +49,7 @@ bool place_is_outdated(const struct place *p, const struct msg_health *h)
 void place_report(const struct place *p, const struct msg_health *h, struct msg_self_record *r)
 {
     r->facts = h->facts;
+    r->endpoint = h->endpoint;
     if (h->node_reachable == 0) {
         r->facts.node_l1 = (struct l1_view){0};
         r->facts.ancestor = (struct block_id){0};

@@ -6,7 +6,7 @@
 /* op-node begins a reset when it hears of the next L1 block, so only the one after that shows that it has not helped.
  * The pause doubles, because each reset makes derivation begin anew, and that may be op-node's only way out. */
 #define RESET_AGAIN_L1_BLOCKS UINT64_C(2)
-#define RESET_DOUBLINGS_MAX 6
+#define RESET_DOUBLINGS_MAX 9
 
 void leave_on_time(struct sequencer *q)
 {
@@ -15,12 +15,13 @@ void leave_on_time(struct sequencer *q)
     struct msg_node_cmd cmd = bring_command(q, NODE_CMD_RESET, LIMIT_START_MS);
     cmd.head = h->unsafe_origin;
     if (!q->plan.course.must_reset) {
-        q->reset_from_l1 = q->resets = 0;
+        q->reset_from_l1 = q->reset_from_l1_s = q->resets = 0;
         return;
     }
-    if (h->l1_head.number < q->reset_from_l1 || !q->plan.may_reset)
+    if (h->l1_head.number < q->reset_from_l1 || h->l1_timestamp < q->reset_from_l1_s || !q->plan.may_reset)
         return;
-    q->reset_from_l1 = h->l1_head.number + (RESET_AGAIN_L1_BLOCKS << q->resets);
+    q->reset_from_l1 = h->l1_head.number + limit_shorter(RESET_AGAIN_L1_BLOCKS << q->resets, L1_FINALITY_BLOCKS);
+    q->reset_from_l1_s = h->l1_timestamp + (LIMIT_RESET_AGAIN_S << q->resets);
     q->resets += q->resets < RESET_DOUBLINGS_MAX;
     LOG_INFO("Unsafe head conflicts with canonical L1; resetting op-node's derivation pipeline",
              LOG_U("number", h->unsafe_head.number), LOG_U("origin", h->unsafe_origin.number));

@@ -97,6 +97,7 @@ struct sequencer {
     struct gossip gossip;
     uint64_t replayed_total;
     uint64_t reset_from_l1;                   /* op-node is not asked to reset again below this L1 head */
+    uint64_t reset_from_l1_s;                 /* or before this L1 timestamp */
     unsigned resets;                          /* that have not helped */
     struct log_repeat begin_log, failure_log; /* since the last success or change of leadership */
 };

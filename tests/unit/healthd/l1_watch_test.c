@@ -1,45 +1,56 @@
-/* The questions to --l1.rpc, on a fake endpoint. Its head is 1132, and the chain has the origins 1001 to 1128. */
-#include "fake_node.h"
-
+/* The requests to --l1.rpc, in virtual time. At first L1's head is 11132, and the origins are 11001 to 11128. */
 #include "healthd/l1/l1_watch.h"
+
+#include "healthd/l1/l1_schedule.h"
+#include "healthd/rpc/jsonrpc.h"
 #include "shared/base/clock.h"
 #include "shared/base/log.h"
-#include "tests/outbound_loop.h"
+#include "shared/payload/hex.h"
 
-#include <curl/curl.h>
+#include <inttypes.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 #include <cmocka.h>
 
-#define MS UINT64_C(1000000)
 #define KEY "s3cr3t"
+#define COUNT(rows) (sizeof(rows) / sizeof((rows)[0]))
+#define DAY_MS UINT64_C(86400000)
 
-enum { FIRST = 1001, NEWEST = FIRST + ORIGINS_ASKED_MAX - 1, HEAD = NEWEST + 4 };
+enum { FIRST = 11001, NEWEST = FIRST + ORIGINS_ASKED_MAX - 1, HEAD = NEWEST + 4 };
 
 static struct {
-    struct fake_node *l1;
-    struct outbound *http;
+    /* The endpoint. */
+    uint64_t id, head, block_ms, forks_at, lacks;
+    bool hangs, serves_old_origins;
+    struct rpc_answer error;
+    const char *block_result, *id_result;
+    /* The request that is under way. */
+    rpc_done_fn done;
+    void *ctx;
+    char params[64];
+    /* The watch, and what it has done. */
     struct l1_watch *watch;
-    char url[128];
     struct msg_question question;
     enum l1_endpoint state;
     struct l1_view view;
-    uint64_t now_ns, chain_id;
-    outbound_done_fn waiting; /* for the answer to the one call that is under way */
-    unsigned reports, lines, leaks;
+    struct endpoint_report report;
+    uint64_t now_ms, chain_id;
+    unsigned requests, reports, lines, leaks;
+    char line[512];
 } b;
 
-/* In place of shared/base/clock.c: time passes only when the test says so. */
+/* In place of shared/base/clock.c. */
 uint64_t clock_mono_ns(void)
 {
-    return __atomic_load_n(&b.now_ns, __ATOMIC_RELAXED);
+    return b.now_ms * MS_NS;
 }
 
 uint64_t clock_mono_ms(void)
 {
-    return clock_mono_ns() / MS;
+    return b.now_ms;
 }
 
 uint64_t clock_wall_ns(void)
@@ -49,33 +60,87 @@ uint64_t clock_wall_ns(void)
 
 uint64_t clock_wall_ms(void)
 {
-    return clock_wall_ns() / MS;
+    return b.now_ms;
 }
 
-/* The linker puts counted_start in place of outbound_start, so that the test knows when a check has ended. */
-__typeof__(outbound_start) real_start __asm__("__real_outbound_start"), counted_start __asm__("__wrap_outbound_start");
+__typeof__(rpc_start) stub_start __asm__("__wrap_rpc_start");
+__typeof__(rpc_cancel) stub_cancel __asm__("__wrap_rpc_cancel");
 
-static void on_reply(void *ctx, struct outbound_reply *reply)
+struct rpc_call *stub_start(struct outbound *h, const char *url, const char *method, const char *params,
+                            uint64_t timeout_ms, rpc_done_fn done, void *ctx)
 {
-    const outbound_done_fn done = b.waiting;
-    b.waiting = NULL;
-    done(ctx, reply);
+    (void)h, (void)url, (void)timeout_ms;
+    assert_true(b.done == NULL);
+    assert_string_equal(method, strcmp(params, "[]") == 0 ? "eth_chainId" : "eth_getBlockByNumber");
+    snprintf(b.params, sizeof b.params, "%s", params);
+    b.done = done;
+    b.ctx = ctx;
+    b.requests++;
+    return (struct rpc_call *)&b;
 }
 
-int counted_start(struct outbound *o, const struct outbound_request *request, outbound_done_fn done, void *ctx,
-                  struct outbound_call **ret)
+void stub_cancel(struct rpc_call *call)
 {
-    assert_true(b.waiting == NULL);
-    b.waiting = done;
-    return real_start(o, request, on_reply, ctx, ret);
+    (void)call;
+    b.done = NULL;
 }
 
-static void on_change(void *ctx, enum l1_endpoint state, uint64_t chain_id, const struct l1_view *view)
+static struct block_id block(uint64_t number, uint64_t forks_at)
+{
+    struct block_id id = {.number = number};
+    const uint64_t words[] = {number, forks_at != 0 && number >= forks_at ? forks_at : 1};
+    memcpy(id.hash, words, sizeof words);
+    return id;
+}
+
+static cJSON *make_result(void)
+{
+    char json[256], hash[2 * HASH_SIZE], parent[2 * HASH_SIZE];
+    if (strcmp(b.params, "[]") == 0) {
+        snprintf(json, sizeof json, "\"0x%" PRIx64 "\"", b.id);
+        return cJSON_Parse(b.id_result != NULL ? b.id_result : json);
+    }
+    const bool is_latest = strstr(b.params, "latest") != NULL;
+    const uint64_t number = is_latest ? b.head : strtoull(b.params + 2, NULL, 16);
+    const uint64_t forks_at = !is_latest && b.serves_old_origins ? 0 : b.forks_at;
+    hex_encode(block(number, forks_at).hash, HASH_SIZE, hash);
+    hex_encode(block(number - 1, forks_at).hash, HASH_SIZE, parent);
+    snprintf(json, sizeof json,
+             "{\"number\":\"0x%" PRIx64 "\",\"hash\":\"0x%.64s\",\"parentHash\":\"0x%.64s\",\"timestamp\":\"0x%" PRIx64
+             "\"}",
+             number, hash, parent, number * b.block_ms / 1000);
+    return cJSON_Parse(b.block_result != NULL ? b.block_result : number == b.lacks ? "null" : json);
+}
+
+/* Lets that time pass, and wakes the watch whenever it has asked for that. Returns how many requests it made. */
+static unsigned pass(uint64_t ms)
+{
+    const unsigned before = b.requests;
+    for (const uint64_t end_ms = b.now_ms + ms;;) {
+        const uint64_t wake_ms = l1_watch_tick(b.watch, clock_mono_ns()) / MS_NS;
+        const rpc_done_fn done = b.done;
+        assert_true(wake_ms > b.now_ms);
+        if (done != NULL && !b.hangs) {
+            cJSON *result = make_result();
+            b.done = NULL;
+            done(b.ctx, b.error.rc != NODE_OK ? &b.error : &(struct rpc_answer){.text = "", .result = result});
+            cJSON_Delete(result);
+            continue;
+        }
+        b.now_ms = limit_shorter(wake_ms, end_ms);
+        if (wake_ms > end_ms)
+            return b.requests - before;
+    }
+}
+
+static void on_change(void *ctx, enum l1_endpoint state, uint64_t chain_id, const struct l1_view *view,
+                      const struct endpoint_report *report)
 {
     (void)ctx;
     b.state = state;
     b.chain_id = chain_id;
     b.view = *view;
+    b.report = *report;
     b.reports++;
 }
 
@@ -84,60 +149,53 @@ static void on_line(void *ctx, const char *line, size_t len)
     (void)ctx;
     b.lines++;
     b.leaks += memmem(line, len, KEY, strlen(KEY)) != NULL;
+    snprintf(b.line, sizeof b.line, "%.*s", (int)len, line);
 }
 
-static int setup(void **state)
+static void tell_origins(uint64_t newest, unsigned count)
 {
-    char url[64];
-    (void)state;
-    memset(&b, 0, sizeof b);
-    b.now_ns = 1000 * MS;
-    log_set_level(LOG_TRACE);
-    log_set_sink(on_line, NULL);
-    b.l1 = fake_node_new(HEAD);
-    fake_node_url(b.l1, url, sizeof url);
-    snprintf(b.url, sizeof b.url, "http://user:" KEY "@%s/v2/" KEY "?key=" KEY, url + strlen("http://"));
-    b.http = test_outbound_new(NULL);
-    b.watch = l1_watch_new(b.http, b.url, on_change, NULL);
-    b.question = (struct msg_question){.l1_id = 1, .first_origin = FIRST, .origin_count = ORIGINS_ASKED_MAX};
-    for (unsigned i = 0; i < ORIGINS_ASKED_MAX; i++)
-        fake_hash(FIRST + i, b.question.origins[i]);
+    b.question.first_origin = newest + 1 - count;
+    b.question.origin_count = count;
+    for (unsigned i = 0; i < count; i++)
+        memcpy(b.question.origins[i], block(b.question.first_origin + i, 0).hash, HASH_SIZE);
     l1_watch_ask(b.watch, &b.question);
-    return 0;
 }
 
 static int teardown(void **state)
 {
     (void)state;
     l1_watch_free(b.watch);
-    test_outbound_free(b.http);
-    fake_node_free(b.l1);
     assert_int_equal(b.leaks, 0);
+    memset(&b, 0, sizeof b);
     return 0;
 }
 
-static unsigned count_requests(void)
+static int setup(void **state)
 {
-    return b.l1 != NULL ? fake_node_calls(b.l1, FAKE_BLOCK) + fake_node_calls(b.l1, FAKE_CHAIN_ID) : 0;
+    (void)teardown(state);
+    b.now_ms = 1000;
+    b.id = b.question.l1_id = 1;
+    b.head = HEAD;
+    b.block_ms = 12000;
+    log_set_level(LOG_TRACE);
+    log_set_sink(on_line, NULL);
+    b.watch = l1_watch_new(NULL, "http://user:" KEY "@" KEY ".invalid/v2/" KEY "?key=" KEY, on_change, NULL);
+    tell_origins(NEWEST, ORIGINS_ASKED_MAX);
+    return 0;
 }
 
-/* Lets that time pass, and the check end that is due then. Returns how many requests it made. */
-static unsigned pass(uint64_t ms)
+/* One check, after a sign of a reorg. */
+static unsigned check(void)
 {
-    const unsigned before = count_requests();
-    const uint64_t now_ns = __atomic_add_fetch(&b.now_ns, ms * MS, __ATOMIC_RELAXED);
-    (void)l1_watch_tick(b.watch, now_ns);
-    for (unsigned turns = 0; b.waiting != NULL; turns++) {
-        assert_true(turns < 3000);
-        test_loop_step(10);
-    }
-    assert_true(l1_watch_tick(b.watch, now_ns) > now_ns);
-    return count_requests() - before;
-}
-
-static void tell_news(void)
-{
+    b.now_ms += L1_PAUSE_MS;
     b.question.l1_news++;
+    l1_watch_ask(b.watch, &b.question);
+    return pass(0);
+}
+
+static void suspect_reorg(void)
+{
+    b.question.suspects_reorg = 1;
     l1_watch_ask(b.watch, &b.question);
 }
 
@@ -148,93 +206,209 @@ static void expect_view(uint64_t confirmed, uint64_t lost)
     assert_int_equal(b.view.lost.number, lost);
     assert_int_equal(hash_is_known(b.view.instead), lost != 0);
     if (confirmed != 0)
-        assert_memory_equal(b.view.confirmed.hash, fake_block(confirmed).hash, HASH_SIZE);
+        assert_memory_equal(b.view.confirmed.hash, block(confirmed, 0).hash, HASH_SIZE);
     if (lost == 0)
         return;
-    assert_memory_equal(b.view.lost.hash, fake_block(lost).hash, HASH_SIZE);
-    assert_memory_not_equal(b.view.instead, b.view.lost.hash, HASH_SIZE);
+    assert_memory_equal(b.view.lost.hash, block(lost, 0).hash, HASH_SIZE);
+    assert_memory_equal(b.view.instead, block(lost, b.forks_at).hash, HASH_SIZE);
 }
 
-static void test_a_check_costs_two_requests(void **state)
+/* ---- the budget ---- */
+
+/* A witness hears of L1 blocks from the other members, one status report later. Alone, it hears of none. */
+static const struct cluster {
+    const char *name;
+    uint64_t poll_ms, news_delay_ms, endpoint_jitter_ms, confirmations;
+    bool is_halted;
+} CLUSTERS[] = {
+    {"op-nodes subscribe", 1, 0, 0, 4, false},  {"op-nodes poll", 12000, 7000, 0, 4, false},
+    {"witness", 1, 400, 0, 4, false},           {"witness alone", 2 * DAY_MS, 0, 0, 4, true},
+    {"uneven endpoint", 1, 0, 1000, 15, false}, {"halt", 1, 0, 0, 4, true},
+};
+
+/* Returns the longest time for which the reported head was outdated. */
+static uint64_t run_chain(const struct cluster *c, uint64_t for_ms)
+{
+    const uint64_t step_ms = limit_shorter(b.block_ms / 2, 1000);
+    uint64_t current_ms = 0, worst_ms = 0, dice = 1;
+    for (uint64_t ms = 0; ms < for_ms; ms += step_ms) {
+        dice = dice * 6364136223846793005U + 1;
+        const uint64_t heard_ms = (ms - limit_shorter(ms, c->news_delay_ms)) / c->poll_ms * c->poll_ms;
+        const uint64_t heard = HEAD + heard_ms / b.block_ms;
+        b.head = HEAD + (ms - limit_shorter(ms, (dice >> 63) * c->endpoint_jitter_ms)) / b.block_ms;
+        if (b.question.l1_number != limit_longer(heard, b.view.head.number) || ms % 12000 == 0) {
+            b.question.l1_number = limit_longer(heard, b.view.head.number);
+            tell_origins(c->is_halted ? NEWEST : heard - c->confirmations, 8);
+        }
+        (void)pass(step_ms);
+        assert_int_equal(b.state, L1_ENDPOINT_ANSWERS);
+        assert_int_not_equal(b.view.confirmed.number, 0);
+        current_ms = b.view.head.number >= b.head ? ms : current_ms;
+        worst_ms = limit_longer(worst_ms, ms - current_ms);
+    }
+    return worst_ms;
+}
+
+static void test_a_day_stays_within_the_budget(void **state)
+{
+    static const uint64_t BLOCKS_MS[] = {12000, 2000, 450, 250};
+    for (size_t i = 0; i < COUNT(BLOCKS_MS); i++) {
+        for (const struct cluster *c = CLUSTERS; c < CLUSTERS + COUNT(CLUSTERS); c++) {
+            (void)setup(state);
+            b.block_ms = BLOCKS_MS[i];
+            const uint64_t outdated_ms = run_chain(c, DAY_MS);
+            print_message("%5" PRIu64 " ms, %-18s: %5u requests, head outdated for %" PRIu64 " ms at most\n",
+                          b.block_ms, c->name, b.requests, outdated_ms);
+            assert_in_range(b.requests, 1, b.block_ms == 12000 ? 10000 : 45000);
+            assert_in_range(outdated_ms, 0, c == CLUSTERS && b.block_ms >= 2000 ? 0 : 2 * L1_PERIOD_MAX_MS);
+        }
+    }
+}
+
+static void test_a_reorg_does_not_wait_for_the_budget(void **state)
+{
+    (void)state;
+    b.block_ms = 250;
+    (void)run_chain(CLUSTERS, 600000);
+    b.forks_at = b.head - 6;
+    b.head += 2;
+    suspect_reorg();
+    for (unsigned i = 0; i < 1000; i++) {
+        (void)pass(L1_PAUSE_MS);
+        expect_view(b.forks_at - 1, b.forks_at);
+        assert_int_equal(b.view.head.number, b.head);
+        b.question.l1_number = ++b.head;
+        l1_watch_ask(b.watch, &b.question);
+    }
+}
+
+static void test_linked_heads_need_no_second_request(void **state)
 {
     (void)state;
     assert_int_equal(pass(0), 3);
     expect_view(NEWEST, 0);
-    assert_int_equal(b.view.head.number, HEAD);
-    assert_memory_equal(b.view.parent_hash, fake_block(HEAD - 1).hash, HASH_SIZE);
-    unsigned reports = b.reports;
-    l1_watch_ask(b.watch, &b.question); /* no news */
-    assert_int_equal(pass(L1_WATCH_PERIOD_MS - 1), 0);
-    assert_int_equal(pass(1), 2);
-    tell_news();
-    assert_int_equal(pass(L1_WATCH_PAUSE_MS - 1), 0);
-    tell_news();
-    assert_int_equal(pass(1), 2);
-    assert_int_equal(pass(L1_WATCH_PAUSE_MS), 0);
+    assert_memory_equal(b.view.parent_hash, block(HEAD - 1, 0).hash, HASH_SIZE);
+    assert_int_equal(b.report.head_timestamp, HEAD * 12);
+    const unsigned reports = b.reports;
+    assert_int_equal(pass(L1_PERIOD_MAX_MS), 1);
     assert_int_equal(b.reports, reports);
+    b.head += 2;
+    tell_origins(HEAD, 8);
+    assert_int_equal(check(), 2); /* the head, and the one that it skipped */
+    b.head++;
+    assert_int_equal(check(), 1);
+    expect_view(HEAD, 0);
 }
+
+static void test_no_confirmation_outlives_a_reorg(void **state)
+{
+    for (uint64_t head = NEWEST; head < HEAD + 5; head++) {
+        for (uint64_t origin = NEWEST; origin <= limit_shorter(head, HEAD); origin++) {
+            (void)setup(state);
+            tell_origins(origin, 8);
+            (void)pass(0);
+            b.forks_at = origin;
+            b.head = head;
+            (void)pass(L1_PERIOD_MAX_MS);
+            expect_view(origin - 1, origin);
+        }
+    }
+}
+
+static void test_a_confirmation_from_a_stale_server_is_checked_again(void **state)
+{
+    for (int has_news = 0; has_news < 2; has_news++) {
+        (void)setup(state);
+        b.forks_at = NEWEST;
+        b.serves_old_origins = true;
+        (void)pass(0);
+        expect_view(NEWEST, 0);
+        b.serves_old_origins = false;
+        (void)(has_news ? check() : pass(60000 + L1_PERIOD_MAX_MS));
+        expect_view(NEWEST - 1, NEWEST);
+    }
+}
+
+/* ---- reorgs ---- */
 
 static void test_it_finds_the_first_lost_origin(void **state)
 {
     static const uint64_t FORKS[] = {NEWEST, NEWEST - 1, NEWEST - 7, FIRST + 64, FIRST + 63, FIRST + 2, FIRST + 1};
     (void)state;
-    for (size_t i = 0; i < sizeof FORKS / sizeof FORKS[0]; i++) {
-        fake_node_set_branch(b.l1, FORKS[i], 0);
-        assert_in_range(pass(L1_WATCH_PERIOD_MS), 3, FORKS[i] == NEWEST ? 3 : 10);
+    for (size_t i = 0; i < COUNT(FORKS); i++) {
+        b.forks_at = FORKS[i];
+        assert_in_range(check(), 3, FORKS[i] == NEWEST ? 3 : 10);
         expect_view(FORKS[i] - 1, FORKS[i]);
-        assert_int_equal(pass(L1_WATCH_PERIOD_MS), 3); /* no second bisection */
+        assert_int_equal(check(), 3); /* no second bisection */
         expect_view(FORKS[i] - 1, FORKS[i]);
     }
-    fake_node_set_branch(b.l1, NEWEST + 1, 0); /* L1 returns, and this reorg touches no origin */
-    (void)pass(L1_WATCH_PERIOD_MS);
+    b.forks_at = NEWEST + 1; /* L1 returns, and this reorg touches no origin */
+    (void)check();
     expect_view(NEWEST, 0);
+}
+
+static void test_a_deep_reorg_is_found_in_two_checks(void **state)
+{
+    static const uint64_t FORKS[] = {6401, 6463, 6464, 9000, FIRST - 1, FIRST};
+    for (size_t i = 0; i < COUNT(FORKS); i++) {
+        (void)setup(state);
+        b.forks_at = FORKS[i];
+        for (int round = 0; round < 2; round++) {
+            b.question.older_count = 0;
+            for (uint64_t n = 6400; n < FIRST; n++)
+                if (n % ORIGINS_STRIDE == 0 || n / ORIGINS_STRIDE == b.view.confirmed.number / ORIGINS_STRIDE)
+                    b.question.older[b.question.older_count++] = block(n, 0);
+            assert_in_range(check(), 3, 12);
+        }
+        expect_view(FORKS[i] - 1, FORKS[i]);
+    }
 }
 
 static void test_it_asks_again_if_only_the_newest_block_is_missing_for_a_proof(void **state)
 {
     (void)state;
     b.question.l1_number = HEAD + 1;
-    l1_watch_ask(b.watch, &b.question);
+    suspect_reorg();
     assert_int_equal(pass(0), 3);
-    assert_int_equal(pass(L1_WATCH_AGAIN_MS), 0); /* nothing is lost */
-    fake_node_set_branch(b.l1, NEWEST, 0);
-    assert_int_not_equal(pass(L1_WATCH_PERIOD_MS), 0);
-    assert_int_not_equal(pass(L1_WATCH_AGAIN_MS), 0);
+    assert_int_equal(pass(L1_PERIOD_MS - 1), 0); /* nothing is lost */
+    b.forks_at = NEWEST;
+    assert_int_not_equal(pass(1), 0);
+    assert_int_not_equal(pass(L1_AGAIN_MS), 0);
     for (b.question.l1_number = HEAD; b.question.l1_number <= HEAD + 2; b.question.l1_number += 2) {
-        l1_watch_ask(b.watch, &b.question); /* it has the newest block, or it is stuck */
-        assert_int_equal(pass(L1_WATCH_AGAIN_MS), 0);
+        (void)check(); /* it has the newest block, or it is stuck */
+        assert_int_equal(pass(L1_AGAIN_MS), 0);
     }
 }
 
 static void test_another_network_does_not_count(void **state)
 {
     (void)state;
-    fake_node_set_mood(b.l1, FAKE_CHAIN_ID, FAKE_RESULT, "\"0x5\"");
+    b.id = 5;
     assert_int_equal(pass(0), 1);
     assert_int_equal(b.state, L1_ENDPOINT_OTHER_CHAIN);
     assert_int_equal(b.chain_id, 5);
-    fake_node_set_mood(b.l1, FAKE_CHAIN_ID, FAKE_NORMAL, NULL);
-    (void)pass(L1_WATCH_PERIOD_MS);
+    b.id = 1;
+    (void)pass(L1_PERIOD_MAX_MS);
     expect_view(NEWEST, 0);
-    fake_node_set_branch(b.l1, FIRST, 0); /* the right id, but none of the origins */
-    (void)pass(L1_WATCH_PERIOD_MS);
+    b.forks_at = FIRST; /* the right id, but none of the origins */
+    const unsigned reports = b.reports;
+    assert_in_range(pass(DAY_MS), 1, 10000);
     assert_int_equal(b.state, L1_ENDPOINT_OTHER_CHAIN);
+    assert_int_equal(b.reports, reports + 1);
     assert_memory_equal(&b.view, &(struct l1_view){0}, sizeof b.view);
 }
 
 static void test_a_block_that_it_lacks_is_not_lost(void **state)
 {
     (void)state;
-    fake_node_set_branch(b.l1, 0, NEWEST); /* a load balancer takes the question to a server that lags */
+    b.lacks = NEWEST; /* a load balancer takes the request to a server that lags */
     (void)pass(0);
     expect_view(0, 0);
-    struct block_id head = fake_block(NEWEST - 3);
-    fake_node_set_head(b.l1, &head);
-    assert_int_equal(pass(L1_WATCH_PERIOD_MS), 2);
+    b.head = NEWEST - 3;
+    assert_int_equal(check(), 1);
     expect_view(NEWEST - 3, 0);
-    head = fake_block(5);
-    fake_node_set_head(b.l1, &head);
-    assert_int_equal(pass(L1_WATCH_PERIOD_MS), 1);
+    b.head = 5;
+    assert_int_equal(check(), 1);
     expect_view(0, 0);
 }
 
@@ -246,64 +420,99 @@ static void test_without_origins_it_only_reads_the_head(void **state)
     expect_view(0, 0);
 }
 
+/* ---- failures ---- */
+
 #define HASH "\"0x0101010101010101010101010101010101010101010101010101010101010101\""
 
 static void test_a_result_expires_if_the_answers_are_useless(void **state)
 {
     static const struct {
-        enum fake_method method;
-        enum fake_mood mood;
-        const char *text;
+        struct rpc_answer error;
+        const char *block, *id;
+        bool hangs;
     } rows[] = {
-        {FAKE_BLOCK, FAKE_HTTP_500, NULL},
-        {FAKE_BLOCK, FAKE_GARBAGE, NULL},
-        {FAKE_BLOCK, FAKE_ERROR, "the key " KEY " is over its quota"},
-        {FAKE_BLOCK, FAKE_RESULT, "null"},
-        {FAKE_BLOCK, FAKE_RESULT, "\"" KEY "\""},
-        {FAKE_BLOCK, FAKE_RESULT, "{\"number\":\"0x468\",\"hash\":" HASH "}"},
-        {FAKE_BLOCK, FAKE_RESULT, "{\"number\":\"0x500\",\"hash\":" HASH ",\"parentHash\":" HASH "}"}, /* always */
-        {FAKE_BLOCK, FAKE_RESULT, "{\"number\":\"0xffffffffffffffff\",\"hash\":" HASH ",\"parentHash\":" HASH "}"},
-        {FAKE_CHAIN_ID, FAKE_UNKNOWN, NULL},
-        {FAKE_CHAIN_ID, FAKE_RESULT, "[]"},
+        {.hangs = true},
+        {.error = {.rc = NODE_UNREACHABLE, .http_status = 500, .text = KEY}},
+        {.error = {.rc = NODE_UNREACHABLE, .text = "Could not resolve host: " KEY ".invalid"}},
+        {.error = {.rc = NODE_REFUSED, .code = -32000, .text = "the key " KEY " is over its quota"}},
+        {.block = "null"},
+        {.block = "\"" KEY "\""},
+        {.block = "{\"number\":\"0x2b78\",\"hash\":" HASH "}"},
+        {.block = "{\"number\":\"0x5000\",\"hash\":" HASH ",\"parentHash\":" HASH "}"}, /* always */
+        {.block = "{\"number\":\"0xffffffffffffffff\",\"hash\":" HASH ",\"parentHash\":" HASH "}"},
+        {.id = "[]"},
     };
-    (void)state;
-    fake_node_set_branch(b.l1, NEWEST, 0);
-    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        (void)pass(L1_WATCH_PERIOD_MS);
-        unsigned lines = b.lines;
-        fake_node_set_mood(b.l1, rows[i].method, rows[i].mood, rows[i].text);
-        (void)pass(L1_WATCH_PERIOD_MS);
-        (void)pass(L1_WATCH_VALID_MS - L1_WATCH_PERIOD_MS - 1);
+    for (size_t i = 0; i < COUNT(rows); i++) {
+        (void)setup(state);
+        b.forks_at = NEWEST;
+        suspect_reorg();
+        (void)pass(0);
+        const unsigned lines = b.lines;
+        b.hangs = rows[i].hangs;
+        b.error = rows[i].error;
+        b.block_result = rows[i].block;
+        b.id_result = rows[i].id;
+        (void)pass(L1_PERIOD_MS + L1_WATCH_GRACE_MS - 1);
         expect_view(NEWEST - 1, NEWEST);
-        assert_int_equal(l1_watch_tick(b.watch, b.now_ns), b.now_ns + MS);
+        assert_int_equal(b.chain_id, 1);
         (void)pass(1);
         assert_int_equal(b.state, L1_ENDPOINT_SILENT);
         assert_memory_equal(&b.view, &(struct l1_view){0}, sizeof b.view);
-        assert_int_equal(b.lines, lines + 1);
-        fake_node_set_mood(b.l1, rows[i].method, FAKE_NORMAL, NULL);
+        assert_int_equal(b.lines, lines + !b.hangs);
     }
 }
 
-static void test_an_endpoint_that_is_gone(void **state)
+static void test_it_backs_off_and_names_a_quota(void **state)
 {
-    (void)state;
-    (void)pass(0);
-    fake_node_free(b.l1);
-    b.l1 = NULL;
-    (void)pass(L1_WATCH_VALID_MS);
-    assert_int_equal(b.state, L1_ENDPOINT_SILENT);
-    assert_int_equal(b.lines, 1);
-}
-
-static void test_a_result_expires_while_the_endpoint_hangs(void **state)
-{
-    (void)state;
-    (void)pass(0);
-    fake_node_set_mood(b.l1, FAKE_BLOCK, FAKE_HANGS, NULL);
-    uint64_t wake_ns = l1_watch_tick(b.watch, b.now_ns + L1_WATCH_PERIOD_MS * MS);
-    assert_int_equal(wake_ns, b.now_ns + L1_WATCH_VALID_MS * MS);
-    (void)l1_watch_tick(b.watch, wake_ns);
-    assert_int_equal(b.state, L1_ENDPOINT_SILENT);
+    static const struct {
+        long status;
+        int code;
+        const char *text;
+        uint64_t retry_after_ms;
+        int64_t quota_code;
+        uint64_t first_ms, max_ms, urgent_ms;
+    } rows[] = {
+        {429, 0, "", 0, 429, 2000, 60000, 6000},
+        {429, 0, "", 60000, 429, 60000, 60000, 60000},
+        {429, -32029, KEY, UINT64_MAX, -32029, 600000, 600000, 60000},
+        {402, 0, "", 0, 402, 2000, 60000, 6000},
+        {503, 0, "", 0, 0, 2000, 60000, 6000},
+        {503, 0, "", 20000, 0, 20000, 60000, 20000},
+        {0, 429, KEY, 0, 429, 2000, 60000, 6000},
+        {200, -32005, KEY, 0, -32005, 2000, 60000, 6000},
+        {200, -32007, "100/second request limit reached", 0, -32007, 2000, 60000, 6000},
+        {200, -32012, "credits limited to 6000/sec", 0, -32012, 2000, 60000, 6000},
+        {403, -32016, "Rate limit exceeded", 0, -32016, 2000, 60000, 6000},
+        {200, -32000, "header not found", 0, 0, 250, 30000, 1000},
+        {401, 0, "", 0, 0, 250, 30000, 1000},
+    };
+    for (size_t i = 0; i < COUNT(rows); i++) {
+        char code[32];
+        (void)setup(state);
+        b.error = (struct rpc_answer){.rc = rows[i].status > 200 ? NODE_UNREACHABLE : NODE_REFUSED,
+                                      .http_status = rows[i].status,
+                                      .code = rows[i].code,
+                                      .text = rows[i].text,
+                                      .retry_after_ms = rows[i].retry_after_ms};
+        assert_int_equal(pass(0), 1);
+        assert_int_equal(b.report.quota_code, rows[i].quota_code);
+        assert_int_equal(strstr(b.line, "quota") != NULL, rows[i].quota_code != 0);
+        snprintf(code, sizeof code, "%ld", rows[i].code != 0 ? rows[i].code : rows[i].status);
+        assert_non_null(strstr(b.line, code));
+        assert_int_equal(check(), 0);
+        assert_int_equal(pass(rows[i].first_ms - L1_PAUSE_MS - 1), 0);
+        assert_int_equal(pass(1), 1);
+        (void)pass(DAY_MS);
+        assert_int_equal(pass(10 * rows[i].max_ms), 10);
+        suspect_reorg();
+        (void)pass(0);
+        assert_int_equal(pass(10 * rows[i].urgent_ms), 10);
+        assert_int_equal(b.lines, 1);
+        b.error.rc = NODE_OK;
+        (void)pass(rows[i].urgent_ms);
+        expect_view(NEWEST, 0);
+        assert_int_equal(b.report.quota_code, 0);
+    }
 }
 
 #define T(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
@@ -311,18 +520,19 @@ static void test_a_result_expires_while_the_endpoint_hangs(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        T(test_a_check_costs_two_requests),
+        T(test_a_day_stays_within_the_budget),
+        T(test_a_reorg_does_not_wait_for_the_budget),
+        T(test_linked_heads_need_no_second_request),
+        T(test_no_confirmation_outlives_a_reorg),
+        T(test_a_confirmation_from_a_stale_server_is_checked_again),
         T(test_it_finds_the_first_lost_origin),
+        T(test_a_deep_reorg_is_found_in_two_checks),
         T(test_it_asks_again_if_only_the_newest_block_is_missing_for_a_proof),
         T(test_another_network_does_not_count),
         T(test_a_block_that_it_lacks_is_not_lost),
         T(test_without_origins_it_only_reads_the_head),
         T(test_a_result_expires_if_the_answers_are_useless),
-        T(test_an_endpoint_that_is_gone),
-        T(test_a_result_expires_while_the_endpoint_hangs),
+        T(test_it_backs_off_and_names_a_quota),
     };
-    curl_global_init(CURL_GLOBAL_DEFAULT);
-    int failed = cmocka_run_group_tests_name("L1 watch", tests, NULL, NULL);
-    curl_global_cleanup();
-    return failed;
+    return cmocka_run_group_tests_name("L1 watch", tests, NULL, NULL);
 }

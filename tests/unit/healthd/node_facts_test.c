@@ -105,7 +105,7 @@ static void test_l1_returns_to_its_old_branch(void **state)
 static void test_old_heads_are_forgotten_and_not_mixed_up(void **state)
 {
     (void)state;
-    for (uint64_t number = 29; number <= 300; number++)
+    for (uint64_t number = 29; number <= 172 + L1_HEADS_MAX; number++)
         see_l1(number, 1, 1);
     assert_int_equal(health.facts.node_l1.confirmed.number, 0);
     assert_int_equal(health.facts.node_l1.lost.number, 0);

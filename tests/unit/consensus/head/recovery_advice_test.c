@@ -4,7 +4,7 @@
 
 static struct stall_watch watch;
 static struct recovery_advice advice;
-static uint64_t now_ms;
+static uint64_t now_ms, l1_block_ms;
 static bool knows_marks;
 static struct rebuilt_block rebuilt;
 
@@ -13,6 +13,7 @@ static void read_l1(uint64_t current, uint64_t head)
     for (unsigned i = 0; i < members.count; i++) {
         members.of[i].derivation.current_l1 = current;
         members.of[i].facts.node_l1.head = make_l1_block(head, 1);
+        members.of[i].l1_timestamp = head * l1_block_ms / 1000;
     }
 }
 
@@ -33,6 +34,7 @@ static int setup(void **state)
     rebuilt = (struct rebuilt_block){0};
     knows_marks = true;
     put_all(105, 112);
+    l1_block_ms = 12000;
     read_l1(L1_HEAD, L1_HEAD);
     return 0;
 }
@@ -92,6 +94,18 @@ static void an_l1_node_that_catches_up_itself_proves_nothing(void **state)
     (void)after(5000);
     read_l1(L1_HEAD + 10, 5000);
     assert_int_equal(after(10000), RECOVERY_CATCHING_UP);
+}
+
+static void derivation_may_trail_a_fast_l1_by_more_blocks(void **state)
+{
+    for (int is_fast = 0; is_fast < 2; is_fast++) {
+        (void)setup(state);
+        l1_block_ms = is_fast ? 250 : 12000;
+        read_l1(1000, 1240); /* --verifier.l1-confs=240 */
+        (void)after(20000);
+        read_l1(1260, 1500);
+        assert_int_equal(after(65000), is_fast ? RECOVERY_LOST : RECOVERY_CATCHING_UP);
+    }
 }
 
 static void any_possible_source_forbids_the_advice(void **state)
@@ -249,6 +263,7 @@ int main(void)
         T(a_stall_is_no_proof_of_loss),
         T(progress_on_l1_gives_an_estimate),
         T(an_l1_node_that_catches_up_itself_proves_nothing),
+        T(derivation_may_trail_a_fast_l1_by_more_blocks),
         T(any_possible_source_forbids_the_advice),
         T(a_refused_block_is_discarded_only_above_the_safe_mark),
         T(a_lagging_op_node_suggests_a_reorg_only_if_nothing_else_explains_it),

@@ -5,17 +5,21 @@
 #define LATER (L1_HEAD + SAFE_MARGIN_L1_BLOCKS)
 
 static struct prune_mark mark;
+static uint64_t l1_block_ms;
 
 static int setup(void **state)
 {
     mark = (struct prune_mark){0};
+    l1_block_ms = 12000;
     return members_setup(state);
 }
 
 static uint64_t update(uint64_t l1_head)
 {
-    for (unsigned i = 0; i < members.count; i++)
+    for (unsigned i = 0; i < members.count; i++) {
         members.of[i].facts.node_l1 = make_blind_view(l1_head, 1);
+        members.of[i].l1_timestamp = l1_head * l1_block_ms / 1000;
+    }
     member_heads_weigh(&members, record);
     chain_record_raise_marks(record, safe_marks_find(record, &members));
     prune_mark_update(&mark, record, &members);
@@ -69,12 +73,28 @@ static void each_block_waits_for_the_margin(void **state)
     assert_int_equal(update(LATER + SAFE_MARGIN_L1_BLOCKS), 115);
 }
 
+static void the_margin_holds_in_blocks_and_in_time(void **state)
+{
+    static const struct {
+        uint64_t block_ms, blocks;
+    } rows[] = {{250, 1536}, {2000, 192}, {60000, 32}};
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        (void)setup(state);
+        l1_block_ms = rows[i].block_ms;
+        report_safe(105);
+        (void)update(L1_HEAD);
+        assert_int_equal(update(L1_HEAD + rows[i].blocks - 1), 0);
+        assert_int_equal(update(L1_HEAD + rows[i].blocks), 105);
+    }
+}
+
 static void one_member_cannot_cut_the_margin_short(void **state)
 {
     (void)state;
     report_safe(115);
     (void)update(L1_HEAD);
     members.of[0].facts.node_l1 = make_blind_view(9000, 1);
+    members.of[0].l1_timestamp = 9000 * L1_SLOT_S;
     member_heads_weigh(&members, record);
     chain_record_raise_marks(record, safe_marks_find(record, &members));
     prune_mark_update(&mark, record, &members);
@@ -140,6 +160,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         T(it_takes_the_word_of_a_majority),
         T(each_block_waits_for_the_margin),
+        T(the_margin_holds_in_blocks_and_in_time),
         T(one_member_cannot_cut_the_margin_short),
         T(a_reorg_takes_a_batch_out_again),
         T(new_blocks_in_place_of_safe_ones_are_not_safe),

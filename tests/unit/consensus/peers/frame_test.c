@@ -337,9 +337,21 @@ static void a_record_carries_the_failover_report(void **state)
     frame_put_record(&out, &sent);
     assert_int_equal(frame_get_record(out.small, out.payload_len, &got), 0);
     assert_memory_equal(&got.record.failover, &sent.record.failover, sizeof none);
-    assert_int_equal(frame_get_record(out.small, out.payload_len - sizeof none, &got), 0);
+    assert_int_equal(frame_get_record(out.small, out.payload_len - sizeof sent.record.endpoint - sizeof none, &got), 0);
     assert_memory_equal(&got.record.failover, &none, sizeof none);
     assert_int_equal(got.record.unacknowledged.number, 9);
+}
+
+static void a_record_carries_the_endpoint_report(void **state)
+{
+    struct frame_out out = {.payload_len = 0};
+    struct frame_record sent = {.valid = true, .record.endpoint = {1700000000, -32005}}, got;
+    (void)state;
+    frame_put_record(&out, &sent);
+    assert_int_equal(frame_get_record(out.small, out.payload_len, &got), 0);
+    assert_memory_equal(&got.record.endpoint, &sent.record.endpoint, sizeof sent.record.endpoint);
+    assert_int_equal(frame_get_record(out.small, out.payload_len - sizeof sent.record.endpoint, &got), 0);
+    assert_int_equal(got.record.endpoint.quota_code, 0);
 }
 
 int main(void)
@@ -357,6 +369,7 @@ int main(void)
         cmocka_unit_test(test_random_damage),
         cmocka_unit_test(a_record_carries_every_fact),
         cmocka_unit_test(a_record_carries_the_failover_report),
+        cmocka_unit_test(a_record_carries_the_endpoint_report),
         cmocka_unit_test(a_record_of_the_previous_version_has_no_priority),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

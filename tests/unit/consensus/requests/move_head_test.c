@@ -396,6 +396,10 @@ static void healthd_is_asked_when_there_is_news(void **state)
     members.of[2].facts.node_l1 = make_blind_view(L1_HEAD, 1);
     SELF->head = make_block(HEAD_BLOCK + 1, 1);
     (void)look(0);
+    assert_int_equal(played.question.l1_number, L1_HEAD);
+    assert_int_equal(played.question.l1_news, news); /* a new block is no sign of a reorg */
+    members.of[2].facts.l1_broke_at = L1_HEAD;
+    (void)look(0);
     assert_true(played.question.l1_news != news);
     assert_int_equal(played.question.ancestor_number, 0); /* gossip is often faster */
     (void)look(1000);
@@ -404,6 +408,52 @@ static void healthd_is_asked_when_there_is_news(void **state)
     (void)look(1000);
     assert_int_equal(played.question.origin_count, ORIGINS_ASKED_MAX);
     assert_int_equal(played.question.first_origin, 1001 - ORIGINS_ASKED_MAX);
+}
+
+static bool suspects_reorg(uint64_t stalled_ms)
+{
+    (void)look(stalled_ms);
+    return played.question.suspects_reorg != 0;
+}
+
+static void only_a_possible_reorg_suspends_the_l1_budget(void **state)
+{
+    (void)state;
+    assert_false(suspects_reorg(60000)); /* a halt */
+    members.of[1].head = make_block(111, 1);
+    assert_false(suspects_reorg(60000));
+    members.of[2].head = make_block(111, 1);
+    assert_true(suspects_reorg(60000));
+    assert_false(suspects_reorg(0));
+    member_asks_l1(&members.of[1], make_view(L1_HEAD, 28, 2));
+    assert_true(suspects_reorg(0));
+    members.of[2].facts.node_l1 = make_blind_view(L1_HEAD + L1_FINALITY_BLOCKS + 1, 1);
+    assert_false(suspects_reorg(0)); /* that endpoint is stuck on a fork */
+    member_goes_back(&members.of[2], 111);
+    assert_true(suspects_reorg(0));
+}
+
+static void a_deep_reorg_is_narrowed_down_and_proven(void **state)
+{
+    enum { NEWEST = 7000, LOST = 1000, STRIDE_START = LOST - LOST % ORIGINS_STRIDE };
+    const struct msg_question *q = &played.question;
+    (void)state;
+    history_extend(record, HEAD_BLOCK + 1, (uint64_t)NEWEST * EPOCH_BLOCKS, 1);
+    (void)look(0);
+    const uint64_t news = q->l1_news;
+    assert_block(q->older[0], make_l1_block(NEWEST + 1 - ORIGINS_DEPTH_MAX, 1));
+    assert_block(q->older[2], make_l1_block(STRIDE_START, 1));
+    member_asks_l1(SELF, (struct l1_view){.head = make_l1_block(NEWEST, 2), .confirmed = q->older[2]});
+    (void)look(0);
+    assert_true(q->l1_news != news);
+    for (unsigned i = 0; i <= ORIGINS_STRIDE; i++)
+        assert_block(q->older[2 + i], make_l1_block(STRIDE_START + i, 1));
+    assert_in_range(q->first_origin - q->older[q->older_count - 1].number, 1, ORIGINS_STRIDE);
+    for (unsigned i = 0; i < 2; i++)
+        member_asks_l1(&members.of[i], make_view(NEWEST, LOST, 2));
+    const struct head_verdict verdict = members_judge((struct head_case){0});
+    assert_int_equal(verdict.evidence.kind, EVIDENCE_L1_HASH);
+    assert_int_equal(verdict.head.number, LOST * EPOCH_BLOCKS - 1);
 }
 
 static void a_block_from_an_earlier_reorg_does_not_speak_against_the_next(void **state)
@@ -506,6 +556,8 @@ int main(void)
         T(a_block_with_a_bad_hash_goes_at_once),
         T(the_chain_is_named_when_all_members_can_read_that),
         T(healthd_is_asked_when_there_is_news),
+        T(only_a_possible_reorg_suspends_the_l1_budget),
+        T(a_deep_reorg_is_narrowed_down_and_proven),
         T(a_refused_block_keeps_the_supervisors_word_on_a_repeat),
         T(the_rewind_does_not_wait_for_a_leader_on_another_branch),
         T(a_block_from_an_earlier_reorg_does_not_speak_against_the_next),

@@ -150,6 +150,8 @@ static void a_useless_endpoint_is_named(void **state)
     a->record.facts.endpoint_id = 11155111;
     expect_one("l1-endpoint", DOCTOR_WARNING, "its chain id is 11155111, not 1");
     expect_part(metrics, "\nop_conductor_l1_endpoint{state=\"other_chain\"} 1\n");
+    a->record.endpoint.quota_code = -32005;
+    expect_one("l1-endpoint", DOCTOR_WARNING, "of a reports an exceeded rate limit or quota (code -32005)");
 }
 
 static void an_endpoint_is_stuck_behind_fresh_reports_of_this_chain(void **state)
@@ -164,6 +166,12 @@ static void an_endpoint_is_stuck_behind_fresh_reports_of_this_chain(void **state
     expect_findings(0);
     a->record.facts.node_l1.head.number = 500;
     expect_one("l1-endpoint", DOCTOR_WARNING, "6 behind");
+    a->record.endpoint.head_timestamp = 1000; /* a fast L1 */
+    a->record.fitness.l1_timestamp = 1030;
+    expect_findings(0);
+    a->record.fitness.l1_timestamp++;
+    expect_one("l1-endpoint", DOCTOR_WARNING, "6 behind");
+    expect_part(metrics, "\nop_conductor_l1_endpoint_lag_seconds 31\n");
 }
 
 static void a_foreign_op_node_is_named(void **state)

@@ -11,6 +11,7 @@
 static void set_l1_head(uint64_t number)
 {
     f->more.l1_head = f->more.facts.node_l1.head = fake_block(number);
+    f->more.l1_timestamp = number * L1_SLOT_S;
 }
 
 static int setup_leader(void **state)
@@ -120,6 +121,25 @@ static void test_the_pause_between_resets_doubles(void **state)
     assert_int_equal(count_resets_at(l1), 1);
     assert_int_equal(count_resets_at(l1 + 1), 0);
     assert_int_equal(count_resets_at(l1 + 2), 1);
+}
+
+static void test_a_fast_l1_does_not_shorten_the_longest_pause(void **state)
+{
+    uint64_t l1_s = 1000;
+    (void)state;
+    f->more.l1_timestamp = l1_s + 1;
+    stay(500, 10, NODE_NO);
+    fake_place(f, PLACED_DEAD, 10);
+    for (unsigned i = 0; i < 12; i++) {
+        for (unsigned is_due = i == 0; is_due < 2; is_due++) {
+            f->sent_count = 0;
+            set_l1_head(4 * (l1_s + is_due));
+            f->more.l1_timestamp = l1_s + is_due;
+            stay(500, 10, NODE_NO);
+            assert_int_equal(count_commands(NODE_CMD_RESET), is_due);
+        }
+        l1_s += limit_shorter(UINT64_C(3) << i, 128 * L1_SLOT_S);
+    }
 }
 
 static void test_a_stopped_conductor_resets_nothing(void **state)
@@ -448,6 +468,7 @@ int main(void)
         TF(test_no_reset_serves_to_find_out),
         TF(test_dead_blocks_get_a_reset_until_they_are_left),
         TF(test_the_pause_between_resets_doubles),
+        TF(test_a_fast_l1_does_not_shorten_the_longest_pause),
         TF(test_a_stopped_conductor_resets_nothing),
         TL(test_a_leader_has_30_s_to_leave_them),
         TL(test_a_leader_on_dead_blocks_is_restarted_once_for_each_l1_head),
