@@ -49,6 +49,7 @@ endforeach()
 # Only the release build has the whole sandbox.
 oc_add_integration_test(transports endpoints ${release} transports)
 oc_add_integration_test(authorities endpoints ${checked} authorities)
+oc_add_integration_test(provider_behind_a_proxy endpoints ${release} provider_behind_a_proxy)
 oc_add_integration_test(lost_end lost_end ${checked})
 oc_add_integration_test(big_payloads load ${release} big_payloads)
 oc_add_integration_test(fast_blocks load ${release} fast_blocks)

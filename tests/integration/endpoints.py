@@ -32,6 +32,7 @@ class Front:
         if scheme in ("https", "wss"):
             self.tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
             self.tls.load_cert_chain(*authority.issue("localhost"))
+            self.tls.set_alpn_protocols(["h2", "http/1.1"])  # a client that chooses HTTP/2 fails here
         threading.Thread(target=self.accept, daemon=True).start()
 
     def accept(self):
@@ -121,5 +122,27 @@ def authorities(bin_dir):
             assert (error in out.stderr and out.returncode != 0) if error else out.returncode == 0, (file, folders, out)
 
 
+def provider_behind_a_proxy(bin_dir):
+    """The proxy's tunnel ends at an L1 provider, whose first connection dies without a reset."""
+    with unstarted_cluster(bin_dir, 1) as c, socket.create_server(("127.0.0.1", 0)) as proxy:
+        ours, tls = certificates.Authority(c.dir / "ours"), ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        tls.load_cert_chain(*ours.issue("l1.invalid"))
+        proxy.settimeout(40)
+        env = {"SSL_CERT_FILE": str(ours.cert), "HTTPS_PROXY": f"http://127.0.0.1:{proxy.getsockname()[1]}",
+               "NO_PROXY": "*.other.invalid"}
+        c.nodes[0].preloaded = types.SimpleNamespace(bin_dir=c.bin_dir, env=env)
+        c.nodes[0].start(bootstrap=True, extra=["--l1.rpc=https://l1.invalid/key"])
+        c.form()
+        with contextlib.ExitStack() as silent:
+            for _ in range(2):
+                sock = proxy.accept()[0]
+                assert ws.Connection(sock).read_head().startswith("CONNECT l1.invalid:443 ")
+                sock.sendall(b"HTTP/1.1 200 OK\r\n\r\n")
+                sock = silent.enter_context(tls.wrap_socket(sock, server_side=True))
+                head = ws.Connection(sock).read_head()
+                assert head.startswith("POST /key ") and "Accept-Encoding: gzip" in head, head
+
+
 if __name__ == "__main__":
-    sys.exit(run_cases({"transports": transports, "authorities": authorities}, sys.argv))
+    sys.exit(run_cases({"transports": transports, "authorities": authorities,
+                        "provider_behind_a_proxy": provider_behind_a_proxy}, sys.argv))
