@@ -68,6 +68,9 @@ enum client_kind client_kind_detect(const char *user_agent, const char *version)
 #define CLIENT_SYNC_VARIABLE "OP_NODE_SYNCMODE"
 #define CLIENT_SYNC_NEEDS_BLOCK "execution-layer"
 #define CLIENT_SYNC_OWN_HEAD_ARGUMENT "--syncmode=consensus-layer"
+/* The deprecated switch for that mode. op-node refuses to start if it also gets --syncmode. */
+#define CLIENT_ENGINE_SYNC_FLAG "l2.engine-sync"
+#define CLIENT_ENGINE_SYNC_VARIABLE "OP_NODE_L2_ENGINE_SYNC_ENABLED"
 
 /* What the error of an admin call says. */
 enum client_error {

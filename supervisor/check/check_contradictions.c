@@ -41,17 +41,6 @@ static void warn_about_membership(const struct options *o)
                  LOG_S("advertised", o->consensus_advertised));
 }
 
-/* A boolean flag without a value is true, and does not take the next argument. */
-static bool is_switched(const struct options *o, char *const envp[], const char *flag, const char *variable, bool to)
-{
-    for (char *const *arg = o->node_argv; arg != NULL && *arg != NULL; arg++)
-        if (**arg == '-' && strcmp(*arg + strspn(*arg, "-"), flag) == 0)
-            return to;
-    const char *text = options_find_node_setting(o, envp, flag, variable);
-    bool value;
-    return text != NULL && go_parse_bool(text, &value) == 0 && value == to;
-}
-
 static void warn_about_switches(const struct options *o, char *const envp[])
 {
     static const struct {
@@ -62,7 +51,7 @@ static void warn_about_switches(const struct options *o, char *const envp[])
                     {"rpc.enable-admin", "OP_NODE_RPC_ENABLE_ADMIN", false},
                     {"p2p.disable", "OP_NODE_P2P_DISABLE", true}};
     for (size_t i = 0; i < sizeof switches / sizeof *switches; i++)
-        if (is_switched(o, envp, switches[i].flag, switches[i].variable, switches[i].wrong))
+        if (options_node_switch_is(o, envp, switches[i].flag, switches[i].variable, switches[i].wrong))
             LOG_WARN("With this setting, op-node never becomes ready to sequence", LOG_S("flag", switches[i].flag),
                      LOG_S("variable", switches[i].variable), LOG_S("value", switches[i].wrong ? "true" : "false"));
 }
@@ -91,7 +80,7 @@ static void warn_about_clients(const struct options *o, char *const envp[])
     if (conductor != NULL && url_find_server(conductor).port != o->rpc_port)
         LOG_WARN("op-node's --conductor.rpc does not lead to --rpc.port. Remove it: the conductor sets it",
                  LOG_U("rpc.port", o->rpc_port));
-    if (o->metrics_enabled && is_switched(o, envp, "metrics.enabled", "OP_NODE_METRICS_ENABLED", true) &&
+    if (o->metrics_enabled && options_node_switch_is(o, envp, "metrics.enabled", "OP_NODE_METRICS_ENABLED", true) &&
         (metrics_port != 0 ? metrics_port : OP_NODE_METRICS_PORT) == o->metrics_port)
         LOG_WARN("The conductor and op-node have the same --metrics.port", LOG_U("port", o->metrics_port));
 }

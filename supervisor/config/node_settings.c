@@ -6,9 +6,11 @@
 
 #include <inttypes.h>
 #include <string.h>
+#include <strings.h>
 
-const char *options_find_node_setting(const struct options *opts, char *const envp[], const char *flag_name,
-                                      const char *env_name)
+/* A switch without a value is true, and does not take the next argument. */
+static const char *find_setting(const struct options *opts, char *const envp[], const char *flag_name,
+                                const char *env_name, bool is_switch)
 {
     if (opts->node_argv == NULL)
         return NULL;
@@ -22,10 +24,26 @@ const char *options_find_node_setting(const struct options *opts, char *const en
             continue;
         if (name[len] == '=')
             text = name + len + 1;
+        else if (name[len] == '\0' && is_switch)
+            text = "true";
         else if (name[len] == '\0' && arg[1] != NULL)
             text = *++arg;
     }
     return text != NULL && *text != '\0' ? text : NULL;
+}
+
+const char *options_find_node_setting(const struct options *opts, char *const envp[], const char *flag_name,
+                                      const char *env_name)
+{
+    return find_setting(opts, envp, flag_name, env_name, false);
+}
+
+bool options_node_switch_is(const struct options *opts, char *const envp[], const char *flag_name, const char *env_name,
+                            bool wanted)
+{
+    const char *text = find_setting(opts, envp, flag_name, env_name, true);
+    bool value;
+    return text != NULL && go_parse_bool(text, &value) == 0 && value == wanted;
 }
 
 void options_read_safe_lag(struct options *opts, const struct given *given)
@@ -49,5 +67,7 @@ void options_read_safe_lag(struct options *opts, const struct given *given)
 void options_read_sync_mode(struct options *opts, const struct given *given)
 {
     const char *mode = options_find_node_setting(opts, given->envp, CLIENT_SYNC_FLAG, CLIENT_SYNC_VARIABLE);
-    opts->node_needs_block = mode != NULL && strcmp(mode, CLIENT_SYNC_NEEDS_BLOCK) == 0;
+    opts->node_engine_sync =
+        options_node_switch_is(opts, given->envp, CLIENT_ENGINE_SYNC_FLAG, CLIENT_ENGINE_SYNC_VARIABLE, true);
+    opts->node_needs_block = opts->node_engine_sync || (mode != NULL && strcasecmp(mode, CLIENT_SYNC_NEEDS_BLOCK) == 0);
 }

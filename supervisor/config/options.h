@@ -80,6 +80,7 @@ struct options {
     char *const *node_argv; /* what follows `--`, or command_words; NULL: op-node runs on its own */
     char **command_words;   /* of --node.command; owned */
     bool node_needs_block;  /* see CLIENT_SYNC_NEEDS_BLOCK */
+    bool node_engine_sync;  /* see CLIENT_ENGINE_SYNC_FLAG */
     uint64_t node_stop_timeout_ms;
     uint64_t node_restart_delay_max_ms;
     char node_user[OPTIONS_USER_SIZE]; /* "": the supervisor's user */
@@ -164,5 +165,8 @@ const char *options_version(void);
  * variable. NULL: it is not set or empty, or op-node is not managed. */
 const char *options_find_node_setting(const struct options *opts, char *const envp[], const char *flag_name,
                                       const char *env_name);
+/* Whether a boolean setting of the managed op-node is set to that value. */
+bool options_node_switch_is(const struct options *opts, char *const envp[], const char *flag_name, const char *env_name,
+                            bool wanted);
 
 #endif

@@ -61,8 +61,8 @@ int op_node_init(struct op_node *n, const struct options *opts, const struct rol
         n->user.is_own = true;
     }
     n->envp = child_environment_build_node(envp, rpc_url, child_line_is_json(opts->log_format));
-    static char own_head[] = CLIENT_SYNC_OWN_HEAD_ARGUMENT;
-    n->own_head_argv = add_argument(opts->node_argv, own_head);
+    static char own_head[] = CLIENT_SYNC_OWN_HEAD_ARGUMENT, no_engine_sync[] = "--" CLIENT_ENGINE_SYNC_FLAG "=false";
+    n->own_head_argv = add_argument(opts->node_argv, opts->node_engine_sync ? no_engine_sync : own_head);
     if (n->envp == NULL || n->own_head_argv == NULL) {
         snprintf(error, error_size, "out of memory");
         return -ENOMEM;

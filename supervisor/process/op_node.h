@@ -10,7 +10,7 @@
 
 struct op_node {
     char *const *argv;    /* borrowed from the options; NULL: op-node is not managed */
-    char **own_head_argv; /* with CLIENT_SYNC_OWN_HEAD_ARGUMENT at its end … */
+    char **own_head_argv; /* with an argument that turns execution-layer sync off … */
     bool finds_own_head;  /* … for the next start only */
     char **envp;
     const char *search_path; /* borrowed from the environment */

@@ -1,6 +1,6 @@
 # Folders as in supervisor/.
 oc_add_unit_test(config_options SOURCES config/options_test.c config/options_error_test.c config/l1_endpoint_test.c
-                 config/go_flags_test.c LIBS oc_conductor)
+                 config/go_flags_test.c config/sync_mode_test.c LIBS oc_supervisor)
 target_compile_definitions(config_options PRIVATE JWT_SECRET_FILE="${CMAKE_CURRENT_SOURCE_DIR}/config/jwt.hex")
 oc_add_unit_test(config_reload SOURCES config/reload_test.c LIBS oc_conductor)
 target_compile_definitions(config_reload PRIVATE JWT_SECRET_FILE="${CMAKE_CURRENT_SOURCE_DIR}/config/jwt.hex")

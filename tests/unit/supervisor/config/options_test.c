@@ -26,6 +26,8 @@ extern const struct CMUnitTest l1_endpoint_tests[];
 extern const size_t l1_endpoint_test_count;
 extern const struct CMUnitTest go_flags_tests[];
 extern const size_t go_flags_test_count;
+extern const struct CMUnitTest sync_mode_tests[];
+extern const size_t sync_mode_test_count;
 
 static size_t split(char *text, const char *separators, char **words)
 {
@@ -506,5 +508,6 @@ int main(void)
     int failed = cmocka_run_group_tests_name("options", tests, NULL, NULL);
     failed += _cmocka_run_group_tests("L1 endpoint", l1_endpoint_tests, l1_endpoint_test_count, NULL, NULL);
     failed += _cmocka_run_group_tests("Go flags", go_flags_tests, go_flags_test_count, NULL, NULL);
+    failed += _cmocka_run_group_tests("sync mode", sync_mode_tests, sync_mode_test_count, NULL, NULL);
     return failed + _cmocka_run_group_tests("option errors", options_error_tests, options_error_test_count, NULL, NULL);
 }
