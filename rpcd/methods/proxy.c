@@ -166,6 +166,10 @@ static void forward(struct rpc_call *call, const char *url)
         rpc_reply_error(call, JSONRPC_SERVER, "%s", not_leader);
         return;
     }
+    if (url[0] == '\0') { /* not -32601, on which op-batcher exits */
+        rpc_reply_error(call, JSONRPC_SERVER, "this node is a witness and has no clients to proxy to: use a sequencer");
+        return;
+    }
     text_put(&body, "{\"jsonrpc\":\"2.0\",\"id\":1,\"method\":\"%s\",\"params\":", call->msg.method->name);
     text_add(&body, params.len > 0 ? params.at : "[]", params.len > 0 ? params.len : 2);
     text_add(&body, "}", 1);

@@ -75,6 +75,10 @@ def witness_and_two_sequencers(s):
     witness = s.c.nodes[2]
     first = s.c.wait_sequencer()
     second = s.others(first, witness)[0]
+    try:
+        raise AssertionError(witness.call("miner_setMaxDASize", "0x1", "0x2"))
+    except cl.RpcError as refusal:  # op-batcher exits on the standard JSON-RPC codes
+        assert refusal.code == -32000 and "is a witness" in str(refusal), refusal
     s.cost("the leading sequencer dies", first.kill_tree, lambda: s.c.wait_sequencer(20, not_this=first), 10)
     assert s.c.leader() is second
     s.leads_for(second, 2)
