@@ -62,6 +62,21 @@ static member_set find_up_to_date(const struct head_case *c)
     return set;
 }
 
+/* In follow mode, no stall is long enough: while the only op-node with the replacement blocks is down, they are never
+ * batched, so the others keep their orphaned safe head. A replacement is therefore discarded only if a voter sees that
+ * it is orphaned, or if every op-node contradicts it, which includes the one that built it. */
+static bool may_discard_replacement(const struct head_case *c, uint64_t number, member_set contradicting)
+{
+    bool is_unanimous = true;
+    for (unsigned i = 0; i < c->members->count; i++) {
+        const struct member_head *m = &c->members->of[i];
+        if (m->counts && l1_evidence_shows_orphaned(c, m, number))
+            return true;
+        is_unanimous &= m->is_witness || m->is_placeholder || (contradicting >> i & 1) != 0;
+    }
+    return is_unanimous;
+}
+
 static void rule_derived(const struct head_case *c, const struct member_head *a, struct head_verdict *v)
 {
     const struct block_id *head = chain_record_head(c->record), *safe = &a->derived;
@@ -75,8 +90,12 @@ static void rule_derived(const struct head_case *c, const struct member_head *a,
                                .witnesses = SAME(c->members, derived, safe)};
     if (theirs != safe)
         v->witnesses &= SAME(c->members, facts.ancestor, theirs);
-    if (find_why_discarded(c->record, safe) != REWIND_NONE)
-        v->witnesses &= is_any_on_chain(c) || !c->has_stood_still ? 0 : find_up_to_date(c);
+    if (find_why_discarded(c->record, safe) == REWIND_NONE)
+        return;
+    /* After a rewind below the index, newly derived blocks look discarded too. A dead node must not block those. */
+    if (chain_record_gave_up(c->record, safe) != REWIND_NONE && !may_discard_replacement(c, ours.number, v->witnesses))
+        v->witnesses = 0;
+    v->witnesses &= is_any_on_chain(c) || !c->has_stood_still ? 0 : find_up_to_date(c);
 }
 
 static void rule_bad_hash(const struct head_case *c, const struct member_head *a, struct head_verdict *v)

@@ -181,6 +181,16 @@ bool l1_evidence_confirms_head(const struct head_case *c, const struct member_he
     return e != NULL && hash_is_known(e->origin.hash) && view_confirms(c->record, view_of(c, m, e), e);
 }
 
+bool l1_evidence_shows_orphaned(const struct head_case *c, const struct member_head *m, uint64_t number)
+{
+    const struct epoch *e = chain_record_epoch_of(c->record, number);
+    if (e == NULL)
+        return false;
+    const struct l1_view *view = view_of(c, m, e);
+    const struct epoch *lost = chain_record_epoch_on(c->record, &view->lost);
+    return lost != NULL && lost->first <= number && !is_stuck(c, view);
+}
+
 bool l1_evidence_lacks_next_origin(const struct head_case *c, const struct member_head *m)
 {
     const struct epoch *e = epoch_above(c->record, &m->head);

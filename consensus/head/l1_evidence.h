@@ -34,5 +34,7 @@ bool l1_evidence_confirms_head(const struct head_case *c, const struct member_he
 bool l1_evidence_lacks_next_origin(const struct head_case *c, const struct member_head *member);
 /* Whether a reorg of L1 can be why this member's op-node stands where it went back to, as far as the member knows. */
 bool l1_evidence_may_explain(const struct head_case *c, const struct member_head *member);
+/* Whether this member's view of L1 is current, and has lost the origin of that block or an earlier origin. */
+bool l1_evidence_shows_orphaned(const struct head_case *c, const struct member_head *member, uint64_t number);
 
 #endif

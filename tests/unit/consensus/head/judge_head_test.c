@@ -243,6 +243,36 @@ static void a_stale_safe_head_in_follow_mode_does_not_return_early(void **state)
     assert_int_equal(members_judge((struct head_case){.stall_l1 = L1_HEAD - 1}).evidence.kind, EVIDENCE_NONE);
 }
 
+/* In follow mode, op-nodes read new L1 blocks and still keep an orphaned safe head. */
+static void replacements_survive_an_outage_of_their_only_op_node(void **state)
+{
+    (void)state;
+    history_move(record, make_block(111, 1), REWIND_L1_REORG);
+    history_extend(record, 112, 116, 2);
+    for (struct member_head *m = members.of; m < members.of + 3; m++) {
+        m->safe_head = make_block(115, 1);
+        m->facts.node_l1 = make_blind_view(L1_HEAD, 2);
+        m->derivation.current_l1 = L1_HEAD;
+    }
+    members.of[0].answers = false;
+    assert_int_equal(judge_after_a_standstill().evidence.kind, EVIDENCE_NONE);
+    struct l1_view view = make_blind_view(L1_HEAD, 2);
+    view.lost = make_l1_block(116 / EPOCH_BLOCKS, 2); /* a later reorg, which leaves block 115 valid */
+    member_asks_l1(&members.of[1], view);
+    assert_int_equal(judge_after_a_standstill().evidence.kind, EVIDENCE_NONE);
+    view.lost = make_l1_block(112 / EPOCH_BLOCKS, 2);
+    member_asks_l1(&members.of[1], view);
+    assert_int_equal(judge_after_a_standstill().evidence.kind, EVIDENCE_DERIVED);
+    view.head = make_l1_block(L1_HEAD - 2, 1); /* the endpoint is stuck on the old fork */
+    member_asks_l1(&members.of[1], view);
+    assert_int_equal(judge_after_a_standstill().evidence.kind, EVIDENCE_NONE);
+    members.of[0].is_witness = true; /* then no op-node is missing */
+    assert_int_equal(judge_after_a_standstill().evidence.kind, EVIDENCE_DERIVED);
+    members.of[0].is_witness = false;
+    members.of[0].answers = true; /* it has left the replacements, too */
+    assert_int_equal(judge_after_a_standstill().evidence.kind, EVIDENCE_DERIVED);
+}
+
 static void a_safe_head_that_l1_has_again_replaces_the_new_blocks(void **state)
 {
     (void)state;
@@ -252,6 +282,7 @@ static void a_safe_head_that_l1_has_again_replaces_the_new_blocks(void **state)
     /* No stall is long enough while one witness may not have noticed the reorg. */
     for (unsigned i = 1; i < 3; i++) {
         members.of[i].facts.node_l1 = make_blind_view(L1_HEAD, 1);
+        members.of[i].facts.node_l1.lost = make_l1_block(112 / EPOCH_BLOCKS, 2);
         members.of[i].derivation.current_l1 = L1_HEAD - 1;
         assert_int_equal(judge_after_a_standstill().evidence.kind, EVIDENCE_NONE);
         members.of[i].derivation.current_l1++;
@@ -343,6 +374,7 @@ int main(void)
         MEMBERS_TEST(not_even_force_adopts_a_block_that_nobody_has),
         MEMBERS_TEST(an_operator_may_choose_the_first_head),
         MEMBERS_TEST(a_stale_safe_head_in_follow_mode_does_not_return_early),
+        MEMBERS_TEST(replacements_survive_an_outage_of_their_only_op_node),
         MEMBERS_TEST(a_safe_head_that_l1_has_again_replaces_the_new_blocks),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
