@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <unistd.h>
 
 /* How far zeros are written ahead of the log, and how much at once. */
@@ -17,6 +18,7 @@
 #define PIECE_BYTES ((uint64_t)256 << 10)
 /* A removed segment is freed in pieces of this size. */
 #define OLD_PIECE_BYTES ((uint64_t)2 << 20)
+#define HUGE_PAGE_BYTES ((size_t)2 << 20)
 
 uint32_t segment_header_crc(const struct segment_header *h)
 {
@@ -46,10 +48,12 @@ void segments_close(struct segments *s)
     for (unsigned i = 0; i < s->count; i++)
         free(s->list[i].records);
     free(s->list);
+    free(s->batch);
     fd_close(&s->fd);
     fd_close(&s->spare_fd);
     fd_close(&s->old_fd);
     s->list = NULL;
+    s->batch = NULL;
     s->count = 0;
 }
 
@@ -268,15 +272,23 @@ static unsigned fit_batch(const struct segment *g, struct entry *const *entries,
     return n;
 }
 
+/* Direct I/O hands the device one descriptor for each physically contiguous piece, so a megabyte of ordinary pages can
+ * fill a virtual disk's queue. Writing from huge pages saves more than the copy costs, even for a single record. */
+static uint8_t *get_batch_buffer(struct segments *s)
+{
+    if (s->batch == NULL && (s->batch = aligned_alloc(HUGE_PAGE_BYTES, SEGMENT_BATCH_MAX_BYTES)) != NULL)
+        (void)madvise(s->batch, SEGMENT_BATCH_MAX_BYTES, MADV_HUGEPAGE);
+    return s->batch;
+}
+
 /* Returns the number of entries written, with their header checksums in ret_crcs, or -errno. */
-static int write_batch(const struct segments *s, const struct segment *g, struct entry *const *entries, unsigned count,
+static int write_batch(struct segments *s, const struct segment *g, struct entry *const *entries, unsigned count,
                        uint32_t *ret_crcs)
 {
     uint64_t batch_bytes;
     size_t bytes, filled = 0;
     count = fit_batch(g, entries, count, &batch_bytes);
-    /* Batches form only while the disk is the bottleneck, so the copy is cheap by comparison. */
-    uint8_t *copy = count > 1 ? aligned_alloc(DISK_BLOCK, batch_bytes) : NULL;
+    uint8_t *copy = batch_bytes <= SEGMENT_BATCH_MAX_BYTES ? get_batch_buffer(s) : NULL;
     const uint8_t *data = copy != NULL ? copy : entry_buffer(entries[0], &bytes);
     if (copy == NULL)
         count = 1;
@@ -291,7 +303,6 @@ static int write_batch(const struct segments *s, const struct segment *g, struct
     int rc = disk_file_write_at(s->fd, data, filled, g->end);
     while (keeper_make_room(s->keeper, rc)) /* not every file system allocates in advance */
         rc = disk_file_write_at(s->fd, data, filled, g->end);
-    free(copy);
     return rc < 0 ? rc : (int)count;
 }
 

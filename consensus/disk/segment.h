@@ -53,6 +53,7 @@ struct segments {
     uint32_t chain;        /* header checksum of the last record; 0: none before */
     struct keeper *keeper; /* hears of every change, and takes the files that the log lets go; may be NULL */
     uint64_t skip_below;   /* segments_load need not read the entries below this one; 0: it reads all */
+    uint8_t *batch;        /* SEGMENT_BATCH_MAX_BYTES in which a batch is assembled; NULL: not allocated yet */
 };
 
 void segments_init(struct segments *s, int dir_fd, uint64_t salt, uint64_t segment_bytes);
