@@ -25,6 +25,7 @@
 /* The most that a snapshot file contains besides its data. */
 #define SNAPSHOT_EXTRA_BYTES ((uint64_t)40 << 10)
 #define IDLE_NS UINT64_C(10000000)         /* after this long without a job the disk is idle */
+#define PREPARE_NS UINT64_C(20000000)      /* after this much longer, a burst of entries is over */
 #define IDLE_STEP_NS UINT64_C(1000000)     /* between two steps of idle work */
 #define END_PERIOD_NS UINT64_C(1000000000) /* how often a busy disk saves the end of the log */
 /* If saving the end of the log takes this long, the disk is slow. It then rests from such work for ten times as long.
@@ -258,13 +259,14 @@ static void save_end_and_rest(struct disk *d)
     d->rest_end_ns = took_ns < SLOW_NS ? 0 : d->end_ns + (rest_ns < REST_MAX_NS ? rest_ns : REST_MAX_NS);
 }
 
-/* When the disk is idle, saves the end of the log and then prepares the files for the next writes. It does so in small
- * steps, so that a new job never waits long. While the disk is busy, saves the end of the log once a second. With the
- * mutex held. */
+/* When the disk is idle, saves the end of the log and then prepares the files for the next writes. Each step is one
+ * small write, so that a new job never waits long. While the disk is busy, saves the end of the log once a second. With
+ * the mutex held. */
 static void use_idle_time(struct disk *d)
 {
-    uint64_t pause = IDLE_NS;
-    for (bool more = true; more; pause = IDLE_STEP_NS) {
+    bool more = true;
+    for (unsigned step = 0; more; step++) {
+        const uint64_t pause = step == 0 ? IDLE_NS : step == 1 ? PREPARE_NS : IDLE_STEP_NS;
         const uint64_t end = d->rest_end_ns > clock_mono_ns() + pause ? d->rest_end_ns : clock_mono_ns() + pause;
         while (STAILQ_EMPTY(&d->waiting) && !d->stopping && clock_mono_ns() < end)
             wait_until(d, end);
@@ -274,7 +276,7 @@ static void use_idle_time(struct disk *d)
             return;
         pthread_mutex_unlock(&d->mutex);
         save_end_and_rest(d);
-        more = is_idle && (d->rest_end_ns != 0 || segments_prepare(d->segments));
+        more = is_idle && (step == 0 || d->rest_end_ns != 0 || segments_prepare(d->segments));
         pthread_mutex_lock(&d->mutex);
         d->bytes = segments_bytes(d->segments) + d->snapshot_bytes;
     }

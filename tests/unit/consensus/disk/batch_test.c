@@ -23,6 +23,7 @@ static const uint8_t ZEROS[DISK_BLOCK];
 static sem_t held, released;
 static atomic_uint writes; /* of entries from FIRST on */
 static atomic_bool is_disk_broken;
+static atomic_bool holds_next_write, was_last_held, has_entry_followed_held;
 
 static void wait_for(sem_t *semaphore)
 {
@@ -36,7 +37,10 @@ ssize_t pwrite(int fd, const void *data, size_t len, off_t offset)
     struct segment_header h = {0};
     memcpy(&h, data, len < sizeof h ? len : sizeof h);
     const uint64_t index = le32toh(h.magic) == SEGMENT_MAGIC && h.type != SEGMENT_RECORD_END ? le64toh(h.index) : 0;
-    if (index == FIRST - 1) {
+    if (was_last_held)
+        has_entry_followed_held = index != 0;
+    was_last_held = atomic_exchange(&holds_next_write, false) || index == FIRST - 1;
+    if (was_last_held) {
         sem_post(&held);
         wait_for(&released);
     }
@@ -105,6 +109,7 @@ static void queued_entries_share_writes(void **state)
         {4, 1 << 20, 20, ENTRY_BYTES, 20}, /* an earlier release may open this directory */
         {5, 1 << 20, SEGMENT_BATCH_ENTRIES_MAX + 1, 1, 2},
         {5, 16 << 20, 3, 3 << 20, 2},
+        {5, 32 << 20, 2, SEGMENT_BATCH_MAX_BYTES, 2},
         {5, SMALL_SEGMENT, 7, ENTRY_BYTES, 2}, /* the last one would take the place of the end mark */
         {5, SMALL_SEGMENT, 3, 2 * SMALL_SEGMENT, 3},
     };
@@ -145,6 +150,18 @@ static void no_entry_of_a_failed_batch_is_reported(void **state)
     assert_int_equal(fixture_wait(f).kind, STORAGE_DISK_FAILED);
     expect_log(f, 2, 0);
     assert_int_equal(writes, 1);
+}
+
+static void an_entry_waits_for_one_idle_write_at_most(void **state)
+{
+    struct fixture *f = *state;
+    start_and_hold(f, 5, SEGMENT_DEFAULT_BYTES);
+    holds_next_write = true; /* that of `end`, after which an idle disk writes zeros ahead of the log */
+    release_until(f, 2);
+    wait_for(&held);
+    queue(f, 3, 3, ENTRY_BYTES);
+    release_until(f, 3);
+    assert_true(has_entry_followed_held);
 }
 
 /* Tries every subset of the six disk blocks of a batch. */
@@ -229,6 +246,7 @@ int main(void)
         T(queued_entries_share_writes),
         T(a_batch_ends_at_a_truncation),
         T(no_entry_of_a_failed_batch_is_reported),
+        T(an_entry_waits_for_one_idle_write_at_most),
         T(a_torn_batch_is_dropped_from_its_first_gap),
         T(damage_to_a_completed_last_batch_is_a_lost_tail),
         T(damage_to_an_earlier_batch_is_corruption),
