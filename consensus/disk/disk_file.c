@@ -11,9 +11,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
+
+#define HUGE_PAGE_BYTES ((size_t)2 << 20)
 
 int disk_file_open_direct(int dir_fd, const char *name, int flags)
 {
@@ -21,6 +24,15 @@ int disk_file_open_direct(int dir_fd, const char *name, int flags)
     if (fd < 0 && errno == EINVAL)
         fd = openat(dir_fd, name, flags | O_DSYNC | O_CLOEXEC, 0600);
     return fd < 0 ? -errno : fd;
+}
+
+uint8_t *disk_file_alloc_buffer(size_t bytes)
+{
+    void *buffer = NULL;
+    if (posix_memalign(&buffer, HUGE_PAGE_BYTES, bytes) != 0)
+        return NULL;
+    (void)madvise(buffer, bytes, MADV_HUGEPAGE);
+    return buffer;
 }
 
 int disk_file_write_at(int fd, const void *data, size_t len, uint64_t offset)

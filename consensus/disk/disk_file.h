@@ -12,6 +12,10 @@
 /* Opens a file for durable writes. They bypass the page cache, unless the file system refuses O_DIRECT (tmpfs). Returns
  * the fd or -errno. */
 int disk_file_open_direct(int dir_fd, const char *name, int flags);
+/* Allocates a buffer for direct I/O, in huge pages if the kernel has any. The device gets one descriptor for each
+ * physically contiguous piece, so a megabyte of ordinary pages can fill a virtual disk's queue. The caller frees it.
+ * NULL: out of memory. */
+uint8_t *disk_file_alloc_buffer(size_t bytes);
 int disk_file_write_at(int fd, const void *data, size_t len, uint64_t offset);
 /* Replaces a small file atomically. Returns 0 when the new contents are durable, else -errno. */
 int disk_file_replace(int dir_fd, const char *name, const void *data, size_t len);

@@ -10,7 +10,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
 #include <unistd.h>
 
 /* How far zeros are written ahead of the log, and how much at once. */
@@ -18,7 +17,6 @@
 #define PIECE_BYTES ((uint64_t)256 << 10)
 /* A removed segment is freed in pieces of this size. */
 #define OLD_PIECE_BYTES ((uint64_t)2 << 20)
-#define HUGE_PAGE_BYTES ((size_t)2 << 20)
 
 uint32_t segment_header_crc(const struct segment_header *h)
 {
@@ -272,15 +270,6 @@ static unsigned fit_batch(const struct segment *g, struct entry *const *entries,
     return n;
 }
 
-/* Direct I/O hands the device one descriptor for each physically contiguous piece, so a megabyte of ordinary pages can
- * fill a virtual disk's queue. Writing from huge pages saves more than the copy costs, even for a single record. */
-static uint8_t *get_batch_buffer(struct segments *s)
-{
-    if (s->batch == NULL && (s->batch = aligned_alloc(HUGE_PAGE_BYTES, SEGMENT_BATCH_MAX_BYTES)) != NULL)
-        (void)madvise(s->batch, SEGMENT_BATCH_MAX_BYTES, MADV_HUGEPAGE);
-    return s->batch;
-}
-
 /* Returns the number of entries written, with their header checksums in ret_crcs, or -errno. */
 static int write_batch(struct segments *s, const struct segment *g, struct entry *const *entries, unsigned count,
                        uint32_t *ret_crcs)
@@ -288,7 +277,10 @@ static int write_batch(struct segments *s, const struct segment *g, struct entry
     uint64_t batch_bytes;
     size_t bytes, filled = 0;
     count = fit_batch(g, entries, count, &batch_bytes);
-    uint8_t *copy = batch_bytes <= SEGMENT_BATCH_MAX_BYTES ? get_batch_buffer(s) : NULL;
+    if (s->batch == NULL)
+        s->batch = disk_file_alloc_buffer(SEGMENT_BATCH_MAX_BYTES);
+    /* Writing from this buffer saves more than the copy costs, even for a single record. */
+    uint8_t *copy = batch_bytes <= SEGMENT_BATCH_MAX_BYTES ? s->batch : NULL;
     const uint8_t *data = copy != NULL ? copy : entry_buffer(entries[0], &bytes);
     if (copy == NULL)
         count = 1;

@@ -68,10 +68,10 @@ uint64_t segment_reader_next_data(struct segment_reader *r, uint64_t at)
 /* Makes room for `bytes` in the buffer and keeps what it holds. */
 static int reserve(struct segment_reader *r, size_t bytes)
 {
-    void *buffer = NULL;
     if (bytes <= r->room)
         return 0;
-    if (posix_memalign(&buffer, DISK_BLOCK, bytes) != 0)
+    uint8_t *buffer = disk_file_alloc_buffer(bytes);
+    if (buffer == NULL)
         return -ENOMEM;
     (void)madvise(buffer, bytes, MADV_POPULATE_WRITE); /* one call instead of a fault for each page */
     if (r->have > 0)
