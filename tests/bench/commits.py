@@ -23,7 +23,7 @@ def floor_round(figures, floors, quick, sizes=SIZES):
         size, count = SIZES[label], count // 2
         for writers in (1, 3):
             for mode in ("rewrite", "fresh"):
-                if mode == "fresh" and (quick or label not in ("10 KB", "100 KB", "1 MB")):
+                if mode == "fresh" and label not in ("10 KB", "100 KB", "1 MB"):
                     continue
                 values = floors.disk(size, writers, count, mode)
                 figures.add(f"floor disk x{writers} {mode} {label} p50", percentile(values, 0.5) / 1000, "ms")
@@ -32,11 +32,11 @@ def floor_round(figures, floors, quick, sizes=SIZES):
         figures.add(f"floor memcpy {label} p50", percentile(floors.wire("memcpy", size, count), 0.5) / 1000, "ms")
 
 
-def commit_round(figures, quiet, quick, sizes=SIZES):
+def commit_round(figures, quiet, quick, sizes=SIZES, kinds=("json", "ssz")):
     nodes = len(quiet.cluster.nodes)
     for label, count in counts(quick, sizes).items():
         size = SIZES[label]
-        for kind in ("json", "ssz"):
+        for kind in kinds:
             name = f"commit {nodes} node{'s' if nodes > 1 else ''} {kind} {label}"
             before = quiet.stage_sums()
             add_latency(figures, name, quiet.commit(size, kind, count, gap_ms=2))
@@ -49,12 +49,18 @@ def commit_round(figures, quiet, quick, sizes=SIZES):
                             1000 * (after[1][0] - before[1][0]) / (after[1][1] - before[1][1]), "ms")
 
 
-def rpcd_work(figures, quiet, quick):
+def rpcd_work(figures, quiet, floors, quick):
     pid = processes(quiet.leader)["rpcd"]
     n = 20 if quick else 50
     before = cpu_seconds(pid)
     quiet.commit(1_000_000, "json", n, gap_ms=2)
     figures.add("rpcd CPU per 1 MB json commit", 1000 * (cpu_seconds(pid) - before) / n, "ms")
+    figures.add("CPU for only receiving a 1 MB json commit", sum(floors.receive(1_000_000, n, 2)) / n / 1000, "ms")
+
+
+def wake_up_floor(figures, floors):
+    """A process that only answers a small message at the rate of Raft's heartbeats."""
+    figures.add("CPU for one bare wake-up", percentile(floors.receive(1000, 40, 75), 0.5), "µs")
 
 
 def spaced(figures, quiet, quick):

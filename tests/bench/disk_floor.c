@@ -12,10 +12,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <time.h>
 #include <unistd.h>
 
-enum { BLOCK = 4096, PIECE_BYTES = 1 << 20 };
+enum { BLOCK = 4096, PIECE_BYTES = 1 << 20, HUGE_PAGE = 2 << 20 };
 
 static uint64_t now_ns(void)
 {
@@ -43,9 +44,11 @@ int main(int argc, char **argv)
     size_t area = (bytes * count + PIECE_BYTES - 1) & ~(size_t)(PIECE_BYTES - 1);
     void *buffer = NULL;
 
-    if (bytes == 0 || posix_memalign(&buffer, BLOCK, bytes > PIECE_BYTES ? bytes : PIECE_BYTES) != 0)
+    size_t room = (bytes + HUGE_PAGE - 1) & ~(size_t)(HUGE_PAGE - 1);
+    if (bytes == 0 || posix_memalign(&buffer, HUGE_PAGE, room) != 0)
         return 2;
-    memset(buffer, 0x5a, bytes > PIECE_BYTES ? bytes : PIECE_BYTES);
+    (void)madvise(buffer, room, MADV_HUGEPAGE);
+    memset(buffer, 0x5a, room);
     int fd = open(argv[1], O_RDWR | O_CREAT | O_TRUNC | O_DIRECT | O_DSYNC, 0600);
     if (fd < 0)
         return fail(argv[1]);

@@ -165,10 +165,11 @@ def cost(figures, bin_dir, directory, name, seconds, block_ms, payload_bytes):
         time.sleep(3)
         for node, of in watch_cost(cluster.nodes, seconds).items():
             role = "leader" if node == lead.name else "follower"
-            for process, (cpu, pss) in of.items():
+            for process, (cpu, pss, _) in of.items():
                 figures.add(f"{name}: {role} {process} CPU", cpu, "%")
                 figures.add(f"{name}: {role} {process} PSS", pss, "MB")
-            figures.add(f"{name}: {role} all CPU", sum(c for c, _ in of.values()), "%")
-            figures.add(f"{name}: {role} all PSS", sum(p for _, p in of.values()), "MB")
+            figures.add(f"{name}: {role} all CPU", sum(c for c, _, _ in of.values()), "%")
+            figures.add(f"{name}: {role} all PSS", sum(p for _, p, _ in of.values()), "MB")
+            figures.add(f"{name}: {role} all wake-ups", sum(w for _, _, w in of.values()), "/s")
         cluster.stop()
         cluster.check_journals()

@@ -49,17 +49,20 @@ def arrival_ns(sock, size):
     return seconds * 10**9 + nanoseconds
 
 
-def measure_delays(figures, name, clients, frame, send, count):
-    """send() returns when it began to send the last byte."""
-    for sock in clients:
-        sock.setsockopt(socket.SOL_SOCKET, SO_TIMESTAMPNS, 1)
+def measure_delays(figures, sides, frame, count):
+    """The sides are (name, clients, send) and take turns. send() returns when it began to send the last byte."""
+    for _, clients, _ in sides:
+        for sock in clients:
+            sock.setsockopt(socket.SOL_SOCKET, SO_TIMESTAMPNS, 1)
     time.sleep(0.1)  # the kernel turns its stamps on a moment later
-    samples = []
+    samples = {name: [] for name, _, _ in sides}
     for _ in range(count + 10):
-        start_ns = send()
-        time.sleep(0.02)
-        samples += [((arrival_ns(sock, len(frame)) - start_ns) / 1000, 0) for sock in clients]
-    add_latency(figures, name, samples[10 * len(clients):])  # the windows of TCP open during the first ones
+        for name, clients, send in sides:
+            start_ns = send()
+            time.sleep(0.02)
+            samples[name] += [((arrival_ns(sock, len(frame)) - start_ns) / 1000, 0) for sock in clients]
+    for name, clients, _ in sides:
+        add_latency(figures, name, samples[name][10 * len(clients):])  # the windows of TCP open during the first ones
 
 
 def latency(figures, quiet, kib, client_count, count):
@@ -79,13 +82,12 @@ def latency(figures, quiet, kib, client_count, count):
             sock.sendall(frame)
         return start_ns
 
-    measure_delays(figures, name, clients, frame, send_to_relay, count)
-    clients = [socket.create_connection(("127.0.0.1", quiet.source_port), 5) for _ in clients]
+    bare_clients = [socket.create_connection(("127.0.0.1", quiet.source_port), 5) for _ in clients]
     senders = [quiet.listener.accept_tcp().sock for _ in clients]
     for sock in senders:
         sock.settimeout(None)
         sock.setsockopt(socket.SOL_SOCKET, socket.SO_SNDBUF, len(SINK))
-    measure_delays(figures, f"{name}, bare sends", clients, frame, send_to_each, count)
+    measure_delays(figures, [(name, clients, send_to_relay), (f"{name}, bare sends", bare_clients, send_to_each)], frame, count)
 
 
 def stream(source, readers, seconds, look):
@@ -127,11 +129,12 @@ def load(figures, quiet, count):
     figures.add(f"{name}: relay peak RSS", int(peak[1]) / 1024, "MB")
 
 
-def measure(figures, bench, data, quick):
+def measure(figures, steps, bench, data, quick):
     resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
     with RelayCluster(bench, data) as quiet:
-        for _ in range(1 if quick else 3):
-            for kib, clients in ((4, 100), (33, 100), (200, 100), (200, 3)):
-                latency(figures, quiet, kib, clients, 20 if quick else 200)
-            for count in () if quick else (0, 1000):
-                load(figures, quiet, count)
+        for _ in range(1 if quick else 5):
+            for kib in (4, 33, 200):
+                steps.run(f"flashblocks of {kib} KiB", lambda kib=kib: latency(figures, quiet, kib, 100, 20 if quick else 100))
+        steps.run("flashblocks to 3 clients", lambda: latency(figures, quiet, 200, 3, 20 if quick else 100))
+        for count in (0, 1000) * (1 if quick else 3):
+            steps.run(f"commits beside {count} clients", lambda count=count: load(figures, quiet, count))

@@ -119,10 +119,10 @@ def old_blocks(figures, bench, directory):
                       lambda: BACKLOG)
 
 
-def measure(figures, steps, bench, data):
+def measure(figures, steps, bench, data, quick=False):
     steps.run("memory with large blocks", lambda: memory(figures, bench, data / "kept-memory"))
     steps.run("1,000 and 10,000 kept blocks", lambda: growth(figures, bench, data / "kept-growth"))
-    for turn in range(ROUNDS):
+    for turn in range(1 if quick else ROUNDS):
         steps.run("commits while a follower gets old blocks",
                   lambda turn=turn: old_blocks(figures, bench, data / f"kept-old-{turn}"))
     os.sched_setaffinity(0, CPUS)

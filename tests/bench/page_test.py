@@ -27,11 +27,12 @@ class PageTest(unittest.TestCase):
         for name in PAGES:
             shutil.copy(ROOT / name, self.dir / name)
 
-    def write(self, *runs):
-        """Each run has the rounds of two figures, so all others are missing. Returns the pages."""
+    def write(self, *runs, others=()):
+        """Each run has the rounds of two figures, and `others`. The rest is missing. Returns the pages."""
         files = [self.dir / f"{i}.json" for i in range(len(runs))]
         for file, rounds in zip(files, runs):
             figures = dict.fromkeys((KILL, COMMIT), {"unit": "ms", "rounds": rounds})
+            figures.update({name: {"unit": "ms", "rounds": values} for name, values in others})
             file.write_text(json.dumps({"machine": MACHINE, "figures": figures}))
         done = subprocess.run([sys.executable, ROOT / "tests/bench/page", "--root", self.dir, *files],
                               capture_output=True, text=True, timeout=60, check=False)
@@ -49,6 +50,13 @@ class PageTest(unittest.TestCase):
 
     def test_a_later_run_counts_and_a_miss_is_bold(self):
         self.assertIn("| **151 ms** | 150 ms |", self.write([47], [151])[1])
+
+    def test_ratios_pair_the_rounds_and_have_a_direction(self):
+        relay = "flashblock of 4 KiB to 100 clients"
+        page = self.write([1, 2, 4], others=[("peer: commit json 100 KB p50", [9, 30, 32]),
+                                             (f"{relay} p99", [2.4]), (f"{relay}, bare sends p99", [2])])[1]
+        self.assertIn("| 30 ms | 2.0 ms | **9.00** | at least 10 |", page)
+        self.assertIn("| 2.4 ms | 2.0 ms | 1.20 | at most 1.3 |", page)
 
 
 if __name__ == "__main__":

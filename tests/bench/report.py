@@ -12,9 +12,6 @@ from tools import SIZES, STAGES
 
 # Name, figure, limit: the figure must not be above the limit, or with ">" not below it.
 ABSOLUTE = [
-    ("conductor_leader, 64 connections", "conductor_leader, 64 connections", 80_000, ">"),
-    ("conductor_leader p99", "conductor_leader, 64 connections p99", 1, "<"),
-    ("rpcd work per 1 MB payload", "rpcd CPU per 1 MB json commit", 0.5, "<"),
     ("planned transfer, end of the block to sequencer started, p95", "planned transfer to sequencer started p95", 50, "<"),
     ("managed op-node dies to sequencer started, p95", "op-node death to sequencer started p95", 100, "<"),
     ("node killed to sequencer started, p95", "node kill to sequencer started p95", 150, "<"),
@@ -23,29 +20,27 @@ ABSOLUTE = [
     ("rpcd killed to serving again", "rpcd killed to serving again", 50, "<"),
     ("healthd killed to serving again", "healthd killed to serving again", 50, "<"),
     ("consensus killed to serving again", "consensus killed to serving again", 50, "<"),
-    *((f"flashblock of {kib} KiB to 100 clients, p99", f"flashblock of {kib} KiB to 100 clients p99", 1, "<") for kib in (33, 200)),
     ("memory of a node, idle", "idle: leader all PSS", 25, "<"),
     ("memory of a node, 1 s x 100 KB", "1 s x 100 KB: leader all PSS", 60, "<"),
     ("memory of a node, 200 ms x 2 MB", "200 ms x 2 MB: leader all PSS", 80, "<"),
     ("CPU of an idle follower, 1 s blocks", "idle: follower all CPU", 0.5, "<"),
     ("disk of a node without its kept blocks (4 segments)", "disk of one node after the load", 4 * 64 + 2, "<"),
 ]
-TIMES_GO = {"10 KB": 4, "100 KB": 8, "1 MB": 12}
-RELATIVE = [("10 KB", 3), ("100 KB", 2), ("1 MB", 1.5)]
+TIMES_GO = {"10 KB": 5, "100 KB": 10, "1 MB": 15}
+# Figure: the reference that is measured in the same round, and the limit for figure / reference.
+RELATIVE = {
+    "conductor_leader, 64 connections": ("nginx, 64 connections", 0.7, ">"),
+    "conductor_leader, 64 connections p99": ("nginx, 64 connections p99", 2, "<"),
+    "rpcd CPU per 1 MB json commit": ("CPU for only receiving a 1 MB json commit", 2, "<"),
+    **{f"flashblock of {kib} KiB to 100 clients p99": (f"flashblock of {kib} KiB to 100 clients, bare sends p99", 1.3, "<")
+       for kib in (4, 33, 200)},
+    **{f"peer: commit json {size} p50": (f"ours: commit json {size} p50", times, ">") for size, times in TIMES_GO.items()},
+}
 
 
 def ratios(figures):
-    """(name, value, limit, …): commits compared with three simultaneous writers on the same disk in the same run."""
+    """(name, value, limit, …): the tail of the commit latency, and the cost of TLS."""
     rows = []
-    for label, limit in RELATIVE:
-        for mode in ("rewrite", "fresh"):
-            commit = figures.values.get(f"commit 3 nodes json {label} p50")
-            floor = figures.values.get(f"floor disk x3 {mode} {label} p50")
-            if commit and floor:
-                by_round = [c / f for c, f in zip(commit, floor)]
-                middle = sorted(by_round)[len(by_round) // 2]
-                text = "preallocated, never written" if mode == "fresh" else "written over"
-                rows.append((f"commit {label} p50 / three writers ({text})", middle, limit, min(by_round), max(by_round)))
     p50, p99 = (figures.values.get(f"commit 3 nodes json 100 KB {p}") for p in ("p50", "p99"))
     if p50 and p99:
         by_round = [b / a for a, b in zip(p50, p99)]
@@ -63,6 +58,10 @@ def verdicts(figures):
     rows = []
     for name, value, limit, low, high in ratios(figures):
         rows.append((name, f"{value:.2f}", f"<= {limit}", "met" if value <= limit else "MISSED", f"{low:.2f} - {high:.2f}"))
+    for name, (reference, limit, sign) in RELATIVE.items():
+        value = figures.ratio(name, reference)
+        verdict = "not measured" if value is None else "met" if (value >= limit if sign == ">" else value <= limit) else "MISSED"
+        rows.append((f"{name} / {reference}", "-" if value is None else f"{value:.2f}", f"{sign}= {limit:g}", verdict, ""))
     for name, figure, limit, sign in ABSOLUTE:
         value = figures.get(figure)
         if value is None:

@@ -4,6 +4,7 @@ import http.client
 import math
 import pathlib
 import re
+import socket
 import statistics
 import subprocess
 import sys
@@ -37,6 +38,11 @@ class Figures:
 
     def get(self, name):
         return statistics.median(self.values[name]) if name in self.values else None
+
+    def ratio(self, above, below):
+        """The median of the rounds' ratios, because the machine's speed varies less within a round."""
+        rounds = [a / b for a, b in zip(self.values.get(above, ()), self.values.get(below, ())) if b]
+        return statistics.median(rounds) if rounds else None
 
     def spread(self, name):
         return min(self.values[name]), max(self.values[name])
@@ -73,6 +79,17 @@ class Floors:
         return self._numbers([subprocess.Popen([self.tools / "wire_floor", kind, str(size), str(count)],
                                                stdout=subprocess.PIPE, text=True)])
 
+    def receive(self, size, count, gap_ms):
+        """Microseconds of CPU time for only receiving each JSON commit of that size."""
+        with socket.create_server(("127.0.0.1", 0)) as listener:
+            listener.settimeout(30)
+            load = begin_load(self.tools, listener.getsockname()[1], "json", size, count, gap_ms, (0, "0x" + "00" * 32))
+            with listener.accept()[0] as connection:
+                values = self._numbers([subprocess.Popen([self.tools / "wire_floor", "http", str(2 * size + 65536), str(count)],
+                                                         stdin=connection, stdout=subprocess.PIPE, text=True)])
+        finish_load(load)
+        return values
+
 
 # ---- what processes cost ----
 
@@ -88,6 +105,12 @@ def cpu_seconds(pid):
     return total / 1e9
 
 
+def wake_ups(pid):
+    """How often the threads of a process have slept."""
+    return sum(int(re.search(r"^voluntary_ctxt_switches:\s+(\d+)", status.read_text(), re.M)[1])
+               for status in pathlib.Path(f"/proc/{pid}/task").glob("*/status"))
+
+
 def pss_mb(pid):
     match = re.search(r"^Pss:\s+(\d+) kB", pathlib.Path(f"/proc/{pid}/smaps_rollup").read_text(), re.M)
     return int(match.group(1)) / 1024
@@ -101,14 +124,16 @@ def processes(node):
 
 
 def watch_cost(nodes, seconds):
-    """For each process of each node: CPU over that time in percent of one core, and PSS at its end in MB."""
+    """For each process of each node: CPU over that time in percent of one core, PSS at its end in MB, and wake-ups
+    per second."""
     pids = {n.name: processes(n) for n in nodes}
     before = {n: {p: cpu_seconds(pid) for p, pid in of.items()} for n, of in pids.items()}
+    slept = {pid: wake_ups(pid) for of in pids.values() for pid in of.values()}
     start = time.monotonic()
     time.sleep(seconds)
     took = time.monotonic() - start
-    return {n: {p: (100 * (cpu_seconds(pid) - before[n][p]) / took, pss_mb(pid)) for p, pid in of.items()}
-            for n, of in pids.items()}
+    return {n: {p: (100 * (cpu_seconds(pid) - before[n][p]) / took, pss_mb(pid), (wake_ups(pid) - slept[pid]) / took)
+                for p, pid in of.items()} for n, of in pids.items()}
 
 
 # ---- clusters ----

@@ -2,6 +2,8 @@
  *
  *   wire_floor memcpy BYTES COUNT    copying BYTES from one place to another
  *   wire_floor tcp BYTES COUNT       BYTES over a loopback connection to another process, one byte back
+ *   wire_floor http BYTES COUNT      CPU time for only receiving a request of up to BYTES, and answering 204; standard
+ *                                    input is the connection
  */
 #include <arpa/inet.h>
 #include <netinet/in.h>
@@ -15,11 +17,16 @@
 #include <time.h>
 #include <unistd.h>
 
-static double now_us(void)
+static double clock_us(clockid_t clock)
 {
     struct timespec t;
-    clock_gettime(CLOCK_MONOTONIC, &t);
+    clock_gettime(clock, &t);
     return (double)t.tv_sec * 1e6 + (double)t.tv_nsec / 1e3;
+}
+
+static double now_us(void)
+{
+    return clock_us(CLOCK_MONOTONIC);
 }
 
 static int run_memcpy(char *from, char *to, size_t bytes, unsigned long count)
@@ -77,10 +84,38 @@ static int run_tcp(char *buffer, size_t bytes, unsigned long count)
     return rc;
 }
 
+static int receive_request(char *buffer, size_t room)
+{
+    for (size_t have = 0, total = SIZE_MAX; have < total;) {
+        const ssize_t n = recv(STDIN_FILENO, buffer + have, room - have, 0);
+        if (n <= 0)
+            return -1;
+        have += (size_t)n;
+        buffer[have] = '\0';
+        const char *end = total == SIZE_MAX ? strstr(buffer, "\r\n\r\n") : NULL;
+        const char *length = end != NULL ? strstr(buffer, "Content-Length:") : NULL;
+        if (length != NULL)
+            total = (size_t)(end + 4 - buffer) + strtoull(length + strlen("Content-Length:"), NULL, 10);
+    }
+    return 0;
+}
+
+static int run_http(char *buffer, size_t room, unsigned long count)
+{
+    static const char ANSWER[] = "HTTP/1.1 204 No Content\r\n\r\n";
+    for (unsigned long i = 0; i < count; i++) {
+        const double start = clock_us(CLOCK_THREAD_CPUTIME_ID);
+        if (receive_request(buffer, room) != 0 || send(STDIN_FILENO, ANSWER, strlen(ANSWER), MSG_NOSIGNAL) < 0)
+            return 1;
+        printf("%.2f\n", clock_us(CLOCK_THREAD_CPUTIME_ID) - start);
+    }
+    return 0;
+}
+
 int main(int argc, char **argv)
 {
     if (argc != 4) {
-        fprintf(stderr, "wire_floor memcpy|tcp BYTES COUNT\n");
+        fprintf(stderr, "wire_floor memcpy|tcp|http BYTES COUNT\n");
         return 2;
     }
     size_t bytes = strtoull(argv[2], NULL, 10);
@@ -90,7 +125,9 @@ int main(int argc, char **argv)
     if (from != NULL && to != NULL) {
         memset(from, 1, bytes); /* so that the memory is really there */
         memset(to, 2, bytes);
-        rc = strcmp(argv[1], "memcpy") == 0 ? run_memcpy(from, to, bytes, count) : run_tcp(from, bytes, count);
+        rc = strcmp(argv[1], "memcpy") == 0 ? run_memcpy(from, to, bytes, count)
+             : strcmp(argv[1], "http") == 0 ? run_http(to, bytes, count)
+                                            : run_tcp(from, bytes, count);
     }
     free(from);
     free(to);
