@@ -253,6 +253,8 @@ static void begin(struct l1_watch *w, uint64_t now_ms)
     if (w->has_news || w->is_any_lost || w->schedule.is_urgent || w->schedule.failures > 0)
         w->reconfirm_ms = 0;
     w->schedule.begun_ms = now_ms;
+    /* A sign of a reorg may cut a long period short. If the endpoint then fails, its old result must not linger. */
+    w->expires_ms = limit_shorter(w->expires_ms, now_ms + L1_PERIOD_MS + L1_WATCH_GRACE_MS);
     w->has_begun = true;
     w->head_timestamp = 0;
     w->has_news = w->is_any_lost = false;

@@ -396,6 +396,11 @@ static void test_another_network_does_not_count(void **state)
     assert_int_equal(b.state, L1_ENDPOINT_OTHER_CHAIN);
     assert_int_equal(b.reports, reports + 1);
     assert_memory_equal(&b.view, &(struct l1_view){0}, sizeof b.view);
+    (void)check();
+    b.hangs = true;
+    suspect_reorg();
+    (void)pass(L1_PAUSE_MS + L1_PERIOD_MS + L1_WATCH_GRACE_MS);
+    assert_int_equal(b.state, L1_ENDPOINT_SILENT);
 }
 
 static void test_a_block_that_it_lacks_is_not_lost(void **state)
