@@ -74,3 +74,14 @@ struct caller admit_request(struct rpcd *app, struct http_request *req)
                                                    clock_wall_ms() / 1000, &problem);
     return caller.access != 0 ? caller : refuse(app, req, REFUSED_TOKEN, problem);
 }
+
+unsigned admit_find_access(struct rpcd *app, const struct http_request *req)
+{
+    const char *origin = http_request_header(req, "origin"), *token = http_request_header(req, "authorization");
+    const char *problem;
+    if (http_request_is_guarded(req))
+        return ACCESS_ALL;
+    if (origin != NULL && web_origins_allow(&app->origins, origin) == NULL)
+        return 0;
+    return credentials_check(&app->credentials, token, clock_wall_ms() / 1000, &problem).access;
+}

@@ -26,6 +26,7 @@ int http_servers_init(struct rpcd *app)
     options.handler = routes_on_rpc;
     options.judge_plain = rpc_tls_judge_plain;
     options.on_tls_failure = rpc_tls_log_failure;
+    options.on_rejected_body = routes_on_rejected_body;
     options.ctx = app;
     app->rpc_server = http_server_new(&app->loop, &options);
     http_server_options_init(&options);

@@ -48,6 +48,7 @@ static int build(struct rpcd *app)
                                     .handlers = method_handlers,
                                     .has_proxy = app->config.enable_proxy != 0,
                                     .try_commit = commit_try,
+                                    .note_unreadable_commit = commit_note_unreadable,
                                     .count = metrics_count_call,
                                     .metrics = app->metrics,
                                     .refusals = &app->refusals};

@@ -8,6 +8,7 @@
 #include "rpcd/status_page/status_page.h"
 #include "shared/base/log.h"
 
+#include <stdio.h>
 #include <string.h>
 #include <strings.h>
 
@@ -27,6 +28,13 @@ static bool is_json_type(const char *type)
     return false;
 }
 
+static void refuse_content_type(struct rpcd *app, struct http_request *req, const struct caller *caller)
+{
+    if (rpc_may_commit(caller->access) && rpc_names_commit(req))
+        commit_note_unreadable(app, req, "invalid content type");
+    http_respond_text(req, 415, "invalid content type, only application/json is supported\n");
+}
+
 static void serve_root(struct rpcd *app, struct http_request *req, const struct caller *caller)
 {
     const char *method = http_request_method(req);
@@ -38,7 +46,7 @@ static void serve_root(struct rpcd *app, struct http_request *req, const struct 
     else if (strcmp(method, "PUT") == 0 || strcmp(method, "DELETE") == 0 || strcmp(method, "CONNECT") == 0)
         http_respond_text(req, 405, "method not allowed\n");
     else if (!is_json_type(http_request_header(req, "content-type")))
-        http_respond_text(req, 415, "invalid content type, only application/json is supported\n");
+        refuse_content_type(app, req, caller);
     else
         rpc_serve(&app->rpc, req, caller);
 }
@@ -95,6 +103,21 @@ void routes_on_rpc(void *ctx, struct http_request *req)
     http_request_set_data(req, app);
     bool is_commit = strcmp(path, COMMIT_PATH) == 0 || rpc_is_commit(req);
     client_queue_add(&app->client_queue, is_commit ? CLIENT_QUEUE_COMMITS : CLIENT_QUEUE_OTHERS, serve, req);
+}
+
+void routes_on_rejected_body(void *ctx, struct http_request *req, int status, const char *text)
+{
+    struct rpcd *app = ctx;
+    const char *path = http_request_path(req);
+    char reason[TEXT_SIZE];
+    /* A body above the limit is rejected unread, so its method is unknown. Only commits are that large. */
+    const bool is_too_large = status == 413;
+    const bool is_commit =
+        strcmp(path, COMMIT_PATH) == 0 || (strcmp(path, "/") == 0 && (is_too_large || rpc_names_commit(req)));
+    if (!is_commit || !rpc_may_commit(admit_find_access(app, req)))
+        return;
+    snprintf(reason, sizeof reason, "%s%s", text, is_too_large ? ": raise --rpc.max-body-size" : "");
+    commit_note_unreadable(app, req, reason);
 }
 
 static void serve_metrics(void *ctx)

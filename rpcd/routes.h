@@ -7,5 +7,7 @@
 /* The request handlers of the two HTTP servers. ctx: struct rpcd. */
 void routes_on_rpc(void *ctx, struct http_request *req);
 void routes_on_metrics(void *ctx, struct http_request *req);
+/* Counts and logs a commit whose body the HTTP server has rejected. */
+void routes_on_rejected_body(void *ctx, struct http_request *req, int status, const char *text);
 
 #endif

@@ -5,9 +5,11 @@
 #include "shared/tls/expiry.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 #include <time.h>
 
 #define RESTARTS_MANY 3
+#define UNREADABLE_COMMIT_RECENT_MS 60000
 
 static const char *describe_process(enum lifecycle_state state)
 {
@@ -84,12 +86,14 @@ static void check_health(struct doctor_report *r, const struct conductor_status 
     else if (is_old && (expected_no_blocks(s) || expected_catch_up(s, s->self)))
         check_health_with_old_head(r, s);
     else
-        doctor_add(r, s->health == HEALTH_UNKNOWN ? DOCTOR_WARNING : DOCTOR_ERROR, FINDING_UNHEALTHY,
-                   "if op-node has no head yet, wait for it to start or reset. If it has too few peers, check its "
-                   "--p2p flags and the firewall. If its head is old, check that the leader sequences, or wait until "
-                   "this node is synced. The --healthcheck flags set the limits",
-                   "this node is not healthy (%s)%s%s", s->health_name, s->health_text[0] != '\0' ? ": " : "",
-                   s->health_text);
+        doctor_add(
+            r, s->health == HEALTH_UNKNOWN ? DOCTOR_WARNING : DOCTOR_ERROR, FINDING_UNHEALTHY,
+            is_old && expected_block_is_overdue(s)
+                ? "this node sees no new committed blocks. The other findings, here or on the leader, say why"
+                : "if op-node has no head yet, wait for it to start or reset. If it has too few peers, check its "
+                  "--p2p flags and the firewall. If its head is old, check that the leader sequences, or wait until "
+                  "this node is synced. The --healthcheck flags set the limits",
+            "this node is not healthy (%s)%s%s", s->health_name, s->health_text[0] != '\0' ? ": " : "", s->health_text);
 }
 
 static void check_op_node(struct doctor_report *r, const struct conductor_status *s)
@@ -113,6 +117,28 @@ static void check_op_node(struct doctor_report *r, const struct conductor_status
                                              : "unless you started it on purpose, call admin_stopSequencer on op-node, "
                                                "then run conductorctl resume if this conductor is paused",
                    "op-node sequences although this node is not the leader");
+}
+
+/* The sender need not be the sequencer. If a block was committed since, this is only advice, so that a stray request
+ * does not change doctor's exit code. */
+static void check_unreadable_commit(struct doctor_report *r, const struct conductor_status *s)
+{
+    static const char fix[] =
+        "if op-node sent it, correct what the reason names. After a hard fork or a client upgrade, upgrade "
+        "op-conductor on every member. If something else sent it, restrict the RPC port with --rpc.jwt-secret";
+    const uint64_t age_ms = s->unreadable_commit.age_ms;
+    const char *const from = s->unreadable_commit.from;
+    const bool has_moved = s->consensus_head.is_known && s->head_unchanged_ms < age_ms;
+    const bool is_stalled = !has_moved && expected_block_is_overdue(s) && !expected_no_blocks(s);
+    char text[DOCTOR_TEXT_SIZE];
+    if (s->unreadable_commit.reason[0] == '\0' || (!is_stalled && age_ms > UNREADABLE_COMMIT_RECENT_MS))
+        return;
+    snprintf(text, sizeof text, "this node rejected an unreadable commit%s%s %" PRIu64 " s ago: %s",
+             from[0] != '\0' ? " from " : "", from, age_ms / 1000, s->unreadable_commit.reason);
+    if (has_moved)
+        doctor_advise(r, FINDING_COMMIT_UNREADABLE, fix, "%s", text);
+    else
+        doctor_add(r, is_stalled ? DOCTOR_ERROR : DOCTOR_WARNING, FINDING_COMMIT_UNREADABLE, fix, "%s", text);
 }
 
 /* Covers the readiness reasons that no other check explains. */
@@ -215,6 +241,7 @@ void doctor_check_retention(struct doctor_report *r, const struct conductor_stat
 void doctor_check_node(struct doctor_report *r, const struct conductor_status *s)
 {
     check_processes(r, s);
+    check_unreadable_commit(r, s);
     check_op_node(r, s);
     check_readiness(r, s);
     doctor_check_waits(r, s);

@@ -8,7 +8,6 @@
 #include "rpcd/rpcd.h"
 #include "shared/base/clock.h"
 #include "shared/base/err.h"
-#include "shared/base/log.h"
 #include "shared/payload/size_limits.h"
 
 #include <stdio.h>
@@ -81,6 +80,14 @@ uint32_t commits_sent_count(const struct commits *cs)
 
 /* ---- answering ---- */
 
+void commit_note_unreadable(struct rpcd *app, const struct http_request *req, const char *reason)
+{
+    char from[64] = "";
+    if (req != NULL)
+        http_request_peer(req, from, sizeof from);
+    failed_commits_add_unreadable(&app->status.failed_commits, from, reason, clock_mono_ms());
+}
+
 static bool is_answered(const struct commit *c)
 {
     return c->call == NULL && c->binary == NULL;
@@ -112,8 +119,10 @@ static void answer(struct commit *c, int rc, const char *text)
     metrics_count_commit(app->metrics, rc == 0, binary != NULL, took_ns, c->record.len);
     commit_history_add(&app->status.commits, c->record.block.number, clock_wall_ms(), took_ns / 1000, rc == 0);
     if (rc != 0) {
-        LOG_WARN("Commit failed", LOG_U("number", c->record.block.number), LOG_HASH("hash", c->record.block.hash),
-                 LOG_S("reason", text));
+        if (rc == OC_EVERSION) /* the feature level is too low for this record */
+            commit_note_unreadable(app, call != NULL ? rpc_call_request(call) : binary, text);
+        else
+            failed_commits_add(&app->status.failed_commits, &c->record.block, text, clock_mono_ms());
         c->all->refused = c->record.block;
         c->all->refused_ns = clock_mono_ns();
     }
@@ -351,9 +360,8 @@ static bool read_call(struct rpc_call *call, struct json_span payload, bool is_g
         read_commit(call->app->commits, rpc_call_request(call), payload.at, payload.len, false, &c, text, sizeof text);
     if (rc == OC_ESYNTAX && is_guess)
         return false;
-    if (rc == OC_ESYNTAX) { /* not from a client */
-        rpc_reply_error(call, JSONRPC_INVALID_PARAMS, "%s", text);
-    } else if (rc < 0) {
+    if (rc < 0) {
+        commit_note_unreadable(call->app, rpc_call_request(call), text);
         refuse_commit(call, rc, "", text);
     } else {
         c->call = call;
@@ -381,6 +389,14 @@ static bool is_octet_stream(const char *type)
     return len == sizeof wanted - 1 && strncasecmp(type, wanted, len) == 0;
 }
 
+static void refuse_binary(struct rpcd *app, struct http_request *req, int status, const char *text)
+{
+    char reason[TEXT_SIZE];
+    snprintf(reason, sizeof reason, "%.*s", (int)strcspn(text, "\n"), text);
+    commit_note_unreadable(app, req, reason);
+    http_respond_text(req, status, text);
+}
+
 void commit_binary(struct rpcd *app, struct http_request *req)
 {
     struct commit *c;
@@ -392,16 +408,16 @@ void commit_binary(struct rpcd *app, struct http_request *req)
         http_request_add_header(req, "Allow: POST\r\n");
         http_respond_text(req, 405, "method not allowed\n");
     } else if (!is_octet_stream(type)) {
-        http_respond_text(req, 415, "invalid content type, only application/octet-stream is supported\n");
+        refuse_binary(app, req, 415, "invalid content type, only application/octet-stream is supported\n");
     } else if (len == 0) {
-        http_respond_text(req, 400, "empty payload\n");
+        refuse_binary(app, req, 400, "empty payload\n");
     } else if (len > PAYLOAD_SSZ_MAX_BYTES + SSZ_ENVELOPE_ROOT_BYTES) {
         snprintf(text, sizeof text, "payload too large (%zu>%llu)\n", len,
                  (unsigned long long)PAYLOAD_SSZ_MAX_BYTES + SSZ_ENVELOPE_ROOT_BYTES);
-        http_respond_text(req, 413, text);
+        refuse_binary(app, req, 413, text);
     } else if (read_commit(app->commits, req, body, len, true, &c, text, sizeof text) < 0) {
         metrics_count_commit(app->metrics, false, true, clock_mono_ns() - http_request_first_byte_ns(req), len);
-        http_respond_text(req, 500, text);
+        refuse_binary(app, req, 500, text);
     } else {
         c->binary = req;
         start(c);

@@ -20,6 +20,8 @@ struct commits *commits_new(struct rpcd *app);
 bool commit_try(struct rpc_call *call, struct json_span payload);
 /* Serves POST /commit-unsafe-payload, whose body is an SSZ envelope. */
 void commit_binary(struct rpcd *app, struct http_request *req);
+/* Counts and logs a commit that fails because of its encoding or size. Does not answer it. req may be NULL. */
+void commit_note_unreadable(struct rpcd *app, const struct http_request *req, const char *reason);
 
 /* Checks the held commits now instead of waiting for the timer. */
 void commits_wake(struct commits *cs);

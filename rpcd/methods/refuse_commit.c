@@ -81,12 +81,15 @@ static bool must_hold(struct rpc_call *call, int rc)
     /* A gap means that the block before is out already. Nobody else builds, so consensus can adopt both. */
     if (rc == OC_EGAP || !is_caller_waiting(call))
         return false;
+    /* The client sends a malformed payload only after an unknown fork. Anyone else's must not get it killed. */
+    if (rc == OC_ESYNTAX && !rpc_call_caller(call)->is_local_only)
+        return false;
     return !status_read_supervisor(&call->app->status, &supervisor) || supervisor.ends_refused != 0;
 }
 
 void refuse_commit(struct rpc_call *call, int rc, const char *prefix, const char *text)
 {
-    const int code = rc == OC_ERANGE && *prefix == '\0' ? JSONRPC_INVALID_PARAMS : JSONRPC_SERVER;
+    const int code = (rc == OC_ERANGE || rc == OC_ESYNTAX) && *prefix == '\0' ? JSONRPC_INVALID_PARAMS : JSONRPC_SERVER;
     struct held_refusal *r = must_hold(call, rc) ? malloc(sizeof *r) : NULL;
     if (r == NULL) {
         rpc_reply_error(call, code, "%s%s", prefix, text);

@@ -251,8 +251,6 @@ static void put_raft(struct text *out, const struct page_consensus *p)
                       p->head_valid != 0 ? p->head.number : 0);
     put_counter(out, "op_conductor_commits_total", "Commits that succeeded, since consensus started.",
                 p->commits_total);
-    put_counter(out, "op_conductor_commits_failed_total", "Commits that failed, since consensus started.",
-                p->commits_failed_total);
     metrics_put_gauge(out, "op_conductor_refused_block_number",
                       "Lowest committed block that a quorum of op-nodes rejects; 0 if there is none.",
                       p->refused.number);
@@ -434,6 +432,8 @@ void metrics_put_pages(const struct status *status, struct metrics_cpu *cpu, str
     put_flashblocks(status, out, &supervisor);
     put_raft(out, &consensus);
     put_chain(out, &consensus);
+    put_counter(out, "op_conductor_commits_failed_total", "Commits that failed, since rpcd started.",
+                status->failed_commits.count);
     put_role(out, &consensus, &supervisor, status->config->server_id);
     put_orders(out, &consensus, status->config->server_id);
     put_l1_endpoint(out, &consensus, status->config->server_id);

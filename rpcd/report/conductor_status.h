@@ -151,6 +151,11 @@ struct conductor_status {
     unsigned discarded_count;
     struct status_range discarded[QUARANTINES_MAX];
 
+    struct {
+        uint64_t age_ms;
+        const char *from, *reason; /* reason is "" if there was none */
+    } unreadable_commit;
+
     /* Not from the JSON: why conductorctl could not reach the leader through this node. */
     struct {
         bool is_rejected;

@@ -284,6 +284,10 @@ static void decode_state(struct conductor_status *s, const cJSON *json)
     s->state_mismatches = number(s, json, "state_mismatches");
     s->commits = number(s, json, "commits");
     s->commits_failed = number(s, json, "commits_failed");
+    const cJSON *unreadable = object(s, json, "unreadable_commit");
+    s->unreadable_commit.age_ms = number(s, unreadable, "age_ms");
+    s->unreadable_commit.from = text(s, unreadable, "from");
+    s->unreadable_commit.reason = text(s, unreadable, "reason");
     s->last_commit_us = number(s, json, "last_commit_us");
     s->retained.is_reported = kept != NULL;
     s->retained.is_capped = flag(s, kept, "capped");

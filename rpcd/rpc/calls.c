@@ -287,10 +287,33 @@ static void find_who(struct rpc_call *call)
     caller_describe(http_request_header(x->req, CALLER_CLAIM_HEADER), facts, call->who);
 }
 
+bool rpc_names_commit(struct http_request *req)
+{
+    const char *const name = method_get(METHOD_COMMIT)->name;
+    size_t len;
+    const char *body = http_request_body(req, &len);
+    return memmem(body, len < PEEK_MIN_BYTES ? len : PEEK_MIN_BYTES, name, strlen(name)) != NULL;
+}
+
+bool rpc_may_commit(unsigned access)
+{
+    return (access & method_get(METHOD_COMMIT)->access) != 0;
+}
+
+/* m: NULL if the whole body is refused, and its method is unknown. */
+static void note_if_commit(const struct rpc_exchange *x, const struct method *m, const char *reason)
+{
+    if (x->req != NULL && rpc_may_commit(x->caller.access) &&
+        (m != NULL ? m->id == METHOD_COMMIT : rpc_names_commit(x->req)))
+        x->service->note_unreadable_commit(x->service->app, x->req, reason);
+}
+
 static void execute(struct rpc_call *call, struct jsonrpc_error *e)
 {
     const struct method *m = call->msg.method;
     if (e->code != 0 || !rpc_call_may_use(call, m->id, e)) {
+        if (m != NULL || !call->exchange->is_batch)
+            note_if_commit(call->exchange, m, e->message);
         rpc_reply_failure(call, e);
         return;
     }
@@ -347,6 +370,7 @@ static void refuse_body(struct rpc_exchange *x, int code, const char *message)
 {
     struct jsonrpc_error e;
     char text[JSONRPC_ERROR_TEXT_BYTES];
+    note_if_commit(x, NULL, message);
     jsonrpc_set_error(&e, code, "%s", message);
     put_response(&x->out, (struct json_span){NULL, 0}, "error", text, jsonrpc_format_error(&e, text));
     text_respond(&x->out, x->req, JSON_TYPE);
@@ -408,7 +432,7 @@ static void exchange_begin(void *ctx)
 static bool try_commit(struct rpc_exchange *x, const char *body, size_t len)
 {
     struct json_span payload;
-    if (len < PEEK_MIN_BYTES || (x->caller.access & method_get(METHOD_COMMIT)->access) == 0 ||
+    if (len < PEEK_MIN_BYTES || !rpc_may_commit(x->caller.access) ||
         !jsonrpc_peek_commit(body, len, &x->call.msg, &payload))
         return false;
     x->call.msg.params = payload; /* for the metrics */

@@ -31,6 +31,8 @@ struct rpc_service {
     bool has_proxy;                 /* whether methods of op-node and the execution client are served */
     /* Serves a large body that looks like a commit. Returns false, without answering the call, if it is none. */
     bool (*try_commit)(struct rpc_call *call, struct json_span payload);
+    /* Reports a commit that is refused before it reaches its handler. */
+    void (*note_unreadable_commit)(struct rpcd *app, const struct http_request *req, const char *reason);
     /* Counts an answered call: see metrics_count_call. */
     void (*count)(struct metrics *metrics, const struct method *method, int code, uint64_t took_ns,
                   uint64_t params_bytes, uint64_t result_bytes);
@@ -52,6 +54,9 @@ bool rpc_is_allowed(const struct rpc_service *service, const struct http_request
                     enum method_id method, struct jsonrpc_error *ret_error);
 /* Whether the body looks like a large commit in the form that op-node sends. */
 bool rpc_is_commit(struct http_request *req);
+/* Whether the body, which may be malformed or incomplete, names the commit method near its start. */
+bool rpc_names_commit(struct http_request *req);
+bool rpc_may_commit(unsigned access);
 
 /* NULL for a call that was passed on. */
 struct http_request *rpc_call_request(const struct rpc_call *call);

@@ -5,6 +5,7 @@
 #define OC_RPCD_STATUS_STATUS_H
 
 #include "rpcd/status/commit_history.h"
+#include "rpcd/status/failed_commits.h"
 #include "rpcd/status/text_buffer.h"
 #include "shared/config/worker_config.h"
 #include "shared/events/event_ring.h"
@@ -20,6 +21,7 @@ struct status {
     bool is_consensus_down;                    /* its page is stale until the next consensus process has one */
     struct event_reader *events;               /* NULL until the supervisor has sent it */
     struct commit_history commits;
+    struct failed_commits failed_commits;
     uint64_t rpc_certificate_expires_s; /* Unix time; 0: no TLS on the RPC port */
 };
 

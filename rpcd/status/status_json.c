@@ -287,12 +287,11 @@ static void put_consensus(struct text *o, const struct page_consensus *p, bool i
     hex_encode(p->cluster_id, sizeof p->cluster_id, hex);
     int id_len = memcmp(p->cluster_id, no_cluster, sizeof no_cluster) == 0 ? 0 : (int)sizeof hex;
     text_put(o,
-             ",\"certificate_expires_s\":%" PRIu64 ",\"commits\":%" PRIu64 ",\"commits_failed\":%" PRIu64
-             ",\"last_commit_us\":%" PRIu64 ",\"window\":{\"payloads\":%" PRIu64 ",\"bytes\":%" PRIu64
-             "},\"cluster_id\":\"%.*s\""
+             ",\"certificate_expires_s\":%" PRIu64 ",\"commits\":%" PRIu64 ",\"last_commit_us\":%" PRIu64
+             ",\"window\":{\"payloads\":%" PRIu64 ",\"bytes\":%" PRIu64 "},\"cluster_id\":\"%.*s\""
              ",\"membership_version\":%" PRIu64 ",\"servers\":",
-             p->certificate_expires_s, p->commits_total, p->commits_failed_total, p->last_commit_us, p->window_count,
-             p->window_bytes, id_len, hex, p->membership_version);
+             p->certificate_expires_s, p->commits_total, p->last_commit_us, p->window_count, p->window_bytes, id_len,
+             hex, p->membership_version);
     put_servers(o, p);
 }
 
@@ -349,6 +348,7 @@ void status_put_json(const struct status *s, struct text *out)
     put_client(out, &health.last, &supervisor);
     put_consensus(out, &consensus, has_consensus);
     text_put(out, ",\"rpc_certificate_expires_s\":%" PRIu64, s->rpc_certificate_expires_s);
+    failed_commits_put_json(&s->failed_commits, clock_mono_ms(), out);
     put_orders(out, &consensus, halt);
     put_block_age(out, &consensus, &health);
     text_put(out, ",\"block_time_ms\":%" PRIu64 ",\"progress_deadline_ms\":%" PRIu64, health.last.block_time_ms,

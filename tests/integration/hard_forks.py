@@ -11,7 +11,7 @@ import tempfile
 import threading
 import types
 
-from support import ROOT, check_logs, cl, run_cases, show_logs, wait_logged
+from support import ROOT, check_logs, cl, run_cases, running_cluster, show_logs, wait_logged
 
 sys.path.insert(0, str(ROOT / "tests/conformance"))
 fixtures, payloads, wire = map(importlib.import_module, ("fixtures", "check_payloads", "wire"))
@@ -83,6 +83,11 @@ def wait_all_fields(c):
                     and e == forked(e, c.list_bytes), 60, f"a block with all fields on {n.name}")
 
 
+def finding(node):
+    report = json.loads(node.ctl("doctor", "--json", code=None))
+    return next((f for f in report if f["code"] == "commit_unreadable"), None)
+
+
 def access_list(bin_dir):
     """The fork is active from the cluster's first block, which precedes the entry that makes level 5 permanent."""
     with forked_chain(bin_dir, 70_000) as c:
@@ -107,6 +112,10 @@ def hold_level(bin_dir, holder_bin, **env):
         assert envelope["executionPayload"]["blockAccessList"] == "0x" + "c0" * 30_000
         c.list_bytes = 70_000
         wait_logged(first, "upgrade and start every member, and remove --raft.max-level")
+        cl.wait_for(lambda: "unsafe_lag" in first.ctl("doctor", code=None), 40, "an old head", 1)
+        cl.wait_for(lambda: (finding(first) or {}).get("severity") == "error", 20, "doctor's error", 0.5)
+        assert "feature level 4" in str(finding(first))
+        cl.wait_for(lambda: not any("firewall" in n.ctl("doctor", code=None) for n in c.nodes), 10, "the advice", 0.5)
         assert "does not understand" not in holder.log_text()
         assert holder.stop() == 0
         holder.preloaded = None
@@ -165,7 +174,57 @@ def engine_api(bin_dir):
         check_logs(c)
 
 
-CASES = {f.__name__: f for f in (access_list, held_level, replay, engine_api)}
+def unreadable(bin_dir):
+    """Each kind counts once. None causes a failover, even with a client that is killed when its own commit fails."""
+    def call(*params):
+        return json.dumps({"jsonrpc": "2.0", "id": 1, "method": COMMIT, "params": params}).encode()
+
+    def post(body, path="/", headers=()):
+        kind = "application/json" if path == "/" else "application/octet-stream"
+        wire.post(leader.rpc_port, body, path, {
+            "Content-Type": kind, "Authorization": f"Bearer {cl.make_jwt(c.secret)}", **dict(headers)})
+
+    ssz = payloads.ssz_of(payloads.VECTORS["jovian"])
+    binary, huge = "/commit-unsafe-payload", {"Content-Length": 1 << 30}
+    rows = [
+        ("parentHash is missing", call({"executionPayload": {"blockNumber": "0x9"}})),
+        ("raise --rpc.max-body-size", b"", "/", huge),
+        ("--conductor.binary-commit", ssz[:468] + (572).to_bytes(4, "little") + ssz[472:], binary),
+        ("parse error", call(child_of(None, 5000))[:-100]),
+        ("is missing", call({"executionPayload": {"long": "a" * 5000}})),
+        ("is too large", call(child_of(None, 16 << 20))),
+        ("PayloadV2? does not exist", call({}).replace(b"Payload", b"PayloadV2\\u001b")),
+        ("missing value", call()),
+        ("too many arguments", b"[%s,1]" % call({}, {})),
+        ("invalid request", call({}).replace(b"2.0", b"1.0")),
+        ("content type", call({}), "/", {"Content-Type": "text/plain"}),
+        ("cannot decode", ssz[:100], binary),
+        ("empty payload", b"", binary),
+        ("content type", ssz, binary, {"Content-Type": "text/plain"}),
+        ("payload too large", bytes(33 << 20), binary),
+        ("raise --rpc.max-body-size", b"", binary, huge),
+    ]
+    with running_cluster(bin_dir, like="kona", tokens=True, payload_bytes=2000) as c:
+        leader = c.wait_sequencer()
+        before, pid = leader.status(), leader.child_pid("op-node")
+        post(b"", "/", {**huge, "Authorization": None})
+        post(b'{"method":"conductor_leader"')
+        assert leader.status()["unreadable_commit"] is None and finding(leader) is None
+        for count, (reason, *request) in enumerate(rows + 100 * rows[:1], before["commits_failed"] + 1):
+            post(*request)
+            status = leader.status()
+            assert reason in status["unreadable_commit"]["reason"], (reason, status["unreadable_commit"])
+            assert status["commits_failed"] == count, reason
+        for reason, *_ in rows[:5]:
+            wait_logged(leader, reason)
+        c.wait_blocks(2, 20)
+        assert leader.log_text().count("Commit failed") <= 30
+        found = finding(leader)
+        assert found["severity"] == "ok" and found["advice"] and rows[0][0] in str(found), found
+        assert (leader.status()["term"], leader.child_pid("op-node")) == (before["term"], pid)
+
+
+CASES = {f.__name__: f for f in (access_list, held_level, replay, engine_api, unreadable)}
 
 if __name__ == "__main__":
     sys.exit(run_cases(CASES, sys.argv))

@@ -328,6 +328,7 @@ static int make_config(const struct fixture *f)
     c.status_page = 1;
     if (f->jwt_secret != NULL) {
         c.jwt_secret_count = 1;
+        memcpy(c.node_token, FIXTURE_NODE_TOKEN, sizeof c.node_token);
         memcpy(c.jwt_secrets[0], f->jwt_secret, JWT_SECRET_BYTES);
     }
     int fd = fd_make_memfd("config", 0);

@@ -46,7 +46,8 @@ struct fixture {
 
 /* Starts rpcd, hands over listeners and pages, connects consensus; this node leads. */
 void fixture_start(struct fixture *f);
-/* The same with --rpc.jwt-secret. */
+/* The same with --rpc.jwt-secret. The managed op-node then has this token. */
+#define FIXTURE_NODE_TOKEN "5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e"
 void fixture_start_with_secret(struct fixture *f, const uint8_t jwt_secret[JWT_SECRET_BYTES]);
 /* Ends all; returns rpcd's exit code. */
 int fixture_stop(struct fixture *f);

@@ -23,6 +23,14 @@ static int setup(void **state)
     return 0;
 }
 
+static int setup_with_tokens(void **state)
+{
+    static const uint8_t secret[JWT_SECRET_BYTES] = {1};
+    (void)state;
+    fixture_start_with_secret(&f, secret);
+    return 0;
+}
+
 static int teardown(void **state)
 {
     (void)state;
@@ -76,11 +84,11 @@ static void expect_answer(int fd, const char *part)
 }
 
 /* Returns the connection. */
-static int commit_until_held(uint64_t number)
+static int send_until_held(void (*send_request)(int fd, uint64_t number), uint64_t number)
 {
     const uint64_t before = end_request(), limit_ms = clock_mono_ms() + 20000;
     struct pollfd p = {.fd = helper_connect(f.rpc_port), .events = POLLIN};
-    send_commit(p.fd, number);
+    send_request(p.fd, number);
     while (end_request() == before) {
         assert_true(clock_mono_ms() < limit_ms);
         assert_int_equal(poll(&p, 1, 2), 0);
@@ -102,14 +110,14 @@ static void test_the_refusal_waits_for_the_supervisor(void **state)
     (void)state;
     play(OC_ECONFLICT, true);
     play_client(true, false);
-    int fd = commit_until_held(7);
+    int fd = send_until_held(send_commit, 7);
     report_the_exit();
     expect_answer(fd, "the block conflicts");
     close(fd);
     /* Usually the caller is gone by then. */
     fixture_set_raft(&f, RAFT_ROLE_FOLLOWER, false, "seq-1");
     play_client(false, true); /* an error does not show that the client is outside a commit */
-    close(commit_until_held(8));
+    close(send_until_held(send_commit, 8));
     report_the_exit();
     play(0, false);
     fd = helper_connect(f.rpc_port);
@@ -144,6 +152,42 @@ static void test_a_client_that_answers_is_not_the_caller(void **state)
     play(OC_ECONFLICT, true);
     send_commit(fd, 7);
     expect_answer(fd, "conflicts");
+    assert_int_equal(end_request(), 0);
+    close(fd);
+}
+
+/* The token identifies the client only if rpcd has a secret. */
+static void send_unreadable(int fd, uint64_t id)
+{
+    char body[128], request[512];
+    const int len = snprintf(
+        body, sizeof body,
+        "{\"jsonrpc\":\"2.0\",\"id\":%u,\"method\":\"conductor_commitUnsafePayload\",\"params\":[{}]}", (unsigned)id);
+    snprintf(request, sizeof request,
+             "POST / HTTP/1.1\r\nHost: a\r\nAuthorization: Bearer " FIXTURE_NODE_TOKEN
+             "\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n%s",
+             len, body);
+    helper_send_text(fd, request);
+}
+
+static void test_a_client_is_ended_for_its_own_unreadable_commit(void **state)
+{
+    (void)state;
+    play(0, true);
+    int fd = send_until_held(send_unreadable, 1);
+    report_the_exit();
+    expect_answer(fd, "-32602");
+    close(fd);
+}
+
+static void test_an_unreadable_commit_of_an_unknown_caller_ends_no_client(void **state)
+{
+    int fd = helper_connect(f.rpc_port);
+    (void)state;
+    play(0, true);
+    play_client(true, false);
+    send_unreadable(fd, 1);
+    expect_answer(fd, "-32602");
     assert_int_equal(end_request(), 0);
     close(fd);
 }
@@ -187,6 +231,9 @@ int main(void)
         T(test_the_refusal_waits_for_the_supervisor),
         T(test_what_ends_no_client),
         T(test_a_client_that_answers_is_not_the_caller),
+        cmocka_unit_test_setup_teardown(test_a_client_is_ended_for_its_own_unreadable_commit, setup_with_tokens,
+                                        teardown),
+        T(test_an_unreadable_commit_of_an_unknown_caller_ends_no_client),
         T(test_only_a_commit_that_comes_back_at_once_is_slowed_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

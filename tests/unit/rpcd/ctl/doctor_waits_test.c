@@ -19,6 +19,7 @@ static struct page_supervisor own;
 static struct page_health health;
 static struct page_server *const a = &page.servers[0], *const b = &page.servers[1], *const c = &page.servers[2];
 static struct doctor_report report;
+static struct failed_commits failed;
 static struct verdict verdict;
 static char *json, *metrics, *printed;
 
@@ -29,6 +30,7 @@ static int make_cluster(void **state)
     page = (struct page_consensus){
         .state = RAFT_ROLE_LEADER, .leader_ready = 1, .lease_end_ms = UINT64_MAX, .server_count = 3, .leader_id = "a"};
     own = (struct page_supervisor){0};
+    failed = (struct failed_commits){0};
     for (unsigned i = 0; i < CHILD_COUNT; i++)
         own.children[i].state = LIFE_RUNNING;
     health = (struct page_health){
@@ -70,7 +72,7 @@ static void share(struct status *s, enum proc_role owner, const void *body, size
 static void look(void)
 {
     static const struct config_common config = {.server_id = "a"};
-    struct status s = {.config = &config};
+    struct status s = {.config = &config, .failed_commits = failed};
     struct text answer = {0}, numbers = {0};
     size_t len;
     (void)free_texts(NULL);
@@ -175,7 +177,7 @@ static void test_a_standstill_is_explained(void **state)
     expect_part(verdict.text, "a leads, and waits for the safe head");
     own.wait_reason = WAIT_BETTER_VOTER;
     health.last.reason = HEALTH_UNSAFE_LAG;
-    page.commits_failed_total = 7;
+    failed.count = 7;
     a->record.fitness.ability = ABILITY_TRIED;
     b->record.fitness.ability = ABILITY_UNTOLD;
     c->record_age_ms = LIMIT_CONTACT_MS + 1;
@@ -187,6 +189,25 @@ static void test_a_standstill_is_explained(void **state)
     for (unsigned i = 1; i < CLUSTER_SERVERS_MAX; i++)
         memset(page.servers[i].id, 'x', sizeof page.servers[i].id - 1);
     assert_int_equal(strlen(expect("waits")->text), sizeof report.findings[0].text - 1);
+}
+
+static void test_an_unreadable_commit(void **state)
+{
+    const uint64_t now_ms = clock_mono_ms();
+    (void)state;
+    page.head_valid = 1;
+    page.head = health.last.unsafe_head;
+    page.head_changed_ms = now_ms - 100;
+    assert_null(find("commits"));
+    failed_commits_add_unreadable(&failed, "127.0.0.1", "a \"reason\"", now_ms);
+    assert_int_equal(expect("commits")->severity, DOCTOR_WARNING);
+    expect_part(metrics, "\nop_conductor_commits_failed_total 1\n");
+    page.head_changed_ms = now_ms - LIMIT_TRY_MS - 1;
+    assert_int_equal(expect("commits")->severity, DOCTOR_ERROR);
+    expect_part(verdict.text, "unreadable commit from 127.0.0.1");
+    expect_part(expect("commits")->text, "a \"reason\"");
+    failed.unreadable_ms = now_ms - 120000; /* it cannot explain a stall that began later */
+    assert_null(find("commits"));
 }
 
 static void test_a_new_cluster_gets_one_advice_about_a_rival(void **state)
@@ -361,6 +382,7 @@ int main(void)
         CASE(test_a_leader_that_commits_waits_for_nothing),
         CASE(test_every_reason_is_shown),
         CASE(test_a_standstill_is_explained),
+        CASE(test_an_unreadable_commit),
         CASE(test_a_new_cluster_gets_one_advice_about_a_rival),
         CASE(test_a_reason_of_a_later_release),
         CASE(test_a_follower_sees_that_the_leader_does_not_sequence),
