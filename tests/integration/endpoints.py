@@ -132,7 +132,6 @@ def provider_behind_a_proxy(bin_dir):
                "NO_PROXY": "*.other.invalid"}
         c.nodes[0].preloaded = types.SimpleNamespace(bin_dir=c.bin_dir, env=env)
         c.nodes[0].start(bootstrap=True, extra=["--l1.rpc=https://l1.invalid/key"])
-        c.form()
         with contextlib.ExitStack() as silent:
             for _ in range(2):
                 sock = proxy.accept()[0]
