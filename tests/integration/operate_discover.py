@@ -228,6 +228,11 @@ def described(bin_dir):
         proxied = {name for name, about in SOURCE["methods"].items() if about["group"] == "proxy"}
         assert set(Described(node).methods) == set(d.methods) - proxied
 
+        cl.wait_for(lambda: node.status()["client"], 15, "op-node to answer")
+        node.node_call("sim_set", {"future_time": 2_100_000_000})
+        node.ctl("restart", "healthd", "--yes")  # so that it reads the rollup config now
+        cl.wait_for(lambda: (d.call(node, "conductor_status")["client"] or {}).get("unknown_fork"), 15, "the fork")
+
         rewind(d, c)
         # These need a damaged cluster: lost_end.py calls the method, and the scenarios make evidence.
         assert set(d.methods) - d.called == {"conductor_acceptLoss"}, set(d.methods) - d.called
