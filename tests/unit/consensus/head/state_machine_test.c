@@ -351,7 +351,7 @@ static void what_a_later_version_may_know_is_no_nonsense(void **state)
         {6, PROPOSAL_REWIND, OC_ECORRUPT, PROPOSAL_INVALID}, /* which has no record */
         {6, PROPOSAL_ORDERS + 1, OC_EVERSION, PROPOSAL_LATER},
         {PROPOSAL_HEADER_BYTES, 0, OC_ECORRUPT, PROPOSAL_INVALID},
-        {PROPOSAL_HEADER_BYTES + 4, 2, OC_EVERSION, PROPOSAL_LATER}, /* the record's version */
+        {PROPOSAL_HEADER_BYTES + 4, PAYLOAD_RECORD_V2 + 1, OC_EVERSION, PROPOSAL_LATER}, /* the record's version */
     };
     for (unsigned i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct entry *e = make_proposal(PROPOSAL_EXTEND, NULL, make_block(10, 1), no_parent, 30);
