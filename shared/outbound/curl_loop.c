@@ -13,7 +13,8 @@ struct polled_socket {
     struct outbound *client;
     uv_poll_t poll;
     int fd, events;
-    bool watches_idle, is_idle;
+    bool is_pooled; /* see curl_loop_watch_pooled */
+    bool is_idle, reports_loss;
 };
 
 static void drive(struct outbound *o, curl_socket_t fd, int flags)
@@ -51,25 +52,35 @@ static void poll_for(struct polled_socket *s, int events)
         s->events = events;
 }
 
+/* Any byte ends an idle connection. Over TLS, libcurl 7.88 would take it for the reply to the next request, such as the
+ * 408 that a load balancer sends before it closes. libcurl discards the connection once we have read it to its end. */
+static void read_idle(struct polled_socket *s)
+{
+    char discarded[4096];
+    const ssize_t n = recv(s->fd, discarded, sizeof discarded, MSG_DONTWAIT);
+    if (n > 0) {
+        (void)shutdown(s->fd, SHUT_RDWR);
+    } else if (n == 0 || errno != EAGAIN) {
+        poll_for(s, 0);
+        if (s->reports_loss)
+            s->client->lost(s->client->lost_ctx);
+    }
+}
+
 static void on_event(uv_poll_t *poll, int status, int events)
 {
     struct polled_socket *s = poll->data;
-    struct outbound *o = s->client;
     /* libuv stops polling after an error. libcurl must still read, because a server may send 413 and then reset. */
     if (status < 0) {
         events = s->events;
         (void)uv_poll_start(poll, events, on_event);
     }
-    if (!s->is_idle) {
-        drive(o, s->fd,
+    if (s->is_idle)
+        read_idle(s);
+    else
+        drive(s->client, s->fd,
               ((events & READ_EVENTS) != 0 ? CURL_CSELECT_IN : 0) |
                   ((events & UV_WRITABLE) != 0 ? CURL_CSELECT_OUT : 0));
-    } else if ((events & UV_DISCONNECT) == 0) {
-        poll_for(s, UV_DISCONNECT); /* nobody reads these bytes, such as a TLS alert, before the next request */
-    } else {
-        poll_for(s, 0);
-        o->lost(o->lost_ctx);
-    }
 }
 
 static struct polled_socket **find_socket(struct outbound *o, int fd)
@@ -122,7 +133,7 @@ static int set_socket(CURL *easy, curl_socket_t fd, int what, void *ctx, void *s
     s->is_idle = what == CURL_POLL_REMOVE;
     if (!s->is_idle)
         poll_for(s, ((what & CURL_POLL_IN) != 0 ? READ_EVENTS : 0) | ((what & CURL_POLL_OUT) != 0 ? UV_WRITABLE : 0));
-    else if (s->watches_idle)
+    else if (s->is_pooled)
         poll_for(s, READ_EVENTS);
     else
         forget_socket(ctx, fd);
@@ -136,12 +147,6 @@ static curl_socket_t open_socket(void *ctx, curlsocktype purpose, struct curl_so
     const int fd = socket(address->family, address->socktype | SOCK_CLOEXEC, address->protocol);
     t->has_address = true;
     t->socket_errno = fd < 0 ? errno : 0;
-    /* A fast server can finish the first request before libcurl ever asks us to poll this socket. */
-    struct polled_socket *s = fd >= 0 && t->watches_idle ? add_socket(t->client, fd) : NULL;
-    if (s != NULL) {
-        s->watches_idle = s->is_idle = true;
-        poll_for(s, READ_EVENTS);
-    }
     return fd < 0 ? CURL_SOCKET_BAD : fd;
 }
 
@@ -157,6 +162,25 @@ void curl_loop_track_sockets(struct transfer *t)
     (void)curl_easy_setopt(t->easy, CURLOPT_OPENSOCKETDATA, t);
     (void)curl_easy_setopt(t->easy, CURLOPT_CLOSESOCKETFUNCTION, close_socket);
     (void)curl_easy_setopt(t->easy, CURLOPT_CLOSESOCKETDATA, t->client); /* a connection outlives its transfer */
+}
+
+/* The watch cannot begin in open_socket. libcurl 7.88 closes a socket that never connected without calling
+ * close_socket, and libuv aborts if it polls a closed descriptor. */
+void curl_loop_watch_pooled(const struct transfer *t, bool reports_loss)
+{
+    curl_socket_t fd = CURL_SOCKET_BAD;
+    if (curl_easy_getinfo(t->easy, CURLINFO_ACTIVESOCKET, &fd) != CURLE_OK || fd == CURL_SOCKET_BAD)
+        return;
+    struct polled_socket *s = *find_socket(t->client, fd); /* another transfer may be using it already */
+    if (s == NULL) {
+        s = add_socket(t->client, fd);
+        if (s == NULL)
+            return;
+        s->is_idle = true;
+        poll_for(s, READ_EVENTS);
+    }
+    s->is_pooled = true;
+    s->reports_loss |= reports_loss && t->client->lost != NULL;
 }
 
 void curl_loop_attach(struct outbound *o)

@@ -42,6 +42,7 @@ static void on_done(void *ctx, CURLcode code)
         call->reply.status = (int)status;
         call->reply.body_len = call->received.len;
         call->reply.body = reply_buffer_take(&call->received);
+        curl_loop_watch_pooled(&call->transfer, !outbound_find_endpoint(call->client, call->url)->is_provider);
     } else if (call->reply.rc == 0) {
         transfer_explain(&call->transfer, code, &call->reply);
     }
@@ -86,10 +87,7 @@ static void set_provider_options(CURL *easy, const char *url)
 int http_call_prepare(struct outbound_call *call, const struct outbound_request *request)
 {
     const struct outbound_endpoint *endpoint = outbound_find_endpoint(call->client, call->url);
-    call->transfer = (struct transfer){.client = call->client,
-                                       .done = on_done,
-                                       .ctx = call,
-                                       .watches_idle = call->client->lost != NULL && !endpoint->is_provider};
+    call->transfer = (struct transfer){.client = call->client, .done = on_done, .ctx = call};
     if (transfer_open(&call->transfer, call->url, request->ca_file, call->timeout_ms) < 0 ||
         !add_headers(call, request, endpoint->jwt_secret))
         return -ENOMEM;

@@ -28,9 +28,8 @@ struct transfer {
     CURL *easy;
     void (*done)(void *ctx, CURLcode code);
     void *ctx;
-    bool watches_idle; /* see outbound_watch */
-    bool has_address;  /* the name has been resolved */
-    int socket_errno;  /* why socket() failed, which libcurl does not report */
+    bool has_address; /* the name has been resolved */
+    int socket_errno; /* why socket() failed, which libcurl does not report */
     char error[CURL_ERROR_SIZE];
 };
 
@@ -67,6 +66,8 @@ void outbound_set_state(struct outbound_call *call, enum outbound_call_state sta
 
 void curl_loop_attach(struct outbound *o);
 void curl_loop_track_sockets(struct transfer *t);
+/* After a successful request: if libcurl keeps the connection, watches it whenever it is idle. See outbound_watch. */
+void curl_loop_watch_pooled(const struct transfer *t, bool reports_loss);
 
 /* ---- transfer.c ---- */
 

@@ -137,7 +137,6 @@ static void a_slow_provider_does_not_hide_a_crash(void **state)
     (void)state;
     ask(provider_url, NEVER_MS);
     const int provider = accept_request(), node = make_idle_connection(node_url);
-    SEND(node, "like a TLS alert");
     test_loop_step(1);
     assert_int_equal(lost_count, 0);
     (void)close(node);
@@ -147,6 +146,40 @@ static void a_slow_provider_does_not_hide_a_crash(void **state)
     (void)close(provider);
     test_loop_step(1);
     assert_int_equal(lost_count, 1);
+}
+
+/* The kernel drops a SYN while the accept queue is full, as a firewall would. */
+static void an_abandoned_connection_attempt_leaves_nothing_behind(void **state)
+{
+    (void)state;
+    assert_int_equal(listen(listener, 0), 0);
+    for (int i = 0; i < 3; i++) {
+        ask(node_url, 200);
+        expect(-ETIMEDOUT, 0);
+    }
+    assert_false(last.was_sent);
+    struct outbound_call *call = ask(node_url, NEVER_MS);
+    test_loop_step(1);
+    outbound_cancel(call);
+    test_loop_step(1);
+    expect_close(accept_request());
+    const int fd = make_idle_connection(node_url);
+    assert_int_equal(lost_count, 0);
+    (void)close(fd);
+    STEP_UNTIL(lost_count == 1);
+}
+
+static void an_unsolicited_reply_closes_its_connection(void **state)
+{
+    const char *const urls[] = {provider_url, node_url};
+    (void)state;
+    for (unsigned i = 0; i < 2; i++) {
+        const int fd = make_idle_connection(urls[i]);
+        SEND(fd, "HTTP/1.1 408 Request Timeout\r\nContent-Length: 0\r\n\r\n");
+        expect_close(fd);
+        test_loop_step(1);
+        assert_int_equal(lost_count, i);
+    }
 }
 
 static void only_a_provider_may_compress_and_redirect(void **state)
@@ -251,6 +284,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(an_abandoned_call_closes_its_connection),
         TEST(a_slow_provider_does_not_hide_a_crash),
+        TEST(an_abandoned_connection_attempt_leaves_nothing_behind),
+        TEST(an_unsolicited_reply_closes_its_connection),
         TEST(only_a_provider_may_compress_and_redirect),
         TEST(a_redirect_loop_ends),
         TEST(retry_after_is_reported),
