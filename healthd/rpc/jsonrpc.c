@@ -69,7 +69,7 @@ static void on_reply(void *ctx, struct outbound_reply *reply)
      */
     if (answer.rc != NODE_OK) {
         struct known_secrets secrets = {.count = 0};
-        known_secrets_find_in_path(&secrets, call->url);
+        known_secrets_find_in_url(&secrets, call->url);
         known_secrets_cover(&secrets, message, hide_in_text(answer.text, strlen(answer.text), message, sizeof message));
         answer.text = message;
     }

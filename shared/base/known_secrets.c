@@ -56,7 +56,7 @@ static const char *skip_scheme(const char *url)
     return end != NULL ? end + strlen("://") : url;
 }
 
-void known_secrets_find_in_path(struct known_secrets *k, const char *url)
+static void find_in_path(struct known_secrets *k, const char *url)
 {
     url = skip_scheme(url);
     add_rows(k, url + strcspn(url, "/?"), KEY_CHARACTERS, URL_KEY_MIN_CHARS, strlen(url));
@@ -71,6 +71,12 @@ static void find_password(struct known_secrets *k, const char *url)
         known_secrets_add(k, colon + 1, (size_t)(user_end - colon - 1));
 }
 
+void known_secrets_find_in_url(struct known_secrets *k, const char *url)
+{
+    find_password(k, url);
+    find_in_path(k, url);
+}
+
 static void find_in_value(struct known_secrets *k, const char *name, const char *value)
 {
     const bool has_scheme = strstr(value, "://") != NULL;
@@ -80,7 +86,7 @@ static void find_in_value(struct known_secrets *k, const char *name, const char 
         known_secrets_add(k, value, strlen(value));
     find_password(k, value);
     if (has_scheme || value[strcspn(value, "./")] == '.') /* a URL may have lost its scheme */
-        known_secrets_find_in_path(k, value);
+        find_in_path(k, value);
 }
 
 void known_secrets_find(struct known_secrets *k, char *const entries[])

@@ -17,8 +17,8 @@ struct known_secrets {
 
 void known_secrets_add(struct known_secrets *k, const char *text, size_t len);
 
-/* Adds what looks like a key behind the host. No word of a sentence is that long. */
-void known_secrets_find_in_path(struct known_secrets *k, const char *url);
+/* Adds a long password, and what looks like a key behind the host. No word of a sentence is that long. */
+void known_secrets_find_in_url(struct known_secrets *k, const char *url);
 
 /* Adds what looks secret in a list of arguments or variables, which ends with NULL. The list may be NULL. */
 void known_secrets_find(struct known_secrets *k, char *const entries[]);

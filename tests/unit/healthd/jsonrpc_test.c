@@ -1,0 +1,39 @@
+/* The error text of a JSON-RPC call, which reaches the log and the status report. */
+#include "../shared/testing.h"
+#include "fake_node.h"
+
+#include "healthd/rpc/jsonrpc.h"
+#include "tests/outbound_loop.h"
+
+#include <stdio.h>
+
+#define TEXT_SIZE 256
+#define PASSWORD "hush.hush.hush"
+#define KEY "0123456789abcdefghij"
+
+static void keep_text(void *ctx, const struct rpc_answer *answer)
+{
+    snprintf(ctx, TEXT_SIZE, "%s", answer->text);
+}
+
+static void an_error_repeats_no_secret_of_the_url(void **state)
+{
+    struct outbound *client = test_outbound_new(NULL);
+    struct fake_node *node = fake_node_new(1);
+    char plain_url[64], url[256], text[TEXT_SIZE] = "";
+    (void)state;
+    fake_node_url(node, plain_url, sizeof plain_url);
+    snprintf(url, sizeof url, "http://user:" PASSWORD "@%s?key=" KEY, plain_url + strlen("http://"));
+    fake_node_set_mood(node, FAKE_SYNC, FAKE_ERROR, "rejected " PASSWORD " and " KEY);
+    assert_non_null(rpc_start(client, url, "optimism_syncStatus", "[]", 20000, keep_text, text));
+    uv_run(uv_default_loop(), UV_RUN_DEFAULT);
+    test_outbound_free(client);
+    fake_node_free(node);
+    assert_string_equal(text, "rejected xxxxxxxxxxxxxx and xxxxxxxxxxxxxxxxxxxx");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(an_error_repeats_no_secret_of_the_url)};
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
