@@ -103,13 +103,14 @@ static void arm_deadline(struct outbound *o)
 static void dispatch(uv_idle_t *dispatcher)
 {
     struct outbound *o = dispatcher->data;
-    uv_idle_stop(dispatcher);
     for (unsigned i = 0; i < OUTBOUND_CALLS_MAX; i++) {
         struct outbound_call *call = o->calls;
         while (call != NULL && call->state != OUTBOUND_DONE)
             call = call->next;
-        if (call == NULL)
+        if (call == NULL) {
+            uv_idle_stop(dispatcher);
             break;
+        }
         call->done(call->ctx, &call->reply);
         remove_call(o, call);
     }
@@ -123,7 +124,6 @@ int outbound_start(struct outbound *o, const struct outbound_request *request, o
 {
     const size_t url_size = strlen(request->url) + 1;
     struct outbound_call *call = malloc(sizeof *call + url_size), **end = &o->calls;
-    unsigned count = 0;
     if (call == NULL) {
         free(request->body);
         return -ENOMEM;
@@ -138,10 +138,10 @@ int outbound_start(struct outbound *o, const struct outbound_request *request, o
     };
     memcpy(call->url, request->url, url_size);
     call->deadline_ms = clock_mono_ms() + call->timeout_ms + 1; /* the clock rounds down */
-    for (; *end != NULL; end = &(*end)->next, count++)
+    for (; *end != NULL; end = &(*end)->next)
         call->ahead_count += strcmp((*end)->url, call->url) == 0;
     const bool is_http = call->body == NULL || !(url_is_ipc(call->url) || url_has_websocket_scheme(call->url));
-    const int rc = count >= OUTBOUND_CALLS_MAX ? OC_EFULL : is_http ? http_call_prepare(call, request) : 0;
+    const int rc = call->ahead_count >= OUTBOUND_CALLS_MAX ? OC_EFULL : is_http ? http_call_prepare(call, request) : 0;
     if (rc < 0) {
         free_call(call);
         return rc;

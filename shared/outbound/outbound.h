@@ -12,6 +12,7 @@
 
 /* Per URL. Further calls wait, and their timeouts run meanwhile. */
 #define OUTBOUND_CONNECTIONS_MAX 32
+/* Per URL, so that a hung server does not make the calls to another fail. */
 #define OUTBOUND_CALLS_MAX 256
 #define OUTBOUND_ENDPOINTS_MAX 2
 #define OUTBOUND_HEADERS_MAX 2

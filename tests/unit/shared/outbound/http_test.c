@@ -266,10 +266,10 @@ static void a_hung_server_delays_no_other(void **state)
     ask(node_url, 10);
     expect(-ETIMEDOUT, 0);
     assert_false(last.was_sent);
-    (void)close(make_idle_connection(provider_url));
     for (size_t i = OUTBOUND_CONNECTIONS_MAX; i < OUTBOUND_CALLS_MAX; i++)
         ask(node_url, NEVER_MS);
     assert_int_equal(test_outbound_post(client, node_url, NULL, "", 0, NEVER_MS, on_reply, NULL), OC_EFULL);
+    (void)close(make_idle_connection(provider_url));
     SEND(fds[3], OK);
     expect(0, 200);
     read_request(fds[3]);
