@@ -123,7 +123,7 @@ static void begin(struct pending_call *t)
 static const char *hint_at_tls(const struct pending_call *t, const struct outbound_reply *reply)
 {
     const char *rpc = t->call->rpc;
-    const bool is_cut = reply->was_sent && (reply->rc == -ECONNRESET || reply->rc == -EIO);
+    const bool is_cut = reply->was_sent && !reply->has_begun && (reply->rc == -ECONNRESET || reply->rc == -EIO);
     if (t->trust_problem != NULL)
         return t->trust_problem;
     if (reply->is_untrusted)

@@ -35,10 +35,11 @@ static void on_done(void *ctx, CURLcode code)
     struct outbound_call *call = ctx;
     struct curl_header *header = NULL;
     long status = 0;
+    (void)curl_easy_getinfo(call->transfer.easy, CURLINFO_RESPONSE_CODE, &status);
+    call->reply.has_begun = status != 0;
+    if (curl_easy_header(call->transfer.easy, "Retry-After", 0, CURLH_HEADER, -1, &header) == CURLHE_OK)
+        call->reply.retry_after_ms = reply_parse_retry_after(header->value, clock_wall_ms());
     if (code == CURLE_OK) {
-        (void)curl_easy_getinfo(call->transfer.easy, CURLINFO_RESPONSE_CODE, &status);
-        if (curl_easy_header(call->transfer.easy, "Retry-After", 0, CURLH_HEADER, -1, &header) == CURLHE_OK)
-            call->reply.retry_after_ms = reply_parse_retry_after(header->value, clock_wall_ms());
         call->reply.status = (int)status;
         call->reply.body_len = call->received.len;
         call->reply.body = reply_buffer_take(&call->received);

@@ -60,6 +60,7 @@ struct outbound_reply {
     char *body;              /* NUL-terminated; NULL if empty. To keep it, set this to NULL and free it later */
     size_t body_len;
     bool was_sent;     /* the server may have received the request */
+    bool has_begun;    /* an HTTP status line arrived, even if the connection broke afterwards */
     bool is_untrusted; /* the server's certificate was rejected */
     char text[384];    /* the error message */
 };

@@ -189,6 +189,12 @@ class WantsTls(http.server.BaseHTTPRequestHandler):
         self.wfile.write(b"this port needs TLS for clients on other machines: use https://\n")
 
 
+class CutsItsReply(http.server.BaseHTTPRequestHandler):
+    def do_POST(self):
+        self.rfile.read(int(self.headers["Content-Length"]))
+        self.wfile.write(b"HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\n{")
+
+
 def with_tls(c):
     node = c.nodes[0]
     url, ca = f"https://127.0.0.1:{node.rpc_port}", f"{c.tls}/rpc/ca.crt"
@@ -197,6 +203,9 @@ def with_tls(c):
     with http.server.HTTPServer(("127.0.0.1", 0), WantsTls) as server:
         threading.Thread(target=server.handle_request, daemon=True).start()
         assert "use --rpc https://" in node.ctl("leader", rpc=f"127.0.0.1:{server.server_port}", code=1)
+    with http.server.HTTPServer(("127.0.0.1", 0), CutsItsReply) as server:
+        threading.Thread(target=server.handle_request, daemon=True).start()
+        assert "TLS" not in node.ctl("leader", rpc=f"127.0.0.1:{server.server_port}", code=3)
 
 
 def run_steps(bin_dir, *steps):

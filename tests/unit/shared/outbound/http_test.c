@@ -229,8 +229,14 @@ static void retry_after_is_reported(void **state)
     const int fd = accept_request();
     SEND(fd, "HTTP/1.1 429 Too Many Requests\r\nRetry-After: 60\r\nContent-Length: 0\r\n\r\n");
     expect(0, 429);
-    (void)close(fd);
     assert_int_equal(last.retry_after_ms, 60000);
+    ask(provider_url, NEVER_MS);
+    SEND(read_request(fd), "HTTP/1.1 429 Too Many Requests\r\nRetry-After: 7.5\r\nContent-Length: 9\r\n\r\ncut");
+    (void)close(fd);
+    expect(-ECONNRESET, 0);
+    assert_int_equal(last.retry_after_ms, 7000);
+    assert_int_equal(reply_parse_retry_after("01 Jan 1970 00:01:00 GMT", 20000), 40000);
+    assert_int_equal(reply_parse_retry_after("1970-01-01T00:00:10Z", 20000), 0);
     assert_int_equal(reply_parse_retry_after("Thu, 01 Jan 1970 00:01:00 GMT\r\nA: b", 20000), 40000);
     assert_int_equal(reply_parse_retry_after("Thu, 01 Jan 1970 00:01:00 GMT", 90000), 0);
     assert_int_equal(reply_parse_retry_after("-5", 20000), 0);
