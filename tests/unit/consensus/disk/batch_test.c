@@ -183,7 +183,11 @@ static void lose_blocks(struct fixture *f, bool is_end_saved)
             if ((lost >> block & 1) != 0)
                 file_change(f, LOG, BATCH_OFFSET + block * DISK_BLOCK, ZEROS, DISK_BLOCK);
         expect_log(f, first_bad - 1, ENTRY_BYTES);
-        assert_int_equal(f->recovered.lost_tail_index, is_end_saved ? 5 : 0);
+        uint64_t last_behind_gap = 0;
+        for (uint64_t index = first_bad + 1; index <= 5; index++)
+            if ((lost >> 2 * (index - FIRST) & 1) == 0)
+                last_behind_gap = index;
+        assert_int_equal(f->recovered.lost_tail_index, is_end_saved ? 5 : last_behind_gap);
         if (lost == 1)
             assert_non_null(strstr(f->text, "entries 3 to 5 were not written completely"));
         /* The intact records behind the gap must not return when the gap is filled. */
