@@ -17,10 +17,36 @@ struct polled_socket {
     bool is_idle, reports_loss;
 };
 
+static void note_attempt(struct transfer *t)
+{
+    if (t == NULL || !t->client->is_driving) /* it is libcurl's own, or is being closed */
+        return;
+    for (const struct transfer *noted = t->client->to_wake; noted != NULL; noted = noted->next_to_wake)
+        if (noted == t)
+            return;
+    t->next_to_wake = t->client->to_wake;
+    t->client->to_wake = t;
+}
+
+/* After one address of a name fails, libcurl 7.88 has no socket and sets no timer to try the next. If the first address
+ * drops packets, the transfer sleeps until it times out. So each transfer that has begun or ended an attempt runs once
+ * more. Resuming it is the only way to schedule a single transfer that has no socket. */
+static void wake_transfers(struct outbound *o)
+{
+    for (const struct transfer *t = o->to_wake; t != NULL; t = t->next_to_wake) {
+        (void)curl_easy_pause(t->easy, CURLPAUSE_RECV);
+        (void)curl_easy_pause(t->easy, CURLPAUSE_CONT);
+    }
+    o->to_wake = NULL;
+}
+
 static void drive(struct outbound *o, curl_socket_t fd, int flags)
 {
     int left;
+    o->is_driving = true;
     (void)curl_multi_socket_action(o->multi, fd, flags, &left);
+    o->is_driving = false;
+    wake_transfers(o);
     for (const CURLMsg *msg; (msg = curl_multi_info_read(o->multi, &left)) != NULL;) {
         struct transfer *t = NULL;
         (void)curl_easy_getinfo(msg->easy_handle, CURLINFO_PRIVATE, (char **)&t);
@@ -124,13 +150,15 @@ static void forget_socket(struct outbound *o, int fd)
 static int set_socket(CURL *easy, curl_socket_t fd, int what, void *ctx, void *socket_ctx)
 {
     struct polled_socket *s = *find_socket(ctx, fd);
-    (void)easy;
+    struct transfer *t = NULL;
     (void)socket_ctx;
     if (s == NULL && what != CURL_POLL_REMOVE)
         s = add_socket(ctx, fd);
     if (s == NULL)
         return 0;
     s->is_idle = what == CURL_POLL_REMOVE;
+    if (s->is_idle && !s->is_pooled && curl_easy_getinfo(easy, CURLINFO_PRIVATE, (char **)&t) == CURLE_OK)
+        note_attempt(t);
     if (!s->is_idle)
         poll_for(s, ((what & CURL_POLL_IN) != 0 ? READ_EVENTS : 0) | ((what & CURL_POLL_OUT) != 0 ? UV_WRITABLE : 0));
     else if (s->is_pooled)
@@ -145,6 +173,7 @@ static curl_socket_t open_socket(void *ctx, curlsocktype purpose, struct curl_so
     struct transfer *t = ctx;
     (void)purpose;
     const int fd = socket(address->family, address->socktype | SOCK_CLOEXEC, address->protocol);
+    note_attempt(t);
     t->has_address = true;
     t->socket_errno = fd < 0 ? errno : 0;
     return fd < 0 ? CURL_SOCKET_BAD : fd;

@@ -14,6 +14,8 @@ struct outbound {
     struct outbound_call *calls; /* oldest first */
     struct pooled_stream *pool;  /* newest first */
     struct polled_socket *sockets;
+    struct transfer *to_wake; /* see wake_transfers */
+    bool is_driving;          /* inside curl_multi_socket_action */
     CURLM *multi;
     uv_timer_t curl_timer, deadline_timer;
     uv_idle_t dispatcher;
@@ -24,6 +26,7 @@ struct outbound {
 
 /* An HTTP request, or the connection beneath a WebSocket. */
 struct transfer {
+    struct transfer *next_to_wake;
     struct outbound *client;
     CURL *easy;
     void (*done)(void *ctx, CURLcode code);
