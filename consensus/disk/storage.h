@@ -8,8 +8,8 @@
  *
  * Recovery drops the records that were being written when the machine stopped. If the log is shorter than it was,
  * recovery remembers that its end is lost. Any other damage is an error that names file and entry. `end` is written
- * about 10 ms after the last entry. If the process dies earlier and zeros overwrite the newest entries, the loss goes
- * unnoticed. */
+ * about 10 ms after the last entry, but up to 10 s later on a slow disk. If the process dies earlier and zeros
+ * overwrite the newest entries, the loss goes unnoticed. */
 #ifndef OC_CONSENSUS_DISK_STORAGE_H
 #define OC_CONSENSUS_DISK_STORAGE_H
 
