@@ -26,7 +26,7 @@ static size_t next_executed;
 /* Base64 for URLs, without padding. Returns the length of the bytes, which a NUL follows, or -1. */
 static int decode(const char *text, size_t len, unsigned char ret[TOKEN_MAX_BYTES])
 {
-    unsigned char padded[TOKEN_MAX_BYTES + 4];
+    unsigned char padded[TOKEN_MAX_BYTES + 4] = {0};
     size_t n = 0;
     if (len > TOKEN_MAX_BYTES)
         return -1;
