@@ -1,5 +1,7 @@
 #include "consensus/head/l1_evidence.h"
 
+#include "shared/base/time_limits.h"
+
 #include <stddef.h>
 
 /* Whether that view has this epoch's origin: it has confirmed it, or a later origin of the chain. */
@@ -14,10 +16,19 @@ static bool is_stuck(const struct head_case *c, const struct l1_view *view)
     return view->head.number + 1 < c->members->l1_number;
 }
 
+/* On a fast L1, a healthy endpoint looks stuck between two checks. If the op-nodes' provider then jumps to a fork, they
+ * would discard good blocks before the next check could contradict them. */
+static bool is_between_checks(const struct head_case *c, const struct member_head *m)
+{
+    return m->endpoint_timestamp != 0 && m->endpoint_timestamp + LIMIT_L1_CHECK_LAG_S >= c->members->l1_timestamp;
+}
+
 /* An endpoint that has an opinion is newer than op-node, which may ask only every 12 s. */
 static const struct l1_view *view_of(const struct head_case *c, const struct member_head *m, const struct epoch *e)
 {
     const struct l1_view *endpoint = member_heads_endpoint(c->members, m);
+    if (endpoint != NULL && view_confirms(c->record, endpoint, e) && is_between_checks(c, m))
+        return endpoint;
     bool has_opinion =
         endpoint != NULL && !is_stuck(c, endpoint) &&
         (view_confirms(c->record, endpoint, e) || chain_record_epoch_on(c->record, &endpoint->lost) != NULL);

@@ -57,6 +57,7 @@ void member_heads_weigh(struct member_heads *m, const struct chain_record *recor
 {
     const struct epoch *newest = chain_record_epoch_back(record, 0);
     m->voters = 0;
+    m->l1_timestamp = 0;
     m->l1_number = newest != NULL ? newest->origin.number : 0;
     for (unsigned i = 0; i < m->count; i++)
         m->voters += m->of[i].voter;
@@ -68,6 +69,10 @@ void member_heads_weigh(struct member_heads *m, const struct chain_record *recor
         a->counts = a->voter && a->is_heard && !a->is_foreign && !is_echo(m, a);
         if (a->counts && a->facts.node_l1.head.number > m->l1_number)
             m->l1_number = a->facts.node_l1.head.number;
+        if (a->counts && a->l1_timestamp > m->l1_timestamp)
+            m->l1_timestamp = a->l1_timestamp;
+        if (a->counts && endpoint != NULL && a->endpoint_timestamp > m->l1_timestamp)
+            m->l1_timestamp = a->endpoint_timestamp;
         if (a->counts && endpoint != NULL && endpoint->head.number > m->l1_number)
             m->l1_number = endpoint->head.number;
     }

@@ -19,7 +19,8 @@ struct member_head {
     struct block_id origin;                                    /* of its head */
     struct block_id went_back, went_back_from, unacknowledged; /* see msg_self_record */
     struct chain_facts facts;
-    uint64_t l1_timestamp; /* of its op-node's L1 head */
+    uint64_t l1_timestamp;       /* of its op-node's L1 head */
+    uint64_t endpoint_timestamp; /* of the head of its --l1.rpc; 0: its release does not report it */
     struct derivation_report derivation;
     uint64_t retained_from; /* the oldest payload that it may retain; 0: its release reports neither of these two */
     uint64_t applied_index; /* 0: its release does not report it */
@@ -36,6 +37,7 @@ struct member_heads {
     unsigned voters;
     struct chain_id chain; /* by the record; until that names one, by the op-nodes */
     uint64_t l1_number;    /* the highest L1 head of all that count, or the newest origin if that is higher */
+    uint64_t l1_timestamp; /* of the newest L1 head of all that count */
 };
 
 /* A set of members: bit i is of[i]. */

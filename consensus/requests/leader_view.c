@@ -17,6 +17,7 @@ static void take_report(struct member_head *head, const struct msg_self_record *
     head->went_back_from = record->went_back_from;
     head->facts = record->facts;
     head->l1_timestamp = record->fitness.l1_timestamp;
+    head->endpoint_timestamp = record->endpoint.head_timestamp;
     head->derivation = record->derivation;
     head->retained_from = record->retained_from;
     head->applied_index = record->applied_index;

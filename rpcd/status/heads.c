@@ -59,8 +59,9 @@ struct endpoint_lag heads_endpoint_lag(const struct page_consensus *c, const str
         newest_s = limit_longer(newest_s, r->fitness.l1_timestamp);
     }
     /* An earlier release reports no timestamp. */
-    return (struct endpoint_lag){.blocks = highest - own,
-                                 .seconds = own_s != 0 ? newest_s - own_s : (highest - own) * L1_SLOT_S};
+    const uint64_t seconds = own_s != 0 ? newest_s - own_s : (highest - own) * L1_SLOT_S;
+    /* Alerts on the number of blocks must not fire just because a fast L1 has advanced since the last check. */
+    return (struct endpoint_lag){.blocks = seconds > LIMIT_L1_CHECK_LAG_S ? highest - own : 0, .seconds = seconds};
 }
 
 enum gossip_state heads_gossip(const struct page_consensus *c, const struct page_server *member)

@@ -105,6 +105,8 @@ static inline uint64_t limit_verdict_ms(const struct pace *p)
  * epoch. The pause between two resets of op-node doubles nine times, to four epochs. */
 #define LIMIT_SAFE_MARGIN_S UINT64_C(384)
 #define LIMIT_RESET_AGAIN_S UINT64_C(3)
+/* On a fast L1, the request budget alone lets the last known head of --l1.rpc fall this far behind. */
+#define LIMIT_L1_CHECK_LAG_S UINT64_C(8)
 
 /* ---- handovers ---- */
 

@@ -125,6 +125,19 @@ static void an_endpoint_that_hangs_on_the_old_branch_has_no_veto(void **state)
     assert_int_equal(members_judge((struct head_case){0}).evidence.kind, EVIDENCE_L1_HASH);
 }
 
+static void an_endpoint_keeps_its_veto_between_two_checks_of_a_fast_l1(void **state)
+{
+    (void)state;
+    (void)judge_l1("oos");
+    members.of[0].facts.node_l1 = members.of[1].facts.node_l1 = make_view(L1_HEAD + 16, LOST, 2);
+    member_asks_l1(&members.of[1], make_view(L1_HEAD, 0, 1));
+    members.of[1].endpoint_timestamp = 1000;
+    members.of[0].l1_timestamp = 1004;
+    assert_int_equal(members_judge((struct head_case){0}).evidence.kind, EVIDENCE_NONE);
+    members.of[0].l1_timestamp = 1009;
+    assert_int_equal(members_judge((struct head_case){0}).evidence.kind, EVIDENCE_L1_HASH);
+}
+
 static void an_endpoint_that_agrees_and_claims_too_high_a_head_has_no_veto(void **state)
 {
     (void)state;
@@ -505,6 +518,7 @@ int main(void)
         MEMBERS_TEST(an_endpoint_that_hangs_on_the_old_branch_has_no_veto),
         MEMBERS_TEST(an_endpoint_that_agrees_and_claims_too_high_a_head_has_no_veto),
         MEMBERS_TEST(the_evidence_names_those_who_count),
+        MEMBERS_TEST(an_endpoint_keeps_its_veto_between_two_checks_of_a_fast_l1),
         MEMBERS_TEST(an_endpoint_below_an_origin_of_the_chain_is_stuck),
         MEMBERS_TEST(l1_can_return_to_its_old_branch),
         MEMBERS_TEST(a_report_is_used_up_by_the_rewind),

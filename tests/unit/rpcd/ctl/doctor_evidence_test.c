@@ -167,6 +167,9 @@ static void an_endpoint_is_stuck_behind_fresh_reports_of_this_chain(void **state
     a->record.facts.node_l1.head.number = 500;
     expect_one("l1-endpoint", DOCTOR_WARNING, "6 behind");
     a->record.endpoint.head_timestamp = 1000; /* a fast L1 */
+    a->record.fitness.l1_timestamp = 1006;
+    expect_findings(0);
+    expect_part(metrics, "\nop_conductor_l1_endpoint_lag_blocks 0\n");
     a->record.fitness.l1_timestamp = 1030;
     expect_findings(0);
     a->record.fitness.l1_timestamp++;
