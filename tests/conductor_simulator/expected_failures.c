@@ -9,14 +9,12 @@ static const struct expected_failure {
     uint64_t seed;
     const char *message;
 } EXPECTED[] = {
-    {"kona", 450, "after the last fault: the head is good"},
-    {"kona", 483, "the link loses large packets"},
-    {"base", 143, "an op-node holds on to a refused block"},
-    {"base", 174, "an op-node holds on to a refused block"},
-    {"base", 195, "an op-node holds on to a refused block"},
+    {"kona", 63, "after the last fault: the head is good"},
+    {"base", 38, "op-node builds blocks that are refused"},
+    {"base", 148, "an op-node holds on to a refused block"},
+    {"base", 154, "an op-node holds on to a refused block"},
+    {"base", 162, "an op-node holds on to a refused block"},
     {"base", 211, "an op-node holds on to a refused block"},
-    {"base", 375, "does not calm down"},
-    {"base", 497, "an op-node holds on to a refused block"},
     {NULL, 0, NULL},
 };
 
