@@ -72,6 +72,11 @@ static bool may_discard_replacement(const struct head_case *c, uint64_t number, 
         const struct member_head *m = &c->members->of[i];
         if (m->counts && l1_evidence_shows_orphaned(c, m, number))
             return true;
+        /* L1 went back before the replacements were built. Both then have the same origins, so neither is orphaned,
+         * and the batches decide. */
+        if (m->counts && (contradicting >> i & 1) != 0 && chain_record_epoch_on(c->record, &m->origin) != NULL &&
+            chain_record_gave_up(c->record, &m->derived) == REWIND_L1_REORG)
+            return true;
         is_unanimous &= m->is_witness || m->is_placeholder || (contradicting >> i & 1) != 0;
     }
     return is_unanimous;

@@ -266,6 +266,10 @@ static void replacements_survive_an_outage_of_their_only_op_node(void **state)
     view.head = make_l1_block(L1_HEAD - 2, 1); /* the endpoint is stuck on the old fork */
     member_asks_l1(&members.of[1], view);
     assert_int_equal(judge_after_a_standstill().evidence.kind, EVIDENCE_NONE);
+    members.of[1].origin = chain_record_epoch_of(record, 115)->origin; /* both branches have the same origins */
+    assert_int_equal(judge_after_a_standstill().evidence.kind, EVIDENCE_DERIVED);
+    members.of[1].origin = make_l1_block(115 / EPOCH_BLOCKS, 1);
+    assert_int_equal(judge_after_a_standstill().evidence.kind, EVIDENCE_NONE);
     members.of[0].is_witness = true; /* then no op-node is missing */
     assert_int_equal(judge_after_a_standstill().evidence.kind, EVIDENCE_DERIVED);
     members.of[0].is_witness = false;
