@@ -76,7 +76,10 @@ static void finish(struct l1_watch *w, enum l1_endpoint state)
     w->quota_code = 0;
     w->answered_id = w->chain_id;
     w->expires_ms = read_clock_ms() + (l1_schedule_due_ms(s, L1_TRIGGER_PERIOD) - s->begun_ms) + L1_WATCH_GRACE_MS;
-    report(w, state, s->is_ignored ? &(struct l1_view){0} : &w->found, s->is_ignored ? 0 : w->head_timestamp);
+    if (s->is_ignored)
+        report(w, state, &(struct l1_view){0}, 0);
+    else
+        report(w, state, &w->found, w->head_timestamp);
     if (s->is_ignored || w->is_any_lost) /* the URL may lead to another server by now */
         w->chain_id = 0;
 }
