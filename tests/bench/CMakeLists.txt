@@ -1,9 +1,14 @@
-# What tests/bench/run measures with: three small programs, so they are built in any case.
+# What tests/bench/run measures with: four small programs, so they are built in any case.
 add_executable(commit_load commit_load.c)
 target_link_libraries(commit_load PRIVATE oc_sim_core oc_shared)
+add_executable(commit_floor commit_floor.c)
+target_link_libraries(commit_floor PRIVATE Threads::Threads)
 add_executable(disk_floor disk_floor.c)
+target_include_directories(commit_floor PRIVATE ${CMAKE_SOURCE_DIR})
+target_include_directories(disk_floor PRIVATE ${CMAKE_SOURCE_DIR})
 add_executable(wire_floor wire_floor.c)
-set_target_properties(commit_load disk_floor wire_floor PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bench)
+set_target_properties(commit_load commit_floor disk_floor wire_floor
+  PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bench)
 
 if(BUILD_TESTING)
   add_test(NAME bench.page COMMAND python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/page_test.py)

@@ -10,7 +10,7 @@ import outside
 import traffic
 from commits import add_latency, counts
 from report import TIMES_GO
-from tools import SIZES, begin_load, cl, cpu_seconds, finish_load, pss_mb
+from tools import SIZES, Floors, begin_load, cl, cpu_seconds, finish_load, percentile, pss_mb
 
 SIDES = ("ours", "peer")
 # As JSON this is what a body of 5 MiB holds, the Go op-conductor's limit.
@@ -142,6 +142,9 @@ def commit_rounds(figures, bench, directory, executables, quick, only_commits):
                     before, _ = side.cost()
                     add_latency(figures, f"{side.name}: commit json {label}", side.commit(SIZES[label], count))
                     figures.add(f"{side.name}: CPU of three per commit json {label}", 1000 * (side.cost()[0] - before) / count, "ms")
+                if label in TIMES_GO:
+                    bare = Floors(bench, directory).commit(SIZES[label], count, 2)
+                    figures.add(f"floor commit {label} p50", percentile(bare, 0.5) / 1000, "ms")
             for side in () if only_commits else sides:
                 port = side.cluster.wait_leader().rpc_port
                 for what in ("conductor_leader", "proxied optimism_syncStatus"):

@@ -48,12 +48,13 @@ class PeerTest(unittest.TestCase):
     def test_commits(self):
         """With both sides, so that one gets its commits long after its sequencer has stopped."""
         executables = dict.fromkeys(peer.SIDES, self.executable)
-        with mock.patch.object(peer, "counts", lambda quick: {"1 KB": 3}), \
+        with mock.patch.object(peer, "counts", lambda quick: {"10 KB": 3}), \
                 mock.patch.object(peer.traffic, "wrk", ask_once):
             peer.commit_rounds(self.figures, self.build / "bench", self.dir, executables, quick=True,
                                only_commits=False)
         for side in peer.SIDES:
-            self.assertGreater(self.figures.get(f"{side}: commit json 1 KB p50"), 0)
+            self.assertGreater(self.figures.get(f"{side}: commit json 10 KB p50"), 0)
+        self.assertGreater(self.figures.get("floor commit 10 KB p50"), 0)
 
     def test_cost(self):
         with mock.patch.object(peer, "LOADS", [("idle", 200, 1000)]):

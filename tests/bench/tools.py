@@ -52,6 +52,9 @@ class Figures:
                 for name, rounds in self.values.items()}
 
 
+ZEROED_BYTES = 16 << 20  # ahead of the Raft log
+
+
 class Floors:
     """What this machine can do at best, without op-conductor."""
 
@@ -74,6 +77,13 @@ class Floors:
         return self._numbers([subprocess.Popen(
             [self.tools / "disk_floor", self.dir / f"floor-{i}", str(size), str(count), mode, str(start)],
             stdout=subprocess.PIPE, text=True) for i in range(writers)])
+
+    def commit(self, size, count, gap_ms):
+        """Microseconds for moving each block along the path of a commit. Like the conductor, it overwrites zeroed
+        space only if the whole series fits into that."""
+        mode = "rewrite" if size * count <= ZEROED_BYTES else "fresh"
+        return self._numbers([subprocess.Popen([self.tools / "commit_floor", self.dir, str(size), str(count), str(gap_ms), mode],
+                                               stdout=subprocess.PIPE, text=True)])
 
     def wire(self, kind, size, count):
         return self._numbers([subprocess.Popen([self.tools / "wire_floor", kind, str(size), str(count)],
