@@ -114,11 +114,22 @@ static int save_end(struct disk *d, uint64_t term, uint64_t index, bool is_in_lo
     return rc;
 }
 
-/* Costs a disk write. So never call it between writing an entry and reporting it. */
+/* Costs a disk write. So never call it between writing a single entry and reporting it. */
 static int save_log_end(struct disk *d)
 {
     uint64_t index = d->segments->next - 1, term = segments_term_of(d->segments, index);
     return term != 0 ? save_end(d, term, index, true) : 0;
+}
+
+/* On a slow disk, an entry that waits behind another write makes its block late. */
+static int save_end_and_rest(struct disk *d)
+{
+    const uint64_t began_ns = clock_mono_ns();
+    const int rc = save_log_end(d);
+    d->end_ns = clock_mono_ns();
+    const uint64_t took_ns = d->end_ns - began_ns, rest_ns = REST_FACTOR * took_ns;
+    d->rest_end_ns = took_ns < SLOW_NS ? 0 : d->end_ns + (rest_ns < REST_MAX_NS ? rest_ns : REST_MAX_NS);
+    return rc;
 }
 
 /* Before a truncation: the next start must not miss the entries that it removes. */
@@ -143,6 +154,10 @@ static unsigned write_log(struct disk *d, const struct job *j, struct entry *con
         for (int i = 0; i < rc; i++)
             if (entry_type(entries[i]) == ENTRY_CHANGE)
                 d->end->configuration_index = j->index + (unsigned)i;
+        /* A power failure can leave a gap inside a batch, and so can later damage to acknowledged entries. Recovery
+         * tells them apart by `end`, so a batch is reported only once `end` covers it. */
+        const int end_rc = rc > 1 ? save_end_and_rest(d) : 0;
+        rc = end_rc != 0 ? end_rc : rc;
     }
     if (rc < 0)
         fail(d, rc, "cannot write the log", j->index);
@@ -249,16 +264,6 @@ static void run_snapshot(struct disk *d, struct job *j)
         fail(d, rc, "cannot replace the log by a snapshot", j->snapshot->index);
 }
 
-/* On a slow disk, an entry that waits behind another write makes its block late. */
-static void save_end_and_rest(struct disk *d)
-{
-    const uint64_t began_ns = clock_mono_ns();
-    (void)save_log_end(d);
-    d->end_ns = clock_mono_ns();
-    const uint64_t took_ns = d->end_ns - began_ns, rest_ns = REST_FACTOR * took_ns;
-    d->rest_end_ns = took_ns < SLOW_NS ? 0 : d->end_ns + (rest_ns < REST_MAX_NS ? rest_ns : REST_MAX_NS);
-}
-
 /* When the disk is idle, saves the end of the log and then prepares the files for the next writes. Each step is one
  * small write, so that a new job never waits long. While the disk is busy, saves the end of the log once a second. With
  * the mutex held. */
@@ -275,7 +280,7 @@ static void use_idle_time(struct disk *d)
         if (d->failed || d->stopping || (!is_idle && !is_due))
             return;
         pthread_mutex_unlock(&d->mutex);
-        save_end_and_rest(d);
+        (void)save_end_and_rest(d);
         more = is_idle && (step == 0 || d->rest_end_ns != 0 || segments_prepare(d->segments));
         pthread_mutex_lock(&d->mutex);
         d->bytes = segments_bytes(d->segments) + d->snapshot_bytes;

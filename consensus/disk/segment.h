@@ -65,7 +65,6 @@ struct segments_loaded {
     uint64_t lost_tail_index; /* of the last known record of the torn batch; 0: nothing was dropped */
     uint64_t lost_tail_term;  /* of that record; 0: unknown */
     bool is_cut;              /* the file was cut short there */
-    bool has_gap;             /* later records of the batch follow the first bad one */
     char torn_file[NUMBERED_NAME_SIZE];
 };
 

@@ -161,7 +161,6 @@ static int take_tail(struct loader *l, struct segment *g, struct segment_reader 
         return 0;
     }
     l->loaded->is_cut = g->size < l->s->segment_bytes; /* an interrupted write does not shorten the file */
-    l->loaded->has_gap = tail.index > index;
     set_lost_tail(l, tail.index, tail.term, name);
     return 0;
 }

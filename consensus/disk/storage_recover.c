@@ -104,10 +104,8 @@ static int remember_lost(struct storage *s, const struct segments_loaded *loaded
     struct meta *m = &s->meta;
     uint64_t term = m->end_term, index = m->end_index;
     /* `end` is saved soon after a write. So a torn record behind it was never complete, and its write was never
-     * reported. A gap inside a batch may also be damage to acknowledged entries: batches form on slow disks, where
-     * `end` lags by seconds. */
-    bool is_unfinished =
-        !loaded->is_cut && !loaded->has_gap && s->end.end_index > 0 && loaded->lost_tail_index > s->end.end_index;
+     * reported. */
+    bool is_unfinished = !loaded->is_cut && s->end.end_index > 0 && loaded->lost_tail_index > s->end.end_index;
 
     /* Format 1 does not say where the log ended (migrate.c), so a cut may have taken any number of entries. */
     if (loaded->is_cut && loaded->lost_tail_index > 0 && s->end.file_term != 0 && s->end.end_index == 0)

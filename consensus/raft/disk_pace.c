@@ -25,7 +25,8 @@ void driver_note_vote_written(struct driver *d, uint64_t took_ms)
     d->vote.took_ms = took_ms;
 }
 
-/* Entries that are reported together shared one write, and a vote would take as long as that write. */
+/* Entries that are reported together were one batch. It counts as one write, because the leader waits that long for
+ * any of them. */
 void driver_note_entries_written(struct driver *d)
 {
     add_write(d, d->now_ms > d->disk.began_ms ? d->now_ms - d->disk.began_ms : 0);

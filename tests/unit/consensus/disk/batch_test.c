@@ -22,7 +22,7 @@ enum { ENTRY_BYTES = 5000, FIRST = 3, BATCH_OFFSET = 2 * DISK_BLOCK, SMALL_SEGME
 static const uint8_t ZEROS[DISK_BLOCK];
 static sem_t held, released;
 static atomic_uint writes; /* of entries from FIRST on */
-static atomic_bool is_disk_broken;
+static atomic_bool is_disk_broken, is_end_broken;
 static atomic_bool holds_next_write, was_last_held, has_entry_followed_held;
 
 static void wait_for(sem_t *semaphore)
@@ -45,7 +45,7 @@ ssize_t pwrite(int fd, const void *data, size_t len, off_t offset)
         wait_for(&released);
     }
     writes += index >= FIRST;
-    if (index >= FIRST && is_disk_broken) {
+    if (index >= FIRST ? is_disk_broken : writes > 0 && is_end_broken) {
         errno = EIO;
         return -1;
     }
@@ -66,7 +66,7 @@ static void start_and_hold(struct fixture *f, unsigned level, uint64_t segment_b
 {
     const struct storage_options options = {.dir = f->dir, .name = "a", .segment_bytes = segment_bytes};
     writes = 0;
-    is_disk_broken = false;
+    is_disk_broken = is_end_broken = false;
     assert_int_equal(storage_open(&options, &f->storage, f->text), 0);
     assert_int_equal(storage_bootstrap(f->storage, SELF_ID, SELF_ADDRESS), 0);
     assert_int_equal(storage_recover(f->storage, &f->recovered, f->text), 0);
@@ -164,6 +164,17 @@ static void an_entry_waits_for_one_idle_write_at_most(void **state)
     assert_true(has_entry_followed_held);
 }
 
+static void a_batch_is_reported_only_when_the_end_covers_it(void **state)
+{
+    struct fixture *f = *state;
+    start_and_hold(f, 5, SMALL_SEGMENT);
+    queue(f, 3, 5, ENTRY_BYTES);
+    is_end_broken = true;
+    release_until(f, 2);
+    assert_int_equal(fixture_wait(f).kind, STORAGE_DISK_FAILED);
+    assert_int_equal(writes, 1);
+}
+
 /* Tries every subset of the six disk blocks of a batch. */
 static void lose_blocks(struct fixture *f, bool is_end_saved)
 {
@@ -183,11 +194,7 @@ static void lose_blocks(struct fixture *f, bool is_end_saved)
             if ((lost >> block & 1) != 0)
                 file_change(f, LOG, BATCH_OFFSET + block * DISK_BLOCK, ZEROS, DISK_BLOCK);
         expect_log(f, first_bad - 1, ENTRY_BYTES);
-        uint64_t last_behind_gap = 0;
-        for (uint64_t index = first_bad + 1; index <= 5; index++)
-            if ((lost >> 2 * (index - FIRST) & 1) == 0)
-                last_behind_gap = index;
-        assert_int_equal(f->recovered.lost_tail_index, is_end_saved ? 5 : last_behind_gap);
+        assert_int_equal(f->recovered.lost_tail_index, is_end_saved ? 5 : 0);
         if (lost == 1)
             assert_non_null(strstr(f->text, "entries 3 to 5 were not written completely"));
         /* The intact records behind the gap must not return when the gap is filled. */
@@ -251,6 +258,7 @@ int main(void)
         T(a_batch_ends_at_a_truncation),
         T(no_entry_of_a_failed_batch_is_reported),
         T(an_entry_waits_for_one_idle_write_at_most),
+        T(a_batch_is_reported_only_when_the_end_covers_it),
         T(a_torn_batch_is_dropped_from_its_first_gap),
         T(damage_to_a_completed_last_batch_is_a_lost_tail),
         T(damage_to_an_earlier_batch_is_corruption),
