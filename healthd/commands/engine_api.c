@@ -19,7 +19,8 @@ static struct engine_versions find_versions(const struct payload_view *block)
 {
     if (block->header.payload_version < PAYLOAD_V3)
         return (struct engine_versions){2, 2};
-    if (payload_view_has_field(block, "blockAccessList")) /* Amsterdam */
+    /* Amsterdam. Some op-geth versions implement its slot number, but not yet its access list. */
+    if (payload_view_has_field(block, "slotNumber") || payload_view_has_field(block, "blockAccessList"))
         return (struct engine_versions){5, 4};
     return (struct engine_versions){block->header.payload_version, 3};
 }
