@@ -126,7 +126,8 @@ static void check_feature_level(struct doctor_report *r, const struct conductor_
                    "when you no longer need to be able to downgrade, upgrade that node or remove its --raft.max-level",
                    "%s keeps the cluster at feature level %" PRIu64 ", and this release supports level %" PRIu64, m->id,
                    m->level, s->highest_level);
-    else if (m->level == 0 && s->level < s->highest_level)
+    /* A restarted node learns the cluster's level only when a leader has committed its log. */
+    else if (m->level == 0 && s->level < s->highest_level && s->has_leader)
         doctor_add(r, DOCTOR_WARNING, FINDING_FEATURE_LEVEL, "start that node. formats.md lists what each level adds",
                    "%s has not announced its feature level, so the cluster stays at level %" PRIu64 " of %" PRIu64,
                    m->id, s->level, s->highest_level);

@@ -98,6 +98,23 @@ static void a_standby_is_named_when_it_would_help(void **state)
     }
 }
 
+static void the_feature_level_is_not_judged_without_a_leader(void **state)
+{
+#define AT_LEVEL_2 "'level':2,'highest_level':5," SERVERS(READY("a"), SILENT("b"), SILENT("c")) "}"
+    static const char *const rows[] = {"{'node':'a','role':'follower'," AT_LEVEL_2, "{" WELL AT_LEVEL_2};
+    (void)state;
+    for (size_t has_leader = 0; has_leader < 2; has_leader++) {
+        struct conductor_status *status = ctl_status_take(parse(rows[has_leader]));
+        bool is_judged = false;
+        report.count = 0;
+        doctor_check_cluster(&report, status);
+        ctl_status_free(status);
+        for (unsigned i = 0; i < report.count; i++)
+            is_judged |= strstr(report.findings[i].text, "stays at level 2") != NULL;
+        assert_int_equal(is_judged, has_leader);
+    }
+}
+
 static void a_halt_is_named_and_nobody_is_blamed(void **state)
 {
     (void)state;
@@ -296,6 +313,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_standby_is_named_when_it_would_help),
+        cmocka_unit_test(the_feature_level_is_not_judged_without_a_leader),
         cmocka_unit_test(a_halt_is_named_and_nobody_is_blamed),
         cmocka_unit_test(a_halt_hides_no_other_fault),
         cmocka_unit_test(drained_members_are_named),
