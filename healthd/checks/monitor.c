@@ -215,6 +215,9 @@ static void take_identity(struct monitor *m, const struct round_facts *f, uint64
     m->page.last.facts.chain = f->chain;
     m->page.last.facts.node_id = f->node_id;
     m->page.last.block_time_ms = f->block_time_ms;
+    if (f->unknown_fork.time_s != 0 && f->unknown_fork.time_s != m->page.last.client.unknown_fork.time_s)
+        LOG_WARN("op-node's rollup config has a hard fork that this release does not know: see conductorctl doctor",
+                 LOG_S("fork", f->unknown_fork.name), LOG_U("activation_time", f->unknown_fork.time_s));
     m->page.last.client.unknown_fork = f->unknown_fork;
     m->next_identity_ns = f->is_kind_open ? 0 : now_ns + MONITOR_IDENTITY_MS * MS_NS;
 }

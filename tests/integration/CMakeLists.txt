@@ -31,7 +31,7 @@ endforeach()
 foreach(case future_block kona_is_spared)
   oc_add_integration_test(${case} rejected_commits ${checked} ${case})
 endforeach()
-foreach(case access_list held_level replay engine_api unreadable)
+foreach(case access_list held_level replay engine_api unreadable scheduled)
   oc_add_integration_test(fork_${case} hard_forks ${checked} ${case})
   add_custom_target(integration.fork_${case} DEPENDS op-conductor op-conductor-consensus op-conductor-healthd
                     op-conductor-rpcd op-conductor-relay conductorctl op-node-sim) # for tests/mutants

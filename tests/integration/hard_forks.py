@@ -155,9 +155,17 @@ def replay(bin_dir):
 
 
 def engine_api(bin_dir):
-    """The access list alone makes this block too large for op-node's RPC."""
+    """An unknown field alone makes these blocks too large for op-node's RPC. Either field marks Amsterdam."""
+    without_slot, without_list = child_of(None, 3_000_000), child_of(None, 3_000_000)
+    del without_slot["executionPayload"]["slotNumber"]
+    without_list["executionPayload"]["other"] = without_list["executionPayload"].pop("blockAccessList")
+    for block in without_slot, without_list:
+        replay_through_engine_api(bin_dir, block)
+
+
+def replay_through_engine_api(bin_dir, block):
     with fixtures.directory() as path, fixtures.QuietCluster(path, bin_dir, 1) as c:
-        node, block = c.nodes[0], child_of(None, 3_000_000)
+        node = c.nodes[0]
         c.use_engine_api()
         node.start(bootstrap=True, extra=payloads.PATIENT)
         node.fake.answers["engine_newPayloadV5"] = '"result":{"status":"VALID"}'
@@ -224,7 +232,19 @@ def unreadable(bin_dir):
         assert (leader.status()["term"], leader.child_pid("op-node")) == (before["term"], pid)
 
 
-CASES = {f.__name__: f for f in (access_list, held_level, replay, engine_api, unreadable)}
+def scheduled(bin_dir):
+    """Only one op-node has been upgraded, and the operator asks another member."""
+    with running_cluster(bin_dir) as c:
+        leader = c.wait_sequencer()
+        canary = next(n for n in c.nodes if n is not leader)
+        canary.node_call("sim_set", {"future_time": 2_100_000_000})
+        canary.ctl("restart", "healthd", "--yes")  # so that it reads the rollup config now
+        wait_logged(canary, "a hard fork that this release does not know")
+        cl.wait_for(lambda: f"{canary.name}: op-node schedules the hard fork future"
+                    in leader.ctl("doctor", canary.name, code=None), 20, "doctor's warning", 0.5)
+
+
+CASES = {f.__name__: f for f in (access_list, held_level, replay, engine_api, unreadable, scheduled)}
 
 if __name__ == "__main__":
     sys.exit(run_cases(CASES, sys.argv))

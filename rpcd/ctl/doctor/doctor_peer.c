@@ -45,6 +45,7 @@ void doctor_check_peer(struct doctor_report *r, const struct conductor_status *s
         doctor_add(r, DOCTOR_WARNING, FINDING_VERSION_SKEW, "upgrade all nodes to the same version, the leader last",
                    "it runs %s, this node %s", version, own_version);
     doctor_check_node(r, peer);
+    doctor_check_client(r, peer);
     for (struct doctor_finding *f = &r->findings[first]; f < &r->findings[r->count]; f++) {
         char text[sizeof f->text];
         snprintf(text, sizeof text, "%.60s: %.830s", peer->node, f->text);
