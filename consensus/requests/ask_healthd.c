@@ -53,8 +53,17 @@ static bool shows_reorg(const struct leader_view *v, const struct l1_view *view)
            chain_record_epoch_on(v->chain.record, &view->lost) != NULL;
 }
 
+/* Once the sequencer has moved on to a newer origin, the op-node that went back is merely behind, perhaps for days. */
+static bool has_just_gone_back(const struct chain_record *record, const struct member_head *m)
+{
+    const struct epoch *newest = chain_record_epoch_back(record, 0);
+    return member_head_is_live(m) && block_id_equal(&m->head, &m->went_back) &&
+           (newest == NULL || m->went_back_from.number >= newest->first);
+}
+
 /* The evidence rules and the recovery advice ignore an endpoint that is two blocks behind, which on a fast L1 is
- * normal within the budget. These are the situations in which they need it. A halt is none of them. */
+ * normal within the budget. These are the situations in which they need it. No block waits for them during a halt, so
+ * only L1 itself can raise a suspicion then. */
 static bool suspects_reorg(const struct leader_view *v, bool is_stalled)
 {
     const struct block_id *head = chain_record_head(v->chain.record);
@@ -63,13 +72,13 @@ static bool suspects_reorg(const struct leader_view *v, bool is_stalled)
         const struct member_head *m = &v->members.of[i];
         if (!m->counts && !m->is_self)
             continue;
-        const bool went_back = hash_is_known(m->went_back.hash) && block_id_equal(&m->head, &m->went_back);
+        const bool went_back = !v->is_halted && has_just_gone_back(v->chain.record, m);
         if (went_back || shows_reorg(v, &m->facts.endpoint) || shows_reorg(v, &m->facts.node_l1))
             return true;
         live |= (member_set)member_head_is_live(m) << i;
         on_head |= (member_set)(member_head_is_live(m) && block_id_equal(&m->head, head)) << i;
     }
-    return is_stalled && live != on_head && !member_heads_are_majority(&v->members, on_head);
+    return is_stalled && !v->is_halted && live != on_head && !member_heads_are_majority(&v->members, on_head);
 }
 
 void ask_healthd(struct node *n, const struct leader_view *v, uint64_t now_ms)

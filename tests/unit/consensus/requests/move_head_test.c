@@ -429,8 +429,23 @@ static void only_a_possible_reorg_suspends_the_l1_budget(void **state)
     assert_true(suspects_reorg(0));
     members.of[2].facts.node_l1 = make_blind_view(L1_HEAD + L1_FINALITY_BLOCKS + 1, 1);
     assert_false(suspects_reorg(0)); /* that endpoint is stuck on a fork */
+}
+
+static void an_op_node_that_went_back_suspends_the_l1_budget_only_briefly(void **state)
+{
+    (void)state;
     member_goes_back(&members.of[2], 111);
     assert_true(suspects_reorg(0));
+    members.of[2].answers = false;
+    assert_false(suspects_reorg(0));
+    members.of[2].answers = true;
+    members.of[1].head = make_block(111, 1);
+    view.is_halted = true;
+    assert_false(suspects_reorg(60000));
+    view.is_halted = false;
+    assert_true(suspects_reorg(0));
+    history_extend(record, HEAD_BLOCK + 1, HEAD_BLOCK + 1, 1); /* the first block on the next origin */
+    assert_false(suspects_reorg(0));
 }
 
 static void a_deep_reorg_is_narrowed_down_and_proven(void **state)
@@ -557,6 +572,7 @@ int main(void)
         T(the_chain_is_named_when_all_members_can_read_that),
         T(healthd_is_asked_when_there_is_news),
         T(only_a_possible_reorg_suspends_the_l1_budget),
+        T(an_op_node_that_went_back_suspends_the_l1_budget_only_briefly),
         T(a_deep_reorg_is_narrowed_down_and_proven),
         T(a_refused_block_keeps_the_supervisors_word_on_a_repeat),
         T(the_rewind_does_not_wait_for_a_leader_on_another_branch),
