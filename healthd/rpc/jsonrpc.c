@@ -3,6 +3,7 @@
 #include "shared/base/err.h"
 #include "shared/base/hide.h"
 #include "shared/base/known_secrets.h"
+#include "shared/base/url.h"
 #include "shared/payload/hex.h"
 
 #include <errno.h>
@@ -33,7 +34,7 @@ static void read_object(const cJSON *root, struct rpc_answer *ret)
         ret->rc = NODE_OK;
         ret->result = result;
     } else {
-        ret->text = "the answer has neither result nor error";
+        ret->text = "the answer has neither a result nor a JSON-RPC error object";
     }
 }
 
@@ -69,7 +70,8 @@ static void on_reply(void *ctx, struct outbound_reply *reply)
      */
     if (answer.rc != NODE_OK) {
         struct known_secrets secrets = {.count = 0};
-        known_secrets_find_in_url(&secrets, call->url);
+        if (!url_is_ipc(call->url))
+            known_secrets_find_in_url(&secrets, call->url);
         known_secrets_cover(&secrets, message, hide_in_text(answer.text, strlen(answer.text), message, sizeof message));
         answer.text = message;
     }

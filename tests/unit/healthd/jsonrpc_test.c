@@ -32,8 +32,21 @@ static void an_error_repeats_no_secret_of_the_url(void **state)
     assert_string_equal(text, "rejected xxxxxxxxxxxxxx and xxxxxxxxxxxxxxxxxxxx");
 }
 
+static void the_path_of_a_socket_is_no_secret(void **state)
+{
+    static const char PATH[] = "/nonexistent/" KEY "/geth.ipc";
+    char text[TEXT_SIZE] = "";
+    struct outbound *client = test_outbound_new(NULL);
+    (void)state;
+    assert_non_null(rpc_start(client, PATH, "eth_syncing", "[]", 20000, keep_text, text));
+    uv_run(uv_default_loop(), UV_RUN_DEFAULT);
+    test_outbound_free(client);
+    assert_non_null(strstr(text, PATH));
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(an_error_repeats_no_secret_of_the_url)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(an_error_repeats_no_secret_of_the_url),
+                                       cmocka_unit_test(the_path_of_a_socket_is_no_secret)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
