@@ -42,6 +42,9 @@ uint64_t l1_schedule_due_ms(const struct l1_schedule *s, enum l1_trigger trigger
 {
     const uint64_t paid_ms = s->is_urgent ? 0 : s->paid_ms;
     const uint64_t latest_ms = s->begun_ms + (s->is_ignored ? L1_PERIOD_IGNORED_MS : L1_PERIOD_MAX_MS);
+    /* The provider may have recovered since it asked us to wait a minute, and now the chain depends on it. */
+    if (s->failures > 0 && s->is_urgent && !s->was_urgent)
+        return s->failed_ms + L1_PAUSE_MS;
     if (s->failures > 0)
         return s->failed_ms + l1_schedule_backoff_ms(s);
     if (trigger == L1_TRIGGER_NEWS)

@@ -33,6 +33,7 @@ struct l1_schedule {
     unsigned failures;
     uint64_t failed_ms, retry_after_ms;
     bool is_overloaded; /* the provider asked for fewer requests */
+    bool was_urgent;
 };
 
 void l1_schedule_note_request(struct l1_schedule *s, uint64_t now_ms);

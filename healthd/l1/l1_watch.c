@@ -29,6 +29,7 @@ struct l1_watch {
     struct block_id confirmed_on; /* the head when a request last confirmed an origin */
     uint64_t reconfirm_ms;
     int64_t quota_code;
+    long failed_status; /* the HTTP status of the last failure */
     /* The last result: */
     enum l1_endpoint state;
     struct l1_view view;
@@ -92,10 +93,14 @@ static void fail(struct l1_watch *w, const struct rpc_answer *a)
     s->failed_ms = read_clock_ms();
     s->retry_after_ms = a->retry_after_ms;
     s->is_overloaded = quota_code != 0 || a->http_status == SERVICE_UNAVAILABLE;
-    if (s->failures == 1 || quota_code != w->quota_code)
+    s->was_urgent = s->is_urgent;
+    if (s->failures == 1 || quota_code != w->quota_code || a->http_status != w->failed_status)
         l1_error_log(a, w->url, l1_schedule_backoff_ms(s));
     w->quota_code = quota_code;
-    if (quota_code == 0) /* under a rate limit, the extra request could make every retry fail */
+    w->failed_status = a->http_status;
+    /* After an outage, the URL may lead to another server. Under a rate limit, the extra request could make every retry
+     * fail. */
+    if (quota_code == 0 && s->failures > 1)
         w->chain_id = 0;
     report(w, w->state, &w->view, w->report.head_timestamp);
 }

@@ -520,6 +520,53 @@ static void test_it_backs_off_and_names_a_quota(void **state)
     }
 }
 
+static void test_a_suspected_reorg_gets_one_request_during_a_backoff(void **state)
+{
+    for (int has_recovered = 0; has_recovered < 2; has_recovered++) {
+        (void)setup(state);
+        b.error = (struct rpc_answer){.rc = NODE_UNREACHABLE, .http_status = 429, .text = "", .retry_after_ms = 60000};
+        assert_int_equal(pass(1000), 1);
+        b.error.rc = has_recovered ? NODE_OK : NODE_UNREACHABLE;
+        b.forks_at = NEWEST;
+        suspect_reorg();
+        assert_int_equal(pass(0), has_recovered ? 3 : 1);
+        if (has_recovered) {
+            expect_view(NEWEST - 1, NEWEST);
+            continue;
+        }
+        for (unsigned i = 0; i < 100; i++) { /* nor does a suspicion that comes and goes get more */
+            b.question.suspects_reorg = i % 2;
+            assert_int_equal(check(), 0);
+        }
+    }
+}
+
+static void test_each_new_cause_of_a_failure_is_logged(void **state)
+{
+    (void)state;
+    b.error = (struct rpc_answer){.rc = NODE_UNREACHABLE, .http_status = 502, .text = ""};
+    (void)pass(60000);
+    b.error.http_status = 401;
+    (void)pass(120000);
+    assert_int_equal(b.lines, 2);
+    assert_non_null(strstr(b.line, "HTTP status 401"));
+}
+
+static void test_only_an_outage_repeats_the_question_for_the_chain_id(void **state)
+{
+    for (uint64_t outage_ms = 0; outage_ms <= 1000; outage_ms += 1000) {
+        (void)setup(state);
+        (void)pass(0);
+        b.error = (struct rpc_answer){.rc = NODE_UNREACHABLE, .http_status = 502, .text = ""};
+        (void)check();
+        (void)pass(outage_ms);
+        b.error.rc = NODE_OK;
+        b.id = 5;
+        (void)pass(2000);
+        assert_int_equal(b.chain_id, outage_ms > 0 ? 5 : 1);
+    }
+}
+
 #define T(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -538,6 +585,9 @@ int main(void)
         T(test_without_origins_it_only_reads_the_head),
         T(test_a_result_expires_if_the_answers_are_useless),
         T(test_it_backs_off_and_names_a_quota),
+        T(test_a_suspected_reorg_gets_one_request_during_a_backoff),
+        T(test_each_new_cause_of_a_failure_is_logged),
+        T(test_only_an_outage_repeats_the_question_for_the_chain_id),
     };
     return cmocka_run_group_tests_name("L1 watch", tests, NULL, NULL);
 }
