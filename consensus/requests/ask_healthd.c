@@ -53,12 +53,12 @@ static bool shows_reorg(const struct leader_view *v, const struct l1_view *view)
            chain_record_epoch_on(v->chain.record, &view->lost) != NULL;
 }
 
-/* Once the sequencer has moved on to a newer origin, the op-node that went back is merely behind, perhaps for days. */
+/* Once the chain has moved on by many origins, an op-node that went back is merely behind, perhaps for days. */
 static bool has_just_gone_back(const struct chain_record *record, const struct member_head *m)
 {
-    const struct epoch *newest = chain_record_epoch_back(record, 0);
+    const struct epoch *old = chain_record_epoch_back(record, L1_FINALITY_BLOCKS);
     return member_head_is_live(m) && block_id_equal(&m->head, &m->went_back) &&
-           (newest == NULL || m->went_back_from.number >= newest->first);
+           (old == NULL || m->went_back_from.number >= old->first);
 }
 
 /* The evidence rules and the recovery advice ignore an endpoint that is two blocks behind, which on a fast L1 is

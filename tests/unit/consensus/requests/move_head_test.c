@@ -444,7 +444,10 @@ static void an_op_node_that_went_back_suspends_the_l1_budget_only_briefly(void *
     assert_false(suspects_reorg(60000));
     view.is_halted = false;
     assert_true(suspects_reorg(0));
-    history_extend(record, HEAD_BLOCK + 1, HEAD_BLOCK + 1, 1); /* the first block on the next origin */
+    const uint64_t last = HEAD_BLOCK + L1_FINALITY_BLOCKS * EPOCH_BLOCKS;
+    history_extend(record, HEAD_BLOCK + 1, last, 1);
+    assert_true(suspects_reorg(0));
+    history_extend(record, last + 1, last + 1, 1);
     assert_false(suspects_reorg(0));
 }
 
