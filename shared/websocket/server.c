@@ -14,8 +14,8 @@
 #define SEND_TURN_NS 2000000
 
 /* The kernel would keep up to 4 MiB for each client that does not read, out of the memory that all TCP connections of
- * the machine share. */
-#define KERNEL_UNSENT_BYTES (64 << 10)
+ * the machine share. With a lower limit, a 200 KiB flashblock takes several writes whenever TCP paces its segments. */
+#define KERNEL_UNSENT_BYTES (128 << 10)
 #define KERNEL_UNREAD_BYTES (16 << 10)
 
 struct client {
