@@ -18,6 +18,7 @@ RELEASES = [
     Release(name="0.1.0-alpha", commit="57e24bf", level=1, shares_cluster=False),
     Release(name="0.1.0", commit="ce5626a", level=2, shares_cluster=True),
     Release(name="0.2.0", commit="dec5e6c", level=4, shares_cluster=True),
+    Release(name="0.3.0", commit="4b93008", level=5, shares_cluster=True),
 ]
 
 
