@@ -19,7 +19,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define RPCD_QUEUE_BYTES ((size_t)256 << 10)
+/* Holds the answers to all requests that rpcd may have under way (rpcd/pending_requests.h). */
+#define RPCD_QUEUE_BYTES ((size_t)1 << 20)
 #define RING_MAX_BYTES ((size_t)256 << 20)
 
 struct channels {
@@ -28,6 +29,7 @@ struct channels {
     struct ring_view ring;
     struct event_file *events_file; /* NULL: EVENT_RING has not arrived yet */
     bool ring_open;
+    bool supervisor_missed_news; /* its queue was full */
 };
 
 /* ---- rpcd ---- */
@@ -56,7 +58,7 @@ static int open_ring(struct channels *l, struct chan_msg *msg)
         return OC_EPROTO;
     int rc = ring_view_open(&l->ring, msg->fd, RING_MAX_BYTES);
     l->ring_open = rc == 0;
-    return rc;
+    return rc == 0 ? chan_poll_send(&l->rpcd, MSG_RING_OPEN, 0, &(struct msg_empty){0}, -1) : rc;
 }
 
 static void accept_loss(struct node *n, const struct chan_msg *msg)
@@ -177,10 +179,22 @@ static void take_event_ring(struct channels *l, int fd)
         LOG_WARN("Events are kept in memory only", LOG_S("file", path), LOG_E(-errno));
 }
 
+/* Leadership and the question for healthd are sent only when they change, so a dropped message would stay missing. */
+static void repeat_news(struct channels *l)
+{
+    struct node *n = l->node;
+    l->supervisor_missed_news = false;
+    n->publisher.sent_once = false;
+    n->head_watch.question = (struct msg_question){0};
+    n->is_dirty = true;
+}
+
 static int on_supervisor_message(void *ctx, struct chan_msg *msg)
 {
     struct channels *l = ctx;
     struct node *n = l->node;
+    if (l->supervisor_missed_news)
+        repeat_news(l);
     int rc = worker_handle(&n->worker, msg);
     if (rc != 0) {
         if (n->worker.draining)
@@ -273,11 +287,8 @@ void channels_free(struct channels *l)
 
 void channels_send_supervisor(struct channels *l, enum msg_type type, uint64_t request_id, const void *body, int fd)
 {
-    int rc = chan_poll_send(&l->supervisor, type, request_id, body, fd);
-    if (rc == OC_EFULL || rc == OC_EPROTO) {
-        LOG_CRIT("The supervisor does not read its channel", LOG_E(rc));
-        node_exit(l->node, WORKER_EXIT_INTERNAL);
-    }
+    if (chan_poll_send(&l->supervisor, type, request_id, body, fd) == OC_EFULL)
+        l->supervisor_missed_news = true;
 }
 
 bool channels_have_rpcd(const struct channels *l)
@@ -287,6 +298,5 @@ bool channels_have_rpcd(const struct channels *l)
 
 void channels_send_rpcd(struct channels *l, enum msg_type type, uint64_t request_id, const void *body, int fd)
 {
-    if (chan_poll_send(&l->rpcd, type, request_id, body, fd) == OC_EFULL)
-        chan_poll_break(&l->rpcd);
+    (void)chan_poll_send(&l->rpcd, type, request_id, body, fd);
 }

@@ -29,17 +29,11 @@ struct loop {
     bool is_stopping_sequencer;
 };
 
+/* If the queue is full, the next report replaces this one, and the supervisor has a deadline for each command. */
 static void send_message(void *ctx, enum msg_type type, uint64_t request_id, const void *body)
 {
     struct loop *l = ctx;
-    const int rc = chan_poll_send(&l->supervisor, type, request_id, body, -1);
-    if (rc == 0 || l->supervisor.chan == NULL)
-        return;
-    if (rc != OC_ECLOSED) {
-        LOG_ERROR("the control channel has failed", LOG_E(rc));
-        l->exit_code = WORKER_EXIT_INTERNAL;
-    }
-    chan_poll_break(&l->supervisor);
+    (void)chan_poll_send(&l->supervisor, type, request_id, body, -1);
 }
 
 static void publish(void *ctx, const struct page_health *page)

@@ -4,7 +4,6 @@
 #include "rpcd/methods/commit_calls.h"
 #include "rpcd/methods/serve_member.h"
 #include "rpcd/rpcd.h"
-#include "shared/base/clock.h"
 #include "shared/base/err.h"
 #include "shared/base/log.h"
 #include "shared/loop/chan_poll.h"
@@ -14,92 +13,21 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define CONSENSUS_QUEUE_BYTES ((size_t)256 << 10)
-#define PENDING_MAX 512
-#define EXPIRE_PERIOD_MS 10
-
-struct pending {
-    uint64_t id; /* 0: free */
-    enum proc_role to;
-    enum msg_type answer;
-    uint64_t deadline_ns;
-    channels_answer_fn fn;
-    void *ctx;
-};
+#define CONSENSUS_QUEUE_BYTES ((size_t)1 << 20)
 
 struct channels {
     struct rpcd *app;
     struct chan_poll supervisor, consensus;
+    struct msg_peer peer; /* of the newest channel to consensus */
     struct ring *ring;
-    uv_timer_t expire;
-    uint64_t last_id;
-    struct pending pending[PENDING_MAX];
-    uint32_t pending_count;
+    struct pending_requests pending;
 };
 
-/* ---- pending requests ---- */
-
-static void complete(struct channels *l, struct pending *p, int rc, const void *body, int *fd)
-{
-    const struct pending done = *p;
-    p->id = 0;
-    l->pending_count--;
-    if (l->pending_count == 0)
-        uv_timer_stop(&l->expire);
-    done.fn(done.ctx, rc, body, fd);
-}
-
-static void fail_consensus_requests(struct channels *l)
-{
-    int no_fd = -1;
-    /* Callbacks may send new requests. Those have higher ids and stay pending. */
-    uint64_t newest = l->last_id;
-    for (size_t i = 0; i < PENDING_MAX; i++)
-        if (l->pending[i].id != 0 && l->pending[i].id <= newest && l->pending[i].to == ROLE_CONSENSUS)
-            complete(l, &l->pending[i], OC_ECLOSED, NULL, &no_fd);
-}
-
-static void on_expire(uv_timer_t *timer)
-{
-    struct channels *l = timer->data;
-    uint64_t now_ns = clock_mono_ns();
-    int no_fd = -1;
-    for (size_t i = 0; i < PENDING_MAX && l->pending_count > 0; i++)
-        if (l->pending[i].id != 0 && now_ns >= l->pending[i].deadline_ns)
-            complete(l, &l->pending[i], OC_EDEADLINE, NULL, &no_fd);
-}
-
-/* Ignores answers that arrive after their deadline. */
-static void take_answer(struct channels *l, enum proc_role from, struct chan_msg *msg)
-{
-    if (msg->request_id == 0)
-        return;
-    for (size_t i = 0; i < PENDING_MAX; i++) {
-        struct pending *p = &l->pending[i];
-        if (p->id == msg->request_id && p->to == from && p->answer == msg->type) {
-            complete(l, p, 0, msg->body, &msg->fd);
-            return;
-        }
-    }
-}
-
 int channels_request(struct channels *l, enum proc_role to, enum msg_type type, const void *body, int fd,
-                     uint64_t deadline_ns, channels_answer_fn fn, void *ctx)
+                     uint64_t deadline_ns, pending_answer_fn fn, void *ctx)
 {
     struct chan_poll *chan = to == ROLE_SUPERVISOR ? &l->supervisor : &l->consensus;
-    size_t slot = 0;
-    while (slot < PENDING_MAX && l->pending[slot].id != 0)
-        slot++;
-    uint64_t id = l->last_id + 1;
-    int rc = slot < PENDING_MAX ? chan_poll_send(chan, type, id, body, fd) : OC_EFULL;
-    if (rc < 0)
-        return rc;
-    l->last_id = id;
-    l->pending[slot] = (struct pending){id, to, msg_spec_get(type)->answer, deadline_ns, fn, ctx};
-    l->pending_count++;
-    if (!uv_is_active((uv_handle_t *)&l->expire))
-        uv_timer_start(&l->expire, on_expire, EXPIRE_PERIOD_MS, EXPIRE_PERIOD_MS);
-    return 0;
+    return pending_start(&l->pending, chan, type, body, fd, deadline_ns, fn, ctx);
 }
 
 void channels_tell_supervisor(struct channels *l, enum msg_type type, const void *body)
@@ -124,6 +52,12 @@ void channels_answer_consensus(struct channels *l, enum msg_type type, uint64_t 
     (void)chan_poll_send(&l->consensus, type, request_id, body, fd);
 }
 
+static void report_consensus(struct channels *l, bool is_open)
+{
+    const struct msg_peer_state state = {.serial = l->peer.serial, .is_open = is_open};
+    channels_tell_supervisor(l, MSG_PEER_STATE, &state);
+}
+
 static void close_consensus(struct channels *l)
 {
     struct chan *chan = l->consensus.chan;
@@ -132,16 +66,25 @@ static void close_consensus(struct channels *l)
     chan_poll_close(&l->consensus);
     chan_close(chan);
     l->app->status.is_consensus_down = true;
-    fail_consensus_requests(l);
+    pending_fail(&l->pending, &l->consensus);
+    report_consensus(l, false);
 }
 
 static int on_consensus_message(void *ctx, struct chan_msg *msg)
 {
     struct channels *l = ctx;
-    if (msg->type == MSG_SERVE)
+    switch (msg->type) {
+    case MSG_SERVE:
         return serve_member_call(l->app, msg);
-    take_answer(l, ROLE_CONSENSUS, msg);
-    return 0;
+    case MSG_RING_OPEN:
+        status_note_consensus_alive(&l->app->status, l->peer.incarnation);
+        report_consensus(l, true);
+        commits_wake(l->app->commits);
+        return 0;
+    default:
+        pending_take_answer(&l->pending, &l->consensus, msg);
+        return 0;
+    }
 }
 
 static void on_consensus_end(void *ctx, int rc)
@@ -152,11 +95,10 @@ static void on_consensus_end(void *ctx, int rc)
 
 static int open_consensus(struct channels *l, struct chan_msg *msg)
 {
-    struct msg_peer peer;
-    memcpy(&peer, msg->body, sizeof peer);
-    if (peer.role != ROLE_CONSENSUS)
-        return OC_EPROTO;
     close_consensus(l);
+    memcpy(&l->peer, msg->body, sizeof l->peer);
+    if (l->peer.role != ROLE_CONSENSUS)
+        return OC_EPROTO;
     struct chan *chan =
         chan_open(msg->fd, ROLE_RPCD, l->app->worker.incarnation, ROLE_CONSENSUS, CONSENSUS_QUEUE_BYTES);
     msg->fd = -1;
@@ -169,9 +111,7 @@ static int open_consensus(struct channels *l, struct chan_msg *msg)
     if (rc < 0) {
         LOG_WARN("Cannot send the payload ring to consensus", LOG_E(rc));
         close_consensus(l);
-        return 0;
     }
-    commits_wake(l->app->commits);
     return 0;
 }
 
@@ -205,6 +145,8 @@ static int on_supervisor_message(void *ctx, struct chan_msg *msg)
     struct rpcd *app = l->app;
     bool was_draining = app->worker.draining;
     int rc = worker_handle(&app->worker, msg);
+    if (msg->type == MSG_PING && !channels_have_consensus(l)) /* the first report may have met a full queue */
+        report_consensus(l, false);
     if (rc != 0) {
         if (app->worker.draining && !was_draining)
             http_servers_drain(app);
@@ -227,7 +169,7 @@ static int on_supervisor_message(void *ctx, struct chan_msg *msg)
     case MSG_ADMIN_RESULT:
     case MSG_ASK_SETTINGS_RESULT:
     case MSG_NODE_LOG_RESULT:
-        take_answer(l, ROLE_SUPERVISOR, msg);
+        pending_take_answer(&l->pending, &l->supervisor, msg);
         return 0;
     default:
         return OC_EPROTO;
@@ -251,8 +193,7 @@ struct channels *channels_new(struct rpcd *app)
         .peer = "supervisor", .on_message = on_supervisor_message, .on_end = on_supervisor_end, .ctx = l};
     l->consensus = (struct chan_poll){
         .peer = "consensus", .on_message = on_consensus_message, .on_end = on_consensus_end, .ctx = l};
-    l->expire.data = l;
-    uv_timer_init(&app->loop, &l->expire);
+    pending_init(&l->pending, &app->loop);
     l->ring = ring_create(RING_DEFAULT_BYTES);
     return l->ring != NULL && chan_poll_open(&l->supervisor, &app->loop, app->worker.sup) == 0 ? l : NULL;
 }

@@ -1,17 +1,13 @@
-/* The channels to the supervisor and to consensus, and the requests that wait for an answer. Every request has a
- * deadline. When consensus closes its channel, its requests fail at once. */
+/* The channels to the supervisor and to consensus. When the channel to consensus ends, its requests fail at once, and
+ * the supervisor is told, which opens a new one. */
 #ifndef OC_RPCD_CHANNELS_H
 #define OC_RPCD_CHANNELS_H
 
-#include "shared/ipc/chan.h"
+#include "rpcd/pending_requests.h"
 #include "shared/ipc/ring.h"
 
 struct channels;
 struct rpcd;
-
-/* Receives the answer to a request. On OC_EDEADLINE or OC_ECLOSED there is none. *fd is -1 or an fd, which the callback
- * may take over by setting it to -1. Called exactly once, and never from within channels_request. */
-typedef void (*channels_answer_fn)(void *ctx, int rc, const void *body, int *fd);
 
 /* Opens the channel to the supervisor. Returns NULL when out of memory. */
 struct channels *channels_new(struct rpcd *app);
@@ -20,9 +16,9 @@ struct channels *channels_new(struct rpcd *app);
 struct ring *channels_ring(struct channels *l);
 bool channels_have_consensus(const struct channels *l);
 
-/* Sends a request to ROLE_SUPERVISOR or ROLE_CONSENSUS (fd borrowed, -1: none). Returns 0, OC_ECLOSED or OC_EFULL. */
+/* Sends a request to ROLE_SUPERVISOR or ROLE_CONSENSUS: see pending_start. */
 int channels_request(struct channels *l, enum proc_role to, enum msg_type type, const void *body, int fd,
-                     uint64_t deadline_ns, channels_answer_fn fn, void *ctx);
+                     uint64_t deadline_ns, pending_answer_fn fn, void *ctx);
 
 /* Answers a request of consensus (fd borrowed, -1: none). Errors are ignored: consensus has a deadline. */
 void channels_answer_consensus(struct channels *l, enum msg_type type, uint64_t request_id, const void *body, int fd);

@@ -1,6 +1,7 @@
 #include "rpcd/http_servers.h"
 
 #include "rpcd/admin_credentials.h"
+#include "rpcd/budgets.h"
 #include "rpcd/routes.h"
 #include "rpcd/rpc_tls.h"
 #include "shared/base/clock.h"
@@ -11,29 +12,53 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define METRICS_CONNECTIONS_MAX 64
+#define METRICS_ANSWERS_BYTES ((size_t)8 << 20)
+#define READ_AHEAD_BYTES (16 << 10)
 #define DRAIN_PERIOD_MS 5
 #define DRAIN_QUIET_PERIODS 20
 
 static uv_timer_t drain_timer;
 
+static uint32_t find_connection_limit(uint64_t descriptors)
+{
+    const uint64_t reserved = limit_shorter(BUDGET_RESERVED_DESCRIPTORS, descriptors / 2);
+    if (descriptors - reserved >= BUDGET_RPC_CONNECTIONS)
+        return BUDGET_RPC_CONNECTIONS;
+    LOG_WARN("The hard limit of open files allows fewer RPC connections than usual: raise it (ulimit -Hn)",
+             LOG_U("connections", descriptors - reserved));
+    return (uint32_t)(descriptors - reserved);
+}
+
+/* Each connection holds at most one request or answer, and few bytes of the next request. */
+static void init_options(struct http_server_options *options, struct rpcd *app)
+{
+    http_server_options_init(options);
+    options->write_queue_bytes = 0;
+    options->read_ahead_bytes = READ_AHEAD_BYTES;
+    options->ctx = app;
+}
+
 int http_servers_init(struct rpcd *app)
 {
     struct http_server_options options;
-    http_server_options_init(&options);
+    init_options(&options, app);
     if (app->config.max_body_bytes > 0)
         options.max_body_bytes = app->config.max_body_bytes;
+    options.bodies_total_bytes = limit_longer(options.max_body_bytes, BUDGET_DEFAULT_BODY_BYTES);
+    options.priority_bodies_total_bytes = options.bodies_total_bytes + BUDGET_COMMIT_BODIES_EXTRA_BYTES;
+    options.answers_total_bytes = BUDGET_ANSWERS_PER_BODY * options.bodies_total_bytes;
+    options.max_connections = find_connection_limit(app->worker.descriptor_limit);
     options.handler = routes_on_rpc;
+    options.has_priority = routes_is_commit;
     options.judge_plain = rpc_tls_judge_plain;
     options.on_tls_failure = rpc_tls_log_failure;
     options.on_rejected_body = routes_on_rejected_body;
-    options.ctx = app;
     app->rpc_server = http_server_new(&app->loop, &options);
-    http_server_options_init(&options);
+    init_options(&options, app);
     options.max_body_bytes = 4096;
-    options.max_connections = METRICS_CONNECTIONS_MAX;
+    options.answers_total_bytes = METRICS_ANSWERS_BYTES;
+    options.max_connections = (uint32_t)limit_shorter(BUDGET_METRICS_CONNECTIONS, app->worker.descriptor_limit / 8);
     options.handler = routes_on_metrics;
-    options.ctx = app;
     app->metrics_server = http_server_new(&app->loop, &options);
     return app->rpc_server == NULL || app->metrics_server == NULL ? -ENOMEM : 0;
 }

@@ -1,8 +1,10 @@
 /* op-conductor-rpcd: the JSON-RPC and metrics server of a conductor. */
+#include "rpcd/budgets.h"
 #include "rpcd/channels.h"
 #include "rpcd/http_servers.h"
 #include "rpcd/methods/commit_calls.h"
 #include "rpcd/methods/methods.h"
+#include "rpcd/methods/read_payload.h"
 #include "rpcd/metrics/call_metrics.h"
 #include "rpcd/rpc_tls.h"
 #include "rpcd/rpcd.h"
@@ -14,10 +16,20 @@
 #include "shared/sandbox/sandbox.h"
 #include "shared/shm/page_contents.h"
 
+#include <malloc.h>
 #include <string.h>
 
-#define PROXY_ANSWER_MAX_BYTES (UINT64_C(64) << 20)
 #define PROXY_CONNECT_TIMEOUT_MS 2000
+#define MMAP_THRESHOLD_BYTES (128 << 10)
+#define TRIM_THRESHOLD_BYTES (4 << 20)
+
+/* By default, glibc serves blocks of up to 32 MiB from the heap once it has freed one, and keeps their pages. Many
+ * half-sent bodies would then leave far more memory resident than the budgets allow. */
+static void return_large_blocks_at_once(void)
+{
+    (void)mallopt(M_MMAP_THRESHOLD, MMAP_THRESHOLD_BYTES);
+    (void)mallopt(M_TRIM_THRESHOLD, TRIM_THRESHOLD_BYTES);
+}
 
 static void enter_sandbox(const struct config_rpcd *config)
 {
@@ -38,15 +50,21 @@ static int build(struct rpcd *app)
     web_origins_init(&app->origins, &app->config.allowed_origins);
     app->metrics = metrics_new(&app->status);
     app->commits = commits_new(app);
-    app->client = outbound_new(&app->loop, &(struct outbound_options){.reply_max_bytes = PROXY_ANSWER_MAX_BYTES,
+    app->payload_readers = payload_readers_new(app);
+    if (app->metrics == NULL || app->commits == NULL || app->payload_readers == NULL || http_servers_init(app) < 0)
+        return -1;
+    struct memory_budget *answer_budget = http_server_answer_budget(app->rpc_server);
+    app->client = outbound_new(&app->loop, &(struct outbound_options){.reply_max_bytes = BUDGET_PROXY_ANSWER_BYTES,
+                                                                      .reply_budget = answer_budget,
                                                                       .connect_timeout_ms = PROXY_CONNECT_TIMEOUT_MS});
-    if (app->metrics == NULL || app->commits == NULL || app->client == NULL || http_servers_init(app) < 0)
+    if (app->client == NULL)
         return -1;
     rpc_tls_start(app);
     app->rpc = (struct rpc_service){.app = app,
                                     .client_queue = &app->client_queue,
                                     .handlers = method_handlers,
                                     .has_proxy = app->config.enable_proxy != 0,
+                                    .answer_budget = answer_budget,
                                     .try_commit = commit_try,
                                     .note_unreadable_commit = commit_note_unreadable,
                                     .count = metrics_count_call,
@@ -71,6 +89,7 @@ int main(int argc, char **argv)
     int code = worker_open(&app.worker, ROLE_RPCD, &app.config, sizeof app.config, sizeof page);
     if (code != 0)
         return code;
+    return_large_blocks_at_once();
     credentials_init(&app.credentials, &app.config); /* now, because OpenSSL may read its configuration */
     if (rpc_tls_load_first(&app) < 0)
         return WORKER_EXIT_CONFIG;

@@ -69,6 +69,11 @@ static void serve_commit(struct rpcd *app, struct http_request *req, unsigned ac
         http_respond_text(req, 403, error.message);
 }
 
+static bool is_healthz(const char *path)
+{
+    return strcmp(path, "/healthz") == 0 || strcmp(path, "/healthz/") == 0;
+}
+
 static void serve(void *ctx)
 {
     struct http_request *req = ctx;
@@ -77,7 +82,7 @@ static void serve(void *ctx)
     struct caller caller;
     if (http_request_is_orphaned(req))
         http_respond_abort(req);
-    else if (strcmp(path, "/healthz") == 0 || strcmp(path, "/healthz/") == 0) /* for load balancers, without a token */
+    else if (is_healthz(path)) /* for load balancers, without a token */
         serve_version(app, req);
     else if (strcmp(path, "/leader") == 0)
         probes_serve_leader(&app->status, req);
@@ -95,14 +100,34 @@ static void serve(void *ctx)
         http_respond_text(req, 404, "404 page not found\n");
 }
 
+static enum client_queue_line choose_line(struct http_request *req)
+{
+    const char *path = http_request_path(req);
+    if (http_request_has_priority(req))
+        return CLIENT_QUEUE_COMMITS;
+    if (is_healthz(path) || strcmp(path, "/leader") == 0 || strcmp(path, "/ready") == 0)
+        return CLIENT_QUEUE_PROBES;
+    return strcmp(path, "/") == 0 && rpc_is_leader_check(req) ? CLIENT_QUEUE_PROBES : CLIENT_QUEUE_OTHERS;
+}
+
 void routes_on_rpc(void *ctx, struct http_request *req)
 {
     struct rpcd *app = ctx;
     const char *path = http_request_path(req);
     LOG_DEBUG("served HTTP request", LOG_S("method", http_request_method(req)), LOG_S("path", path));
     http_request_set_data(req, app);
-    bool is_commit = strcmp(path, COMMIT_PATH) == 0 || rpc_is_commit(req);
-    client_queue_add(&app->client_queue, is_commit ? CLIENT_QUEUE_COMMITS : CLIENT_QUEUE_OTHERS, serve, req);
+    client_queue_add(&app->client_queue, choose_line(req), serve, req);
+}
+
+/* Without authentication everybody may commit, so the content has to tell a commit from a read. */
+bool routes_is_commit(void *ctx, struct http_request *req)
+{
+    const char *path = http_request_path(req);
+    size_t len;
+    const char *body = http_request_body(req, &len);
+    const bool is_commit =
+        strcmp(path, COMMIT_PATH) == 0 || (strcmp(path, "/") == 0 && jsonrpc_begins_with_commit(body, len));
+    return is_commit && rpc_may_commit(admit_find_access(ctx, req));
 }
 
 void routes_on_rejected_body(void *ctx, struct http_request *req, int status, const char *text)

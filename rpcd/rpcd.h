@@ -13,6 +13,7 @@
 
 struct channels;
 struct commits;
+struct payload_readers;
 
 struct rpcd {
     uv_loop_t loop;
@@ -29,6 +30,7 @@ struct rpcd {
     struct rpc_service rpc;
     struct channels *channels;
     struct commits *commits;
+    struct payload_readers *payload_readers;
     struct metrics *metrics;
     struct http_server *rpc_server;
     struct http_server *metrics_server;

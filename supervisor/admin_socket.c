@@ -3,6 +3,7 @@
 
 #include "shared/base/err.h"
 #include "shared/base/fd.h"
+#include "shared/base/log.h"
 #include "supervisor/config/env.h"
 
 #include <errno.h>
@@ -16,6 +17,7 @@
 #define FLAG_NAME "--rpc.admin-socket"
 #define FILE_NAME "admin.sock"
 #define BACKLOG 64
+#define CHECK_PERIOD_NS UINT64_C(2000000000)
 /* 0660: user and group. */
 #define SOCKET_UMASK 0117
 
@@ -122,12 +124,37 @@ out:
     return rc;
 }
 
-void admin_socket_close(struct admin_socket *s)
+static bool has_own_file(const struct admin_socket *s)
 {
     struct stat st;
+    return lstat(s->path, &st) == 0 && st.st_dev == s->device && st.st_ino == s->inode;
+}
+
+bool admin_socket_repair(struct admin_socket *s, uint64_t now_ns)
+{
+    struct admin_socket fresh = {.fd = -1};
+    char error[512];
+    if (s->fd < 0 || now_ns < s->next_check_ns)
+        return false;
+    s->next_check_ns = now_ns + CHECK_PERIOD_NS;
+    if (has_own_file(s))
+        return false;
+    if (admin_socket_open(&fresh, s->path, error, sizeof error) < 0) {
+        if (log_repeat_note(&s->repair_log, 0, now_ns))
+            LOG_WARN("The admin socket's file is gone, and cannot be created again", LOG_S("reason", error));
+        return false;
+    }
+    LOG_WARN("The admin socket's file was gone, and was created again", LOG_S("path", s->path));
+    fd_close(&s->fd);
+    *s = fresh;
+    return true;
+}
+
+void admin_socket_close(struct admin_socket *s)
+{
     if (s->fd < 0)
         return;
     fd_close(&s->fd);
-    if (lstat(s->path, &st) == 0 && st.st_dev == s->device && st.st_ino == s->inode)
+    if (has_own_file(s))
         (void)unlink(s->path);
 }

@@ -12,6 +12,12 @@
 #include <stdio.h>
 #include <string.h>
 
+/* Commits wait while rpcd is down. Its restart is therefore delayed only if it exits so often that the node is no
+ * longer eligible, and another voter leads meanwhile. */
+#define RPCD_STABLE_MS 1000
+_Static_assert(RPCD_STABLE_MS + PACE_ANSWER_MS < LIMIT_CRASH_AGAIN_MS,
+               "a delayed restart costs the node its eligibility");
+
 /* NULL for op-node, which has no channel. */
 static struct worker_channel *channel_of(struct runtime *rt, const struct child *c)
 {
@@ -106,7 +112,7 @@ static void worker_changed(struct runtime *rt, struct child *c, struct worker_ch
     case LIFE_STARTING:
         if (channel->page != NULL)
             conductor_set_page(rt->conductor, channel->role, channel->page);
-        broker_on_started(&rt->broker, channel);
+        broker_on_started(&rt->broker, channel, now_ns);
         break;
     case LIFE_RUNNING:
         conductor_on_worker(rt->conductor, now_ns, channel->role, true);
@@ -188,6 +194,10 @@ static int on_message(void *ctx, enum proc_role from, struct chan_msg *msg)
         if (health.node_reachable && health.node_incarnation == node->incarnation && node->incarnation != 0)
             child_event(node, now_ns, LIFE_EV_READY);
     }
+    if (msg->type == MSG_PEER_STATE) {
+        broker_on_peer_state(&rt->broker, msg->body, now_ns);
+        return 0;
+    }
     if (msg->type == MSG_NODE_LOG) {
         answer_node_log(rt, msg);
         return 0;
@@ -259,6 +269,7 @@ void children_init(struct runtime *rt)
         worker_channel_init(&rt->channels[i], specs[i].role, specs[i].page_bytes, rt->opts->log_level, c, rt->loop,
                             on_message, rt);
     }
+    rt->children[CHILD_RPCD].backoff.stable_ms = RPCD_STABLE_MS;
     child_init(node, LIFE_KIND_NODE, "op-node", &node_style, &rt->hooks, rt->loop, rt->out);
     known_secrets_add(&node_secrets, rt->workers.node_token, strlen(rt->workers.node_token));
     known_secrets_find(&node_secrets, rt->op_node.argv);

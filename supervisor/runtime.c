@@ -161,7 +161,11 @@ static uint64_t turn(struct runtime *rt, uint64_t now_ns, uint64_t slept_ns)
     children_sweep_orphans(rt);
     reload_tick(rt, now_ns);
     send_certificates(rt, now_ns);
-    uint64_t deadline_ns = conductor_tick(rt->conductor, now_ns);
+    if (admin_socket_repair(&rt->admin, now_ns))
+        broker_replace_admin_socket(&rt->broker, rt->admin.fd);
+    uint64_t deadline_ns = broker_tick(&rt->broker, now_ns);
+    conductor_set_rpcd_cut_off(rt->conductor, now_ns, broker_is_rpcd_cut_off(&rt->broker, now_ns));
+    deadline_ns = earliest(deadline_ns, conductor_tick(rt->conductor, now_ns));
     /* Right after the conductor's record, so that consensus wakes up once for both. */
     for (unsigned i = 0; i < CHILD_NODE; i++)
         worker_channel_ping(&rt->channels[i], rt->status.leader != 0, now_ns);

@@ -40,6 +40,8 @@ static void send_records(struct peers *p, uint64_t now_ms)
 
 void peers_tick(struct peers *p, uint64_t now_ms)
 {
+    if (p->has_unaccepted)
+        peers_accept(p);
     for (struct peer *peer = p->list; peer != NULL; peer = peer->next) {
         dialer_tick(&peer->control, now_ms);
         dialer_tick(&peer->log, now_ms);

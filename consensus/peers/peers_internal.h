@@ -102,6 +102,7 @@ struct address_hint {
 struct peers {
     uv_loop_t *loop;
     uv_tcp_t listener;
+    bool has_unaccepted; /* memory was lacking. libuv reports no further connection until this one is accepted */
     struct peers_events events;
     struct certificates *certificates; /* NULL: no TLS */
     const struct member_list *listed;  /* borrowed; NULL: none */
@@ -207,6 +208,8 @@ void conn_send_block(struct conn *c, uint64_t number, struct entry *e);
 void conn_forget_snapshot(struct conn *c);
 
 /* ---- socket_io.c ---- */
+/* Accepts the connection that libuv has reported. */
+void peers_accept(struct peers *p);
 /* is_plain: without TLS, although there are certificates. NULL: it has failed at once, with *ret_rc. */
 struct conn *conn_dial(struct peers *p, const struct sockaddr *addr, bool is_plain, enum frame_purpose purpose,
                        conn_up_fn up, conn_down_fn down, void *owner, int *ret_rc);

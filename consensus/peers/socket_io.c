@@ -117,11 +117,13 @@ struct conn *conn_dial(struct peers *p, const struct sockaddr *addr, bool is_pla
     return NULL;
 }
 
-static void on_connection(uv_stream_t *server, int status)
+void peers_accept(struct peers *p)
 {
+    uv_stream_t *server = (uv_stream_t *)&p->listener;
     struct sockaddr_storage addr = {0};
     int len = sizeof addr;
-    struct conn *c = status == 0 ? conn_new(server->data, false) : NULL;
+    struct conn *c = conn_new(p, false);
+    p->has_unaccepted = c == NULL;
     if (c == NULL)
         return;
     if (uv_accept(server, (uv_stream_t *)&c->tcp) || uv_tcp_getpeername(&c->tcp, (struct sockaddr *)&addr, &len) ||
@@ -137,6 +139,15 @@ static void on_connection(uv_stream_t *server, int status)
     int rc = uv_read_start((uv_stream_t *)&c->tcp, on_alloc, on_read);
     if (rc != 0)
         conn_end(c, rc);
+}
+
+static void on_connection(uv_stream_t *server, int status)
+{
+    uv_os_fd_t fd;
+    if (status == 0)
+        peers_accept(server->data);
+    else if (uv_fileno((uv_handle_t *)server, &fd) == 0)
+        listener_repair(fd, BACKLOG);
 }
 
 int peers_listen(struct peers *p, const char *host, uint16_t port, uint16_t *ret_port, char *ret_text, size_t text_size)

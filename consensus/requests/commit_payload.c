@@ -87,6 +87,8 @@ static int take_record(struct chan_msg *msg, const struct msg_commit *req, const
     struct entry *e = *ret_entry = proposal_entry_new(req->len);
     if (e == NULL)
         return -ENOMEM;
+    if (msg->fd < 0 && req->offset == COMMIT_IN_FD)
+        return OC_EFULL; /* no descriptor was left for the payload, so rpcd must send it again */
     if (msg->fd < 0)
         return ring != NULL ? ring_view_copy(ring, req->offset, req->len, proposal_entry_record(e)) : OC_EPROTO;
     int rc = fd_check_sealed(msg->fd, F_SEAL_SHRINK, &bytes);

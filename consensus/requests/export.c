@@ -215,7 +215,7 @@ static void send_payload(struct node *n, const struct payload_read *read, struct
     struct msg_payload_result result = {.rc = rc};
     int fd = -1;
     if (e != NULL) {
-        result.block = read->block;
+        result.version = (struct payload_identity){read->block, n->head_changed_ms};
         result.bytes = proposal_entry_record_len(e);
         fd = fd_make_memfd("op-conductor-payload", result.bytes);
         result.rc = fd < 0 ? fd : fd_write_all(fd, proposal_entry_record(e), result.bytes);
@@ -248,7 +248,14 @@ void export_get_payload(struct node *n, const struct chan_msg *msg)
     struct payload_read read = {
         .is_waiting = true, .is_discarded = req->is_discarded != 0, .request_id = msg->request_id};
     struct entry *e = NULL;
-    int rc = name_block(n, req, &read.block) ? kept_read(n, &read.block, &e) : OC_EUNKNOWN;
+    const bool is_named = name_block(n, req, &read.block);
+    if (is_named && block_id_equal(&read.block, &req->known.block) &&
+        req->known.head_changed_ms == n->head_changed_ms) {
+        const struct msg_payload_result unchanged = {.is_unchanged = 1, .version = req->known};
+        channels_send_rpcd(n->channels, MSG_PAYLOAD_RESULT, msg->request_id, &unchanged, -1);
+        return;
+    }
+    int rc = is_named ? kept_read(n, &read.block, &e) : OC_EUNKNOWN;
     for (unsigned i = 0; rc == 0 && i < EXPORTS_IN_FLIGHT_MAX; i++)
         if (!n->payload_reads[i].is_waiting) {
             n->payload_reads[i] = read;

@@ -316,26 +316,17 @@ static struct commit *commit_new(struct commits *cs, const struct http_request *
     return c;
 }
 
-/* Creates a commit from a payload. On failure, returns a negative code and puts the error message into `text`. */
-static int read_commit(struct commits *cs, const struct http_request *req, const void *data, size_t len, bool is_ssz,
-                       struct commit **ret_commit, char *text, size_t text_size)
+/* Creates a commit, which takes over the record. On failure, releases the record, puts the error message into `text`,
+ * and returns NULL. */
+static struct commit *admit_commit(struct commits *cs, const struct http_request *req, struct commit_record *record,
+                                   char *text, size_t text_size)
 {
-    struct commit_record record;
-    if (cs->count >= COMMITS_MAX) {
-        snprintf(text, text_size, "too many commits at once");
-        return OC_EFULL;
+    struct commit *c = cs->count < COMMITS_MAX ? commit_new(cs, req, record, clock_mono_ns()) : NULL;
+    if (c == NULL) {
+        commit_body_release(record, channels_ring(cs->app->channels), &cs->memfd_bytes);
+        snprintf(text, text_size, "%s", cs->count < COMMITS_MAX ? "out of memory" : "too many commits at once");
     }
-    int rc = commit_body_read(&record, data, len, is_ssz, channels_ring(cs->app->channels), &cs->memfd_bytes, text,
-                              text_size);
-    if (rc < 0)
-        return rc;
-    *ret_commit = commit_new(cs, req, &record, clock_mono_ns());
-    if (*ret_commit == NULL) {
-        commit_body_release(&record, channels_ring(cs->app->channels), &cs->memfd_bytes);
-        snprintf(text, text_size, "out of memory");
-        return OC_EFULL;
-    }
-    return 0;
+    return c;
 }
 
 static void start(struct commit *c)
@@ -351,33 +342,78 @@ static void start(struct commit *c)
     set_timer(cs);
 }
 
-/* is_guess: the end of the payload was guessed. If it is malformed, returns false and does not answer the call. */
-static bool read_call(struct rpc_call *call, struct json_span payload, bool is_guess)
-{
-    struct commit *c;
+/* The payload of a JSON-RPC call, while it is decoded. */
+struct json_commit {
+    struct rpc_call *call;
+    struct json_span payload;
+    bool is_guess; /* the end of the payload was guessed, so a syntax error need not be the caller's */
+    struct commit_record record;
+    int rc;
     char text[512];
-    const int rc =
-        read_commit(call->app->commits, rpc_call_request(call), payload.at, payload.len, false, &c, text, sizeof text);
-    if (rc == OC_ESYNTAX && is_guess)
-        return false;
-    if (rc < 0) {
-        commit_note_unreadable(call->app, rpc_call_request(call), text);
-        refuse_commit(call, rc, "", text);
-    } else {
-        c->call = call;
-        start(c);
+};
+
+static void take_decoded(struct json_commit *j)
+{
+    struct rpc_call *call = j->call;
+    if (j->rc == OC_ESYNTAX && j->is_guess) {
+        rpc_serve_without_shortcut(call);
+        return;
     }
-    return true;
+    struct commit *c =
+        j->rc == 0 ? admit_commit(call->app->commits, rpc_call_request(call), &j->record, j->text, sizeof j->text)
+                   : NULL;
+    if (c == NULL) {
+        commit_note_unreadable(call->app, rpc_call_request(call), j->text);
+        refuse_commit(call, j->rc != 0 ? j->rc : OC_EFULL, "", j->text);
+        return;
+    }
+    c->call = call;
+    start(c);
 }
 
-bool commit_try(struct rpc_call *call, struct json_span payload)
+static void decode_in_thread(void *ctx)
 {
-    return read_call(call, payload, true);
+    struct json_commit *j = ctx;
+    j->rc = commit_body_read_reserved(&j->record, j->payload.at, j->payload.len, j->text, sizeof j->text);
+}
+
+static void on_decoded_in_thread(void *ctx)
+{
+    struct json_commit *j = ctx;
+    commit_body_settle(&j->record, j->payload.len, &j->call->app->commits->memfd_bytes);
+    take_decoded(j);
+    free(j);
+}
+
+static void read_call(struct rpc_call *call, struct json_span payload, bool is_guess)
+{
+    struct rpcd *app = call->app;
+    uint64_t *memfd_bytes = &app->commits->memfd_bytes;
+    struct json_commit j = {.call = call, .payload = payload, .is_guess = is_guess};
+    struct json_commit *for_thread = payload.len > CLIENT_QUEUE_COMMIT_LOOP_MAX_BYTES ? malloc(sizeof j) : NULL;
+    if (for_thread != NULL)
+        j.rc = commit_body_reserve(payload.len, memfd_bytes, j.text, sizeof j.text);
+    else
+        j.rc = commit_body_read(&j.record, payload.at, payload.len, false, channels_ring(app->channels), memfd_bytes,
+                                j.text, sizeof j.text);
+    if (for_thread == NULL || j.rc != 0) {
+        free(for_thread);
+        take_decoded(&j);
+        return;
+    }
+    *for_thread = j;
+    client_queue_work(&app->client_queue, CLIENT_QUEUE_COMMITS, payload.len, decode_in_thread, on_decoded_in_thread,
+                      for_thread);
+}
+
+void commit_try(struct rpc_call *call, struct json_span payload)
+{
+    read_call(call, payload, true);
 }
 
 void commit_payload(struct rpc_call *call)
 {
-    (void)read_call(call, call->args.value[0], false);
+    read_call(call, call->args.value[0], false);
 }
 
 /* The content type that op-node sends. It keeps web pages from sending blocks: a browser asks the server for permission
@@ -399,6 +435,8 @@ static void refuse_binary(struct rpcd *app, struct http_request *req, int status
 
 void commit_binary(struct rpcd *app, struct http_request *req)
 {
+    struct commits *cs = app->commits;
+    struct commit_record record;
     struct commit *c;
     char text[512];
     size_t len;
@@ -415,7 +453,9 @@ void commit_binary(struct rpcd *app, struct http_request *req)
         snprintf(text, sizeof text, "payload too large (%zu>%llu)\n", len,
                  (unsigned long long)PAYLOAD_SSZ_MAX_BYTES + SSZ_ENVELOPE_ROOT_BYTES);
         refuse_binary(app, req, 413, text);
-    } else if (read_commit(app->commits, req, body, len, true, &c, text, sizeof text) < 0) {
+    } else if (commit_body_read(&record, body, len, true, channels_ring(app->channels), &cs->memfd_bytes, text,
+                                sizeof text) < 0 ||
+               (c = admit_commit(cs, req, &record, text, sizeof text)) == NULL) {
         metrics_count_commit(app->metrics, false, true, clock_mono_ns() - http_request_first_byte_ns(req), len);
         refuse_binary(app, req, 500, text);
     } else {

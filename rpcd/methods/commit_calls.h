@@ -15,9 +15,9 @@ struct commits;
 /* Borrows app for as long as it lives. Returns NULL when out of memory. */
 struct commits *commits_new(struct rpcd *app);
 
-/* Serves conductor_commitUnsafePayload when the end of the payload was only guessed (jsonrpc_peek_commit). Returns
- * false, without answering the call, if the payload is malformed. */
-bool commit_try(struct rpc_call *call, struct json_span payload);
+/* Serves conductor_commitUnsafePayload when the end of the payload was only guessed (jsonrpc_peek_commit). If
+ * the payload is malformed, the call is parsed again as a whole. */
+void commit_try(struct rpc_call *call, struct json_span payload);
 /* Serves POST /commit-unsafe-payload, whose body is an SSZ envelope. */
 void commit_binary(struct rpcd *app, struct http_request *req);
 /* Counts and logs a commit that fails because of its encoding or size. Does not answer it. req may be NULL. */

@@ -1,28 +1,21 @@
-/* Requests to consensus other than commits: changes of the membership and of the head, their cost, and payloads. */
+/* Requests to consensus other than commits: changes of the membership and of the head, and their cost. */
 #include "rpcd/channels.h"
 #include "rpcd/methods/methods.h"
 #include "rpcd/rpcd.h"
 #include "rpcd/status/recovery_json.h"
 #include "shared/base/clock.h"
 #include "shared/base/err.h"
-#include "shared/base/fd.h"
-#include "shared/payload/hex.h"
-#include "shared/payload/json.h"
 
-#include <fcntl.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
 
 /* A new voter must catch up before it is added. Clients must not time out before that. */
 #define MEMBER_TIMEOUT_MS 25000
 #define HEAD_TIMEOUT_MS 5000
-#define PAYLOAD_TIMEOUT_MS 5000
 /* Consensus gets a deadline this much before rpcd's own, so that its error message arrives in time. */
 #define MARGIN_MS 500
 
-static void reply_failure(struct rpc_call *call, int rc)
+void reply_consensus_failure(struct rpc_call *call, int rc)
 {
     rpc_reply_outcome(call, rc,
                       rc == OC_EDEADLINE ? "timed out enqueuing operation"
@@ -31,12 +24,12 @@ static void reply_failure(struct rpc_call *call, int rc)
 }
 
 static void ask_consensus(struct rpc_call *call, enum msg_type type, const void *body, uint64_t timeout_ms,
-                          channels_answer_fn fn)
+                          pending_answer_fn fn)
 {
     uint64_t deadline_ns = clock_mono_ns() + timeout_ms * UINT64_C(1000000);
     int rc = channels_request(call->app->channels, ROLE_CONSENSUS, type, body, -1, deadline_ns, fn, call);
     if (rc < 0)
-        reply_failure(call, rc);
+        reply_consensus_failure(call, rc);
 }
 
 /* Tells the supervisor about a request, so that the event record has it. */
@@ -61,7 +54,7 @@ static void on_answer(void *ctx, int rc, const void *body, int *fd)
     (void)fd;
     if (rc < 0) {
         report_request(call, rc, err_text(rc));
-        reply_failure(call, rc);
+        reply_consensus_failure(call, rc);
         return;
     }
     memcpy(&result, body, sizeof result);
@@ -96,18 +89,6 @@ void change_member(struct rpc_call *call)
     ask_consensus(call, MSG_MEMBER_OP, &op, MEMBER_TIMEOUT_MS, on_answer);
 }
 
-static bool take_hash(struct rpc_call *call, unsigned index, uint8_t ret_hash[HASH_SIZE])
-{
-    char text[2 * HASH_SIZE + 8];
-    if (index < call->args.count &&
-        json_string_decode(call->args.value[index], text, sizeof text) == 2 + 2 * HASH_SIZE && text[0] == '0' &&
-        text[1] == 'x' && hex_decode(text + 2, 2 * (size_t)HASH_SIZE, ret_hash) == 0)
-        return true;
-    rpc_reply_error(call, JSONRPC_INVALID_PARAMS, "invalid argument %u: want a block hash, 0x and 64 hex digits",
-                    index);
-    return false;
-}
-
 void adopt_head(struct rpc_call *call)
 {
     struct msg_adopt_head adopt;
@@ -116,7 +97,7 @@ void adopt_head(struct rpc_call *call)
         rpc_reply_error(call, JSONRPC_INVALID_PARAMS, "invalid argument 0: want a block number");
         return;
     }
-    if (!take_hash(call, 1, adopt.head.hash))
+    if (!rpc_take_hash(call, 1, adopt.head.hash))
         return;
     adopt.is_forced = rpc_take_flag(call, 2);
     adopt.deadline_mono_ns = clock_mono_ns() + (HEAD_TIMEOUT_MS - MARGIN_MS) * UINT64_C(1000000);
@@ -135,7 +116,7 @@ static void on_cost(void *ctx, int rc, const void *body, int *fd)
     struct text json = {0};
     (void)fd;
     if (rc < 0) {
-        reply_failure(ctx, rc);
+        reply_consensus_failure(ctx, rc);
         return;
     }
     memcpy(&result, body, sizeof result);
@@ -156,7 +137,7 @@ void answer_discard_cost(struct rpc_call *call)
         return;
     if (strcmp(command, "adopt-head") == 0 && rpc_take_u64(call, 2, &req.head.number)) {
         req.operation = DISCARD_ADOPT_HEAD;
-        if (!take_hash(call, 1, req.head.hash))
+        if (!rpc_take_hash(call, 1, req.head.hash))
             return;
     } else if ((strcmp(command, "remove") == 0 || strcmp(command, "demote") == 0) && call->args.count == 2) {
         req.operation = DISCARD_MEMBER;
@@ -169,89 +150,4 @@ void answer_discard_cost(struct rpc_call *call)
         return;
     }
     ask_consensus(call, MSG_COST, &req, HEAD_TIMEOUT_MS, on_cost);
-}
-
-/* A payload that is converted to JSON for a client. */
-struct shown_payload {
-    struct rpc_call *call;
-    void *map;
-    size_t map_bytes;
-    char *json;
-    struct rpc_result result;
-};
-
-static void make_json(void *ctx)
-{
-    struct shown_payload *p = ctx;
-    struct payload_view view;
-    if (payload_view_parse(p->map, p->map_bytes, &view) == 0)
-        p->json = payload_record_to_json(&view, &p->result.len);
-    p->result.json = p->json;
-    if (p->json != NULL)
-        rpc_prepare_result(p->call, &p->result);
-}
-
-static void finish_payload(void *ctx)
-{
-    struct shown_payload *p = ctx;
-    (void)munmap(p->map, p->map_bytes);
-    if (p->json == NULL)
-        rpc_reply_error(p->call, JSONRPC_SERVER, "cannot convert the payload to JSON");
-    else
-        rpc_reply_result(p->call, &p->result);
-    free(p->json);
-    free(p);
-}
-
-static void reply_payload(struct rpc_call *call, int fd)
-{
-    uint64_t bytes;
-    if (fd < 0 || fd_check_sealed(fd, F_SEAL_SHRINK | F_SEAL_WRITE, &bytes) < 0 || bytes == 0) {
-        rpc_reply_error(call, JSONRPC_SERVER, "consensus sent an unusable payload");
-        return;
-    }
-    void *const map = mmap(NULL, bytes, PROT_READ, MAP_SHARED, fd, 0);
-    struct shown_payload *p = map != MAP_FAILED ? calloc(1, sizeof *p) : NULL;
-    if (p == NULL) {
-        if (map != MAP_FAILED)
-            (void)munmap(map, bytes);
-        rpc_reply_error(call, JSONRPC_SERVER, "out of memory");
-        return;
-    }
-    p->call = call;
-    p->map = map;
-    p->map_bytes = bytes;
-    client_queue_work(&call->app->client_queue, bytes, make_json, finish_payload, p);
-}
-
-static void on_payload(void *ctx, int rc, const void *body, int *fd)
-{
-    struct rpc_call *call = ctx;
-    struct msg_payload_result result;
-    if (rc < 0) {
-        reply_failure(call, rc);
-        return;
-    }
-    memcpy(&result, body, sizeof result);
-    if (result.rc == OC_EUNKNOWN)
-        rpc_reply_null(call);
-    else if (result.rc != 0)
-        rpc_reply_outcome(call, result.rc, "");
-    else
-        reply_payload(call, *fd);
-}
-
-void answer_latest_payload(struct rpc_call *call)
-{
-    const struct msg_payload_get get = {0};
-    ask_consensus(call, MSG_PAYLOAD_GET, &get, PAYLOAD_TIMEOUT_MS, on_payload);
-}
-
-void answer_discarded_payload(struct rpc_call *call)
-{
-    struct msg_payload_get get = {.is_discarded = 1};
-    if (!rpc_take_u64(call, 0, &get.block.number))
-        rpc_reply_error(call, JSONRPC_INVALID_PARAMS, "invalid argument 0: want a block number");
-    else if (call->args.count < 2 || call->args.value[1].at[0] != '"' || take_hash(call, 1, get.block.hash))
-        ask_consensus(call, MSG_PAYLOAD_GET, &get, PAYLOAD_TIMEOUT_MS, on_payload);
 }

@@ -40,13 +40,18 @@ static void copy_block_id(struct commit_record *ret, const uint8_t *record)
     memcpy(ret->block.hash, header.block_hash, HASH_SIZE);
 }
 
-static int read_to_memfd(struct commit_record *ret, const void *data, size_t len, size_t bound, bool is_ssz,
-                         uint64_t *memfd_bytes, char *text, size_t text_size)
+static int check_memfd_room(uint64_t memfd_bytes, size_t bound, char *text, size_t text_size)
 {
-    if (*memfd_bytes + bound > COMMIT_MEMFD_MAX_BYTES) {
-        snprintf(text, text_size, "too many large payloads at once");
-        return OC_EFULL;
-    }
+    if (memfd_bytes + bound <= COMMIT_MEMFD_MAX_BYTES)
+        return 0;
+    snprintf(text, text_size, "too many large payloads at once");
+    return OC_EFULL;
+}
+
+static int read_to_memfd(struct commit_record *ret, const void *data, size_t len, size_t bound, bool is_ssz, char *text,
+                         size_t text_size)
+{
+    *ret = (struct commit_record){.fd = -1};
     snprintf(text, text_size, "no memory for the payload");
     int rc = OC_EFULL;
     int fd = fd_make_memfd("op-conductor-payload", bound);
@@ -67,8 +72,8 @@ static int read_to_memfd(struct commit_record *ret, const void *data, size_t len
         goto out;
     }
     ret->fd = fd;
+    ret->offset = COMMIT_IN_FD;
     ret->len = (uint64_t)n;
-    *memfd_bytes += ret->len;
     return 0;
 out:
     fd_close(&fd);
@@ -91,8 +96,13 @@ int commit_body_read(struct commit_record *ret, const void *data, size_t len, bo
         dst = ring_reserve(ring, bound, &ret->offset);
         n = dst != NULL ? parse(data, len, is_ssz, dst, bound, text, text_size) : 0;
     }
-    if (dst == NULL)
-        return read_to_memfd(ret, data, len, bound, is_ssz, memfd_bytes, text, text_size);
+    if (dst == NULL) {
+        int rc = check_memfd_room(*memfd_bytes, bound, text, text_size);
+        if (rc == 0)
+            rc = read_to_memfd(ret, data, len, bound, is_ssz, text, text_size);
+        *memfd_bytes += ret->len;
+        return rc;
+    }
     int rc = code_of(n);
     if (rc < 0) {
         ring_release(ring, ret->offset);
@@ -102,6 +112,24 @@ int commit_body_read(struct commit_record *ret, const void *data, size_t len, bo
     ret->len = (uint64_t)n;
     copy_block_id(ret, dst);
     return 0;
+}
+
+int commit_body_reserve(size_t len, uint64_t *memfd_bytes, char *text, size_t text_size)
+{
+    const int rc = check_memfd_room(*memfd_bytes, payload_json_record_bound(len), text, text_size);
+    if (rc == 0)
+        *memfd_bytes += payload_json_record_bound(len);
+    return rc;
+}
+
+int commit_body_read_reserved(struct commit_record *ret, const void *data, size_t len, char *text, size_t text_size)
+{
+    return read_to_memfd(ret, data, len, payload_json_record_bound(len), false, text, text_size);
+}
+
+void commit_body_settle(const struct commit_record *record, size_t len, uint64_t *memfd_bytes)
+{
+    *memfd_bytes -= payload_json_record_bound(len) - record->len;
 }
 
 void commit_body_release(struct commit_record *record, struct ring *ring, uint64_t *memfd_bytes)

@@ -8,6 +8,9 @@
 METHOD_LIST(X)
 #undef X
 
+/* Answers a call whose request to consensus has failed with this code. */
+void reply_consensus_failure(struct rpc_call *call, int rc);
+
 extern const rpc_handler_fn method_handlers[METHOD_COUNT];
 
 #endif

@@ -11,10 +11,6 @@
 
 #define LINES_DEFAULT 100
 #define TIMEOUT_NS UINT64_C(5000000000)
-/* Answers are large. More of them at once would crowd the supervisor's channel. */
-#define READERS_MAX 8
-
-static unsigned reader_count;
 
 /* A NUL becomes a blank, because many readers of JSON cannot take it. */
 static void put_bytes(struct text *o, const char *at, size_t len)
@@ -52,7 +48,6 @@ static void on_answer(void *ctx, int rc, const void *body, int *fd)
     struct msg_node_log_result result;
     struct text json = {0};
     (void)fd;
-    reader_count--;
     if (rc < 0) {
         rpc_reply_outcome(call, rc, rc == OC_EDEADLINE ? "timeout to read op-node's log" : "");
         return;
@@ -77,10 +72,6 @@ void answer_node_logs(struct rpc_call *call)
                          "conductorctl on that machine, without --rpc");
         return;
     }
-    if (reader_count == READERS_MAX) {
-        rpc_reply_error(call, JSONRPC_SERVER, "too many read op-node's log at once: try again");
-        return;
-    }
     ask.is_newest = !rpc_take_u64(call, 0, &ask.after);
     uint64_t limit = ask.is_newest != 0 ? LINES_DEFAULT : UINT32_MAX;
     (void)rpc_take_u64(call, 1, &limit);
@@ -89,6 +80,4 @@ void answer_node_logs(struct rpc_call *call)
                               clock_mono_ns() + TIMEOUT_NS, on_answer, call);
     if (rc < 0)
         rpc_reply_outcome(call, rc, "");
-    else
-        reader_count++;
 }

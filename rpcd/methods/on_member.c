@@ -16,14 +16,15 @@
 /* Those who only read leave room for a command. */
 #define READS_IN_FLIGHT_MAX (CALLS_IN_FLIGHT_MAX - 8)
 
+#define UNREADABLE "gave an answer that cannot be read"
+
 struct passing {
     struct rpc_call *call;
     char member[SERVER_ID_SIZE];
     bool is_command;
     struct text request;
     int fd; /* with the answer of another member */
-    char *answer;
-    size_t answer_len;
+    struct http_buffer *answer;
     struct json_span result, error; /* in the answer */
     int rc;                         /* of reading the answer */
 };
@@ -32,7 +33,7 @@ static void passing_free(struct passing *p)
 {
     fd_close(&p->fd);
     free(p->request.at);
-    free(p->answer);
+    http_buffer_unref(p->answer);
     free(p);
 }
 
@@ -59,9 +60,9 @@ static void reply_not_reached(struct passing *p, const char *why, enum reason_co
 static void read_answer(void *ctx)
 {
     struct passing *p = ctx;
-    p->rc = p->answer == NULL ? OC_EFULL : p->fd >= 0 ? fd_pread_all(p->fd, p->answer, p->answer_len, 0) : 0;
+    p->rc = p->fd >= 0 ? fd_pread_all(p->fd, p->answer->data, p->answer->len, 0) : 0;
     if (p->rc == 0)
-        p->rc = jsonrpc_parse_answer(p->answer, p->answer_len, &p->result, &p->error);
+        p->rc = jsonrpc_parse_answer(p->answer->data, p->answer->len, &p->result, &p->error);
     if (p->rc == 0 && p->error.len > 0 && p->error.at[0] != '{')
         p->rc = OC_ESYNTAX;
 }
@@ -70,22 +71,30 @@ static void reply(void *ctx)
 {
     struct passing *p = ctx;
     if (p->rc != 0) {
-        reply_not_reached(p, "gave an answer that cannot be read", REASON_UNCONFIRMED);
+        reply_not_reached(p, UNREADABLE, REASON_UNCONFIRMED);
         return;
     }
     if (p->error.len > 0)
         rpc_reply_error_json(p->call, p->error.at, p->error.len);
     else
-        rpc_reply_json(p->call, p->result.at, p->result.len);
+        rpc_reply_buffer(p->call, p->answer, p->result);
     passing_free(p);
 }
 
-static void on_own_answer(void *ctx, char *answer, size_t len)
+/* Takes over `answer`, which is the text itself, or the room for the text in p->fd. NULL: there is no answer. */
+static void take_answer(void *ctx, char *answer, size_t len)
 {
     struct passing *p = ctx;
-    p->answer = answer;
-    p->answer_len = len;
-    client_queue_work(&p->call->app->client_queue, len, read_answer, reply, p);
+    struct rpcd *app = p->call->app;
+    if (answer == NULL) {
+        reply_not_reached(p, UNREADABLE, REASON_UNCONFIRMED);
+        return;
+    }
+    p->answer = http_buffer_new(app->rpc.answer_budget, answer, len);
+    if (p->answer == NULL)
+        refuse(p, JSONRPC_SERVER, REASON_OTHER, HTTP_TOO_MANY_ANSWERS);
+    else
+        client_queue_work(&app->client_queue, CLIENT_QUEUE_OTHERS, len, read_answer, reply, p);
 }
 
 static void on_result(void *ctx, int rc, const void *body, int *fd)
@@ -120,9 +129,7 @@ static void on_result(void *ctx, int rc, const void *body, int *fd)
         *fd = -1;
         bool is_usable = p->fd >= 0 && fd_check_sealed(p->fd, F_SEAL_SHRINK | F_SEAL_WRITE, &bytes) == 0 && bytes > 0 &&
                          bytes <= CALL_ANSWER_MAX_BYTES;
-        p->answer_len = is_usable ? bytes : 0;
-        p->answer = is_usable ? malloc(bytes) : NULL;
-        client_queue_work(&p->call->app->client_queue, p->answer_len, read_answer, reply, p);
+        take_answer(p, is_usable ? malloc(bytes) : NULL, bytes);
     }
 }
 
@@ -220,7 +227,7 @@ void run_on_member(struct rpc_call *call)
         refuse(p, JSONRPC_SERVER, REASON_OTHER, "out of memory");
     else if (strcmp(member, call->app->config.common.server_id) == 0)
         rpc_serve_passed(&call->app->rpc, (struct json_span){p->request.at, p->request.len},
-                         rpc_call_caller(call)->access, call->who, on_own_answer, p);
+                         rpc_call_caller(call)->access, call->who, take_answer, p);
     else
         pass_on(p);
 }

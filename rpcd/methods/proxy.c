@@ -100,26 +100,16 @@ static bool is_leader_missing(const struct rpc_call *call)
 struct answer {
     struct rpc_call *call;
     int status;
-    char *body;
-    size_t body_len;
+    struct http_buffer *body;
     int rc; /* of parsing the body */
-    struct json_span error;
-    struct rpc_result result;
+    struct json_span result, error;
 };
 
+/* May run in a thread. */
 static void read_answer(void *ctx)
 {
     struct answer *a = ctx;
-    struct json_span value;
-    a->rc = jsonrpc_parse_answer(a->body, a->body_len, &value, &a->error);
-    if (a->rc < 0 || a->error.len > 0)
-        return;
-    a->result = (struct rpc_result){.json = value.at, .len = value.len};
-    rpc_prepare_result(a->call, &a->result);
-    if (rpc_is_prepared(&a->result)) { /* free it in this thread: that is slow for tens of megabytes */
-        free(a->body);
-        a->body = NULL;
-    }
+    a->rc = jsonrpc_parse_answer(a->body->data, a->body->len, &a->result, &a->error);
 }
 
 static void reply_answer(void *ctx)
@@ -130,34 +120,35 @@ static void reply_answer(void *ctx)
                         a->status / 100 == 2 ? "answer is not JSON-RPC" : "from the upstream");
     else if (a->error.len > 0)
         rpc_reply_error_json(a->call, a->error.at, a->error.len);
-    else if (is_leader_missing(a->call)) { /* leadership was lost in the meantime */
-        free(a->result.answer.at);
+    else if (is_leader_missing(a->call)) /* leadership was lost in the meantime */
         rpc_reply_error(a->call, JSONRPC_SERVER, "%s", not_leader);
-    } else
-        rpc_reply_result(a->call, &a->result);
-    free(a->body);
+    else
+        rpc_reply_buffer(a->call, a->body, a->result);
+    http_buffer_unref(a->body);
     free(a);
 }
 
-static void on_answer(void *ctx, struct outbound_reply *result)
+static void on_answer(void *ctx, struct outbound_reply *reply)
 {
     struct rpc_call *call = ctx;
-    struct answer *a = result->rc < 0 ? NULL : calloc(1, sizeof *a);
-    if (a == NULL) {
-        rpc_reply_error(call, JSONRPC_SERVER, "%s", result->rc < 0 ? result->text : "out of memory");
+    if (reply->rc < 0) {
+        rpc_reply_error(call, JSONRPC_SERVER, "%s", reply->text);
         return;
     }
-    a->call = call;
-    a->status = result->status;
-    a->body = result->body;
-    a->body_len = result->body_len;
-    result->body = NULL; /* taken over */
-    client_queue_work(&call->app->client_queue, a->body_len, read_answer, reply_answer, a);
+    struct http_buffer *body = http_buffer_new(call->app->rpc.answer_budget, reply->body, reply->body_len);
+    struct answer *a = body != NULL ? malloc(sizeof *a) : NULL;
+    reply->body = NULL; /* taken over */
+    if (a == NULL) {
+        http_buffer_unref(body);
+        rpc_reply_error(call, JSONRPC_SERVER, HTTP_TOO_MANY_ANSWERS);
+        return;
+    }
+    *a = (struct answer){.call = call, .status = reply->status, .body = body};
+    client_queue_work(&call->app->client_queue, CLIENT_QUEUE_OTHERS, body->len, read_answer, reply_answer, a);
 }
 
 static void forward(struct rpc_call *call, const char *url)
 {
-    const struct json_span params = call->msg.params;
     struct text body = {0};
     size_t len = 0;
     if (!check_args(call))
@@ -170,14 +161,19 @@ static void forward(struct rpc_call *call, const char *url)
         rpc_reply_error(call, JSONRPC_SERVER, "this node is a witness and has no clients to proxy to: use a sequencer");
         return;
     }
-    text_put(&body, "{\"jsonrpc\":\"2.0\",\"id\":1,\"method\":\"%s\",\"params\":", call->msg.method->name);
-    text_add(&body, params.len > 0 ? params.at : "[]", params.len > 0 ? params.len : 2);
-    text_add(&body, "}", 1);
+    /* The arguments were checked and are short, but the params may have megabytes of white space between them. */
+    text_put(&body, "{\"jsonrpc\":\"2.0\",\"id\":1,\"method\":\"%s\",\"params\":[", call->msg.method->name);
+    for (unsigned i = 0; i < call->args.count; i++) {
+        if (i > 0)
+            text_add(&body, ",", 1);
+        text_add(&body, call->args.value[i].at, call->args.value[i].len);
+    }
+    text_add(&body, "]}", 2);
     char *json = text_finish(&body, &len);
     const struct outbound_request request = {.url = url, .body = json, .body_len = len, .timeout_ms = PROXY_TIMEOUT_MS};
     const int rc = json == NULL ? -ENOMEM : outbound_start(call->app->client, &request, on_answer, call, NULL);
     if (rc < 0)
-        rpc_reply_outcome(call, rc, "");
+        rpc_reply_outcome(call, rc, rc == OC_EFULL ? "too many proxied calls at once: try again" : "");
 }
 
 void ask_node(struct rpc_call *call)

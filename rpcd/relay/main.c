@@ -11,7 +11,6 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include <sys/resource.h>
 
 #define CLIENTS_MAX 2048
 /* How long before the supervisor's deadline a stopping relay gives up waiting for its clients. */
@@ -87,19 +86,14 @@ static void before_sleep(uv_prepare_t *prepare)
         _Exit(WORKER_EXIT_OK);
 }
 
-/* Takes all file descriptors that it may, and returns how many clients fit. They get half: handshakes and the source
- * need some, too. */
-static uint32_t make_room_for_clients(void)
+/* Clients get half of the file descriptors, because handshakes and the source need some too. */
+static uint32_t find_client_limit(uint64_t descriptors)
 {
-    struct rlimit files = {0};
-    (void)getrlimit(RLIMIT_NOFILE, &files);
-    if (setrlimit(RLIMIT_NOFILE, &(struct rlimit){files.rlim_max, files.rlim_max}) == 0)
-        files.rlim_cur = files.rlim_max;
-    if (files.rlim_cur / 2 >= CLIENTS_MAX)
+    if (descriptors / 2 >= CLIENTS_MAX)
         return CLIENTS_MAX;
     LOG_WARN("The limit of open files allows fewer flashblocks clients than usual: raise it (ulimit -n)",
-             LOG_U("clients", files.rlim_cur / 2));
-    return (uint32_t)(files.rlim_cur / 2);
+             LOG_U("clients", descriptors / 2));
+    return (uint32_t)(descriptors / 2);
 }
 
 int main(void)
@@ -108,7 +102,7 @@ int main(void)
     int code = worker_open(&p.worker, ROLE_RELAY, &p.config, sizeof p.config, sizeof p.relay.page);
     if (code != 0)
         return code;
-    const uint32_t clients_max = make_room_for_clients();
+    const uint32_t clients_max = find_client_limit(p.worker.descriptor_limit);
     const CURLcode curl_code = curl_global_init(CURL_GLOBAL_DEFAULT); /* now, because OpenSSL reads its configuration */
     const int reserve_fd = loop_open_reserve();
     const struct sandbox_needs needs = {.serves = true, .urls = {p.config.source_url, p.config.proxy}};

@@ -12,14 +12,11 @@
 #define JSON_TYPE "application/json"
 /* Shorter bodies do not take the shortcut for commits. */
 #define PEEK_MIN_BYTES 2048
-/* The Go op-conductor's limit for any body. */
-#define BATCH_MAX_BYTES ((size_t)5 << 20)
+/* More than a response has besides its id and its value. */
+#define RESPONSE_FRAME_BYTES 64
+#define LEADER_CHECK_MAX_BYTES 256
 /* When the answers of a batch reach this size, its remaining calls fail. This is geth's default limit. */
 #define BATCH_ANSWER_MAX_BYTES ((size_t)25000000)
-/* The same for the answers of all batches together. */
-#define BATCHES_ANSWER_MAX_BYTES ((size_t)128 << 20)
-
-static size_t batches_answer_bytes;
 
 struct rpc_exchange {
     const struct rpc_service *service;
@@ -29,10 +26,12 @@ struct rpc_exchange {
     struct caller caller;
     struct json_walk batch;
     bool is_batch, is_running, is_answered;
+    bool is_over_budget;                             /* the batch ends early, because its answers do not fit */
     enum { NEXT_UNREAD, NEXT_READ, NEXT_NONE } next; /* call of the batch */
     struct rpc_call call;                            /* the current one: calls are executed in order */
     struct text out;
-    size_t counted_bytes; /* the part of batches_answer_bytes that is in `out` */
+    size_t out_share;        /* of the answer budget, while a batch collects its answers */
+    struct http_part result; /* a single call's result that follows `out`, if it lies in a buffer */
     struct json_span body;
     int count; /* of the calls in the body; negative: malformed */
     struct jsonrpc_error error;
@@ -48,31 +47,10 @@ const struct caller *rpc_call_caller(const struct rpc_call *call)
     return &call->exchange->caller;
 }
 
-/* ---- parameters ---- */
-
-bool rpc_take_u64(const struct rpc_call *call, unsigned index, uint64_t *ret)
-{
-    return index < call->args.count && json_u64_decode(call->args.value[index], ret) == 0; /* not null */
-}
-
-bool rpc_take_string(struct rpc_call *call, unsigned index, char *buf, size_t size)
-{
-    buf[0] = '\0';
-    if (json_span_is(call->args.value[index], "null") || json_string_decode(call->args.value[index], buf, size) >= 0)
-        return true;
-    rpc_reply_error(call, JSONRPC_INVALID_PARAMS, "invalid argument %u: longer than %zu bytes", index, size - 1);
-    return false;
-}
-
-bool rpc_take_flag(const struct rpc_call *call, unsigned index)
-{
-    return index < call->args.count && json_span_is(call->args.value[index], "true");
-}
-
 /* ---- answers ---- */
 
-/* Adds a response object. member: "result" or "error". */
-static void put_response(struct text *out, struct json_span id, const char *member, const char *json, size_t len)
+/* Adds a response object up to its value. member: "result" or "error". */
+static void begin_response(struct text *out, struct json_span id, const char *member)
 {
     text_put(out, "{\"jsonrpc\":\"2.0\",\"id\":");
     if (id.len > 0)
@@ -80,11 +58,27 @@ static void put_response(struct text *out, struct json_span id, const char *memb
     else
         text_put(out, "null");
     text_put(out, ",\"%s\":", member);
+}
+
+static void put_response(struct text *out, struct json_span id, const char *member, const char *json, size_t len)
+{
+    begin_response(out, id, member);
     text_add(out, json, len);
     text_add(out, "}", 1);
 }
 
-static void exchange_finish(struct rpc_exchange *x)
+static void respond_with_buffer(struct rpc_exchange *x)
+{
+    const struct http_part parts[] = {{x->out.at, x->out.len, NULL}, x->result, {"}\n", 2, NULL}};
+    if (x->out.failed)
+        http_respond_text(x->req, 503, "out of memory\n");
+    else
+        http_respond_parts(x->req, 200, JSON_TYPE, parts, sizeof parts / sizeof parts[0]);
+    http_buffer_unref(x->result.buffer);
+    free(x->out.at);
+}
+
+static void respond_with_text(struct rpc_exchange *x)
 {
     if (x->is_batch && x->out.len > 1)
         text_add(&x->out, "]\n", 2);
@@ -92,13 +86,25 @@ static void exchange_finish(struct rpc_exchange *x)
         x->out.len = 0;
     else if (x->out.len > 0)
         text_add(&x->out, "\n", 1);
-    batches_answer_bytes -= x->counted_bytes;
     if (x->req != NULL) {
         text_respond(&x->out, x->req, JSON_TYPE);
     } else {
         size_t len = 0;
         char *answer = x->out.len > 0 || x->out.failed ? text_finish(&x->out, &len) : NULL;
         x->done(x->done_ctx, answer, len);
+    }
+}
+
+static void exchange_finish(struct rpc_exchange *x)
+{
+    memory_budget_release(x->service->answer_budget, &x->out_share);
+    if (x->is_over_budget) {
+        free(x->out.at);
+        http_respond_text(x->req, 503, HTTP_TOO_MANY_ANSWERS "\n");
+    } else if (x->result.buffer != NULL) {
+        respond_with_buffer(x);
+    } else {
+        respond_with_text(x);
     }
     free(x);
 }
@@ -122,37 +128,27 @@ static void finish_call(struct rpc_call *call, int code, size_t result_bytes)
 static void reply(struct rpc_call *call, const char *member, const char *json, size_t len, int code)
 {
     struct rpc_exchange *x = call->exchange;
-    if (call->msg.has_id && x->is_batch && x->out.len > 1)
-        text_add(&x->out, ",", 1);
-    if (call->msg.has_id)
+    if (call->msg.has_id && x->is_batch)
+        x->is_over_budget = !memory_budget_resize(x->service->answer_budget, &x->out_share,
+                                                  x->out.len + call->msg.id.len + len + RESPONSE_FRAME_BYTES);
+    if (call->msg.has_id && !x->is_over_budget) {
+        if (x->is_batch && x->out.len > 1)
+            text_add(&x->out, ",", 1);
         put_response(&x->out, call->msg.id, member, json, len);
-    if (x->is_batch) {
-        batches_answer_bytes += x->out.len - x->counted_bytes;
-        x->counted_bytes = x->out.len;
     }
     finish_call(call, code, code == 0 ? len : 0);
 }
 
-void rpc_prepare_result(const struct rpc_call *call, struct rpc_result *r)
+void rpc_reply_buffer(struct rpc_call *call, struct http_buffer *buffer, struct json_span json)
 {
-    if (!call->exchange->is_batch && call->msg.has_id)
-        put_response(&r->answer, call->msg.id, "result", r->json, r->len);
-}
-
-bool rpc_is_prepared(const struct rpc_result *r)
-{
-    return r->answer.len > 0 && !r->answer.failed;
-}
-
-void rpc_reply_result(struct rpc_call *call, struct rpc_result *r)
-{
-    if (rpc_is_prepared(r)) {
-        call->exchange->out = r->answer; /* not a batch, so `out` was empty */
-        finish_call(call, 0, r->len);
-    } else {
-        free(r->answer.at);
-        rpc_reply_json(call, r->json, r->len);
+    struct rpc_exchange *x = call->exchange;
+    if (x->is_batch || x->req == NULL || !call->msg.has_id) {
+        rpc_reply_json(call, json.at, json.len);
+        return;
     }
+    begin_response(&x->out, call->msg.id, "result");
+    x->result = (struct http_part){json.at, json.len, http_buffer_ref(buffer)};
+    finish_call(call, 0, json.len);
 }
 
 void rpc_reply_json(struct rpc_call *call, const char *json, size_t len)
@@ -339,12 +335,13 @@ static void exchange_run(void *ctx)
     struct rpc_exchange *x = ctx;
     x->is_running = true;
     while (x->is_answered) {
-        if (!x->is_batch || http_request_is_orphaned(x->req) || x->next == NEXT_NONE) {
+        if (!x->is_batch || x->is_over_budget || http_request_is_orphaned(x->req) || x->next == NEXT_NONE) {
             exchange_finish(x);
             return;
         }
-        if (x->next == NEXT_UNREAD && x->body.len > CLIENT_QUEUE_LOOP_MAX_BYTES) { /* one call may be all of it */
-            client_queue_work(x->service->client_queue, x->body.len, read_next, exchange_run, x);
+        /* One call may be all of the batch. A batch that begins with a commit is short enough for the loop. */
+        if (x->next == NEXT_UNREAD && x->body.len > CLIENT_QUEUE_LOOP_MAX_BYTES && !http_request_has_priority(x->req)) {
+            client_queue_work(x->service->client_queue, CLIENT_QUEUE_OTHERS, x->body.len, read_next, exchange_run, x);
             return;
         }
         if (x->next == NEXT_UNREAD) {
@@ -353,8 +350,7 @@ static void exchange_run(void *ctx)
         }
         x->next = NEXT_UNREAD;
         x->is_answered = false;
-        if (x->error.code == 0 &&
-            (x->out.len >= BATCH_ANSWER_MAX_BYTES || batches_answer_bytes >= BATCHES_ANSWER_MAX_BYTES))
+        if (x->error.code == 0 && x->out.len >= BATCH_ANSWER_MAX_BYTES)
             jsonrpc_set_error(&x->error, JSONRPC_RESPONSE_TOO_LARGE, "response too large");
         execute(&x->call, &x->error);
         if (x->is_answered && client_queue_is_out_of_time(x->service->client_queue)) {
@@ -397,7 +393,7 @@ static void read_body(void *ctx)
     struct json_span whole;
     x->is_batch = *c.at == '[';
     if (x->is_batch)
-        x->count = x->body.len > BATCH_MAX_BYTES ? JSONRPC_BATCH_MAX + 1 : count_batch(x->body);
+        x->count = x->body.len > JSONRPC_TEXT_MAX_BYTES ? JSONRPC_BATCH_MAX + 1 : count_batch(x->body);
     else if (json_take_value(&c, &whole)) {
         x->count = 1;
         read_call(&x->call, whole, &x->error);
@@ -427,26 +423,23 @@ static void exchange_begin(void *ctx)
     exchange_run(x);
 }
 
-/* The shortcut for a large commit in the form that op-node sends. A caller that may not commit does not get it, and is
- * refused by execute(). */
-static bool try_commit(struct rpc_exchange *x, const char *body, size_t len)
+void rpc_serve_without_shortcut(struct rpc_call *call)
 {
-    struct json_span payload;
-    if (len < PEEK_MIN_BYTES || !rpc_may_commit(x->caller.access) ||
-        !jsonrpc_peek_commit(body, len, &x->call.msg, &payload))
-        return false;
-    x->call.msg.params = payload; /* for the metrics */
-    x->call.start_ns = clock_mono_ns();
-    return x->service->try_commit(&x->call, payload);
+    struct rpc_exchange *x = call->exchange;
+    const enum client_queue_line line = http_request_has_priority(x->req) ? CLIENT_QUEUE_COMMITS : CLIENT_QUEUE_OTHERS;
+    client_queue_work(x->service->client_queue, line, x->body.len, read_body, exchange_begin, x);
 }
 
-bool rpc_is_commit(struct http_request *req)
+bool rpc_is_leader_check(struct http_request *req)
 {
     struct jsonrpc_message msg;
-    struct json_span payload;
-    size_t len;
-    const char *body = http_request_body(req, &len);
-    return len >= PEEK_MIN_BYTES && jsonrpc_peek_commit(body, len, &msg, &payload);
+    struct jsonrpc_error e;
+    struct json_span body;
+    body.at = http_request_body(req, &body.len);
+    if (body.len > LEADER_CHECK_MAX_BYTES)
+        return false;
+    jsonrpc_parse(body, &msg, &e);
+    return e.code == 0 && msg.method->id == METHOD_LEADER;
 }
 
 void rpc_serve(const struct rpc_service *service, struct http_request *req, const struct caller *caller)
@@ -468,11 +461,17 @@ void rpc_serve(const struct rpc_service *service, struct http_request *req, cons
     x->req = req;
     x->caller = *caller;
     x->call = (struct rpc_call){.exchange = x, .app = service->app};
-    if (try_commit(x, body, len))
-        return;
     x->body = (struct json_span){c.at, (size_t)(c.end - c.at)};
     x->call.start_ns = clock_mono_ns();
-    client_queue_work(service->client_queue, len, read_body, exchange_begin, x);
+    /* The shortcut for a large commit in the form that op-node sends. A caller that may not commit is refused later. */
+    struct json_span payload;
+    if (len >= PEEK_MIN_BYTES && rpc_may_commit(caller->access) &&
+        jsonrpc_peek_commit(body, len, &x->call.msg, &payload)) {
+        x->call.msg.params = payload; /* for the metrics */
+        service->try_commit(&x->call, payload);
+    } else {
+        rpc_serve_without_shortcut(&x->call);
+    }
 }
 
 void rpc_serve_passed(const struct rpc_service *service, struct json_span text, unsigned access, const char *who,

@@ -29,8 +29,9 @@ struct rpc_service {
     struct client_queue *client_queue;
     const rpc_handler_fn *handlers; /* by enum method_id */
     bool has_proxy;                 /* whether methods of op-node and the execution client are served */
-    /* Serves a large body that looks like a commit. Returns false, without answering the call, if it is none. */
-    bool (*try_commit)(struct rpc_call *call, struct json_span payload);
+    struct memory_budget *answer_budget;
+    /* Serves a large body that looks like a commit. If it is none, this calls rpc_serve_without_shortcut. */
+    void (*try_commit)(struct rpc_call *call, struct json_span payload);
     /* Reports a commit that is refused before it reaches its handler. */
     void (*note_unreadable_commit)(struct rpcd *app, const struct http_request *req, const char *reason);
     /* Counts an answered call: see metrics_count_call. */
@@ -42,6 +43,7 @@ struct rpc_service {
 
 /* Answers a JSON-RPC request of this caller. To be called from the client queue. */
 void rpc_serve(const struct rpc_service *service, struct http_request *req, const struct caller *caller);
+void rpc_serve_without_shortcut(struct rpc_call *call);
 /* Takes over the answer, a JSON-RPC response, which it must free. NULL: out of memory, or the call had no id. */
 typedef void (*rpc_done_fn)(void *ctx, char *answer, size_t len);
 /* Answers one call of conductor_onMember. It must be well-formed JSON, and stay valid until `done` is called. */
@@ -52,8 +54,8 @@ bool rpc_is_passable(const struct method *m, struct jsonrpc_error *ret_error);
 /* Checks whether a caller with this access may call the method. If not, counts the refusal and sets ret_error. */
 bool rpc_is_allowed(const struct rpc_service *service, const struct http_request *req, unsigned access,
                     enum method_id method, struct jsonrpc_error *ret_error);
-/* Whether the body looks like a large commit in the form that op-node sends. */
-bool rpc_is_commit(struct http_request *req);
+/* Whether the body is a single, short call of conductor_leader. */
+bool rpc_is_leader_check(struct http_request *req);
 /* Whether the body, which may be malformed or incomplete, names the commit method near its start. */
 bool rpc_names_commit(struct http_request *req);
 bool rpc_may_commit(unsigned access);
@@ -70,11 +72,15 @@ bool rpc_call_may_use(const struct rpc_call *call, enum method_id method, struct
 bool rpc_take_u64(const struct rpc_call *call, unsigned index, uint64_t *ret);
 /* Reads null as the empty string. If the string is too long, answers the call with an error and returns false. */
 bool rpc_take_string(struct rpc_call *call, unsigned index, char *buf, size_t size);
+/* If the argument is not a block hash, answers the call with an error and returns false. */
+bool rpc_take_hash(struct rpc_call *call, unsigned index, uint8_t ret_hash[HASH_SIZE]);
 bool rpc_take_flag(const struct rpc_call *call, unsigned index);
 
 /* ---- answers: the call must not be used after any of these ---- */
 
 void rpc_reply_json(struct rpc_call *call, const char *json, size_t len);
+/* For a result that may be large. It lies in the buffer, which is borrowed, and is sent from there if possible. */
+void rpc_reply_buffer(struct rpc_call *call, struct http_buffer *buffer, struct json_span json);
 /* Frees the text. */
 void rpc_reply_text(struct rpc_call *call, struct text *json);
 void rpc_reply_null(struct rpc_call *call);
@@ -86,18 +92,5 @@ void rpc_reply_failure(struct rpc_call *call, const struct jsonrpc_error *e);
 void rpc_reply_error_json(struct rpc_call *call, const char *json, size_t len);
 /* Answers null if rc is 0, else an error with `text` ("": the text of rc). */
 void rpc_reply_outcome(struct rpc_call *call, int rc, const char *text);
-
-/* A large result. A thread (client_queue_work) can build the whole answer with rpc_prepare_result before the event loop
- * sends it with rpc_reply_result. */
-struct rpc_result {
-    const char *json;
-    size_t len;
-    struct text answer;
-};
-/* Does nothing if the call belongs to a batch. */
-void rpc_prepare_result(const struct rpc_call *call, struct rpc_result *r);
-/* Whether `answer` has a copy of the result, so that `json` is not needed any more. */
-bool rpc_is_prepared(const struct rpc_result *r);
-void rpc_reply_result(struct rpc_call *call, struct rpc_result *r);
 
 #endif

@@ -35,7 +35,9 @@ static void on_idle(uv_idle_t *idle)
 static void run_waiting(struct client_queue *t, enum client_queue_line line)
 {
     struct client_queue_waiting *w;
-    t->lines[line].used_ns = 0;
+    /* After one long piece of other work, the following turns are short, because a commit needs several of them. */
+    const bool has_overrun = line == CLIENT_QUEUE_OTHERS && t->lines[line].used_ns > BUDGET_NS;
+    t->lines[line].used_ns = has_overrun ? t->lines[line].used_ns / 2 : 0;
     while ((w = t->lines[line].first) != NULL && t->lines[line].used_ns < BUDGET_NS) {
         t->lines[line].first = w->next;
         if (w->next == NULL)
@@ -48,15 +50,18 @@ static void run_waiting(struct client_queue *t, enum client_queue_line line)
 static void on_check(uv_check_t *check)
 {
     struct client_queue *t = check->data;
-    run_waiting(t, CLIENT_QUEUE_COMMITS);
-    run_waiting(t, CLIENT_QUEUE_OTHERS);
-    if (t->lines[CLIENT_QUEUE_COMMITS].first == NULL && t->lines[CLIENT_QUEUE_OTHERS].first == NULL)
+    bool has_waiting = false;
+    for (enum client_queue_line line = CLIENT_QUEUE_COMMITS; line < CLIENT_QUEUE_LINE_COUNT; line++)
+        run_waiting(t, line);
+    for (size_t line = 0; line < CLIENT_QUEUE_LINE_COUNT; line++)
+        has_waiting |= t->lines[line].first != NULL;
+    if (!has_waiting)
         uv_idle_stop(&t->stay_awake);
 }
 
 void client_queue_init(struct client_queue *t, uv_loop_t *loop)
 {
-    *t = (struct client_queue){.started_ns = 0};
+    *t = (struct client_queue){.background_end = &t->background};
     for (int i = 0; i < CLIENT_QUEUE_LINE_COUNT; i++)
         t->lines[i].end = &t->lines[i].first;
     t->check.data = t;
@@ -87,38 +92,104 @@ bool client_queue_is_out_of_time(const struct client_queue *t)
 
 /* ---- threads ---- */
 
-struct thread_work {
-    uv_work_t request;
-    struct client_queue *client_queue;
+struct client_thread_work {
+    struct client_thread_work *next;
+    struct client_queue *queue;
     client_work_fn work, done;
     void *ctx;
+    uv_work_t request;  /* in the background */
+    uv_thread_t thread; /* for a commit */
+    uv_async_t finished;
 };
 
-static void on_thread(uv_work_t *request)
+static void run_in_background(uv_work_t *request)
 {
-    const struct thread_work *w = request->data;
+    const struct client_thread_work *w = request->data;
     (void)setpriority(PRIO_PROCESS, (id_t)gettid(), THREAD_NICE);
     w->work(w->ctx);
 }
 
-static void on_thread_done(uv_work_t *request, int status)
+static void on_background_done(uv_work_t *request, int status);
+
+/* One at a time, so that readers get at most one core, and TLS handshakes find a free thread in libuv's pool. */
+static void start_first_in_background(struct client_queue *t)
 {
-    const struct thread_work w = *(struct thread_work *)request->data;
-    (void)status; /* never cancelled */
-    free(request->data);
-    client_queue_add(w.client_queue, CLIENT_QUEUE_OTHERS, w.done, w.ctx);
+    t->background->request.data = t->background;
+    (void)uv_queue_work(t->check.loop, &t->background->request, run_in_background, on_background_done);
 }
 
-void client_queue_work(struct client_queue *t, size_t bytes, client_work_fn work, client_work_fn done, void *ctx)
+static void on_background_done(uv_work_t *request, int status)
 {
-    struct thread_work *w = bytes > CLIENT_QUEUE_LOOP_MAX_BYTES ? malloc(sizeof *w) : NULL;
+    struct client_thread_work *w = request->data;
+    struct client_queue *t = w->queue;
+    (void)status; /* never cancelled */
+    t->background = w->next;
+    if (t->background != NULL)
+        start_first_in_background(t);
+    else
+        t->background_end = &t->background;
+    client_queue_add(t, CLIENT_QUEUE_OTHERS, w->done, w->ctx);
+    free(w);
+}
+
+static void run_in_own_thread(void *ctx)
+{
+    struct client_thread_work *w = ctx;
+    w->work(w->ctx);
+    (void)uv_async_send(&w->finished);
+}
+
+static void on_finished_closed(uv_handle_t *handle)
+{
+    free(handle->data);
+}
+
+static void on_own_thread_done(uv_async_t *finished)
+{
+    struct client_thread_work *w = finished->data;
+    (void)uv_thread_join(&w->thread);
+    uv_close((uv_handle_t *)finished, on_finished_closed);
+    client_queue_add(w->queue, CLIENT_QUEUE_COMMITS, w->done, w->ctx);
+}
+
+/* The threads of libuv's pool have lowered their priority, and may not raise it again. Takes over `w`. */
+static bool start_own_thread(struct client_thread_work *w)
+{
+    if (uv_async_init(w->queue->check.loop, &w->finished, on_own_thread_done) != 0) {
+        free(w);
+        return false;
+    }
+    w->finished.data = w;
+    if (uv_thread_create(&w->thread, run_in_own_thread, w) == 0)
+        return true;
+    uv_close((uv_handle_t *)&w->finished, on_finished_closed);
+    return false;
+}
+
+static void add_to_background(struct client_thread_work *w)
+{
+    struct client_queue *t = w->queue;
+    *t->background_end = w;
+    t->background_end = &w->next;
+    if (t->background == w)
+        start_first_in_background(t);
+}
+
+void client_queue_work(struct client_queue *t, enum client_queue_line line, size_t bytes, client_work_fn work,
+                       client_work_fn done, void *ctx)
+{
+    const bool is_commit = line == CLIENT_QUEUE_COMMITS;
+    const bool is_long = bytes > (is_commit ? CLIENT_QUEUE_COMMIT_LOOP_MAX_BYTES : CLIENT_QUEUE_LOOP_MAX_BYTES);
+    struct client_thread_work *w = is_long ? malloc(sizeof *w) : NULL;
     if (w != NULL) {
-        *w = (struct thread_work){.client_queue = t, .work = work, .done = done, .ctx = ctx};
-        w->request.data = w;
-        if (uv_queue_work(t->check.loop, &w->request, on_thread, on_thread_done) == 0)
+        *w = (struct client_thread_work){.queue = t, .work = work, .done = done, .ctx = ctx};
+        if (!is_commit) {
+            add_to_background(w);
+            return;
+        }
+        if (start_own_thread(w))
             return;
     }
-    free(w);
     work(ctx);
     done(ctx);
 }

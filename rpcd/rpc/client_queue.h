@@ -1,6 +1,6 @@
-/* Queues of work for clients, in short pieces. Each turn of the event loop spends at most CLIENT_QUEUE_BUDGET_US on
- * each queue; the rest waits for the next turn. So clients cannot keep rpcd from serving consensus and the supervisor.
- * Commits have their own queue, so other requests delay them by one piece of work at most. */
+/* Queues of work for clients, in short pieces. Each turn of the event loop spends about CLIENT_QUEUE_BUDGET_US on each
+ * queue; the rest waits for the next turn. So clients cannot keep rpcd from serving consensus and the supervisor, and
+ * other requests delay a commit by one piece of work at most. */
 #ifndef OC_RPCD_RPC_CLIENT_QUEUE_H
 #define OC_RPCD_RPC_CLIENT_QUEUE_H
 
@@ -13,7 +13,13 @@
 
 typedef void (*client_work_fn)(void *ctx);
 
-enum client_queue_line { CLIENT_QUEUE_COMMITS, CLIENT_QUEUE_OTHERS, CLIENT_QUEUE_LINE_COUNT };
+enum client_queue_line {
+    CLIENT_QUEUE_COMMITS,
+    /* conductor_leader and the probes. op-node asks before it starts to sequence, and a late probe restarts a pod. */
+    CLIENT_QUEUE_PROBES,
+    CLIENT_QUEUE_OTHERS,
+    CLIENT_QUEUE_LINE_COUNT
+};
 
 struct client_queue {
     uv_check_t check;     /* runs after the sockets were served */
@@ -23,6 +29,7 @@ struct client_queue {
         uint64_t used_ns; /* in this turn of the loop */
     } lines[CLIENT_QUEUE_LINE_COUNT];
     uint64_t started_ns; /* when the running piece of work began; 0: none is running */
+    struct client_thread_work *background, **background_end; /* the first one is running */
 };
 
 void client_queue_init(struct client_queue *q, uv_loop_t *loop);
@@ -33,9 +40,13 @@ void client_queue_add(struct client_queue *q, enum client_queue_line line, clien
 /* Whether the running piece of work has used up its time. It should then queue the rest of itself and return. */
 bool client_queue_is_out_of_time(const struct client_queue *q);
 
-/* Longer texts are parsed or written in a thread, so that the event loop stays free for commits. */
+/* Longer texts are parsed or written in the background, one at a time and with low priority. */
 #define CLIENT_QUEUE_LOOP_MAX_BYTES ((size_t)256 << 10)
-/* Calls work(ctx), which handles `bytes` bytes, in a thread if they are many. Then calls done(ctx) from the loop. */
-void client_queue_work(struct client_queue *q, size_t bytes, client_work_fn work, client_work_fn done, void *ctx);
+/* A commit is fastest on the loop. A longer one gets a thread of its own, because parsing millions of small values
+ * would keep rpcd from answering the supervisor's ping. */
+#define CLIENT_QUEUE_COMMIT_LOOP_MAX_BYTES ((size_t)8 << 20)
+/* Calls work(ctx), which handles `bytes` bytes, in a thread if they are many. Then calls done(ctx) from that line. */
+void client_queue_work(struct client_queue *q, enum client_queue_line line, size_t bytes, client_work_fn work,
+                       client_work_fn done, void *ctx);
 
 #endif

@@ -85,10 +85,10 @@ void jsonrpc_parse(struct json_span text, struct jsonrpc_message *ret, struct js
     }
     while ((rc = json_next(&walk)) > 0)
         take_member(&m, walk.name, walk.value);
-    bool id_is_nested = m.has_id && (m.id.at[0] == '{' || m.id.at[0] == '[');
-    if (m.has_id && !id_is_nested)
+    const bool has_bad_id = m.has_id && (m.id.at[0] == '{' || m.id.at[0] == '[' || m.id.len > JSONRPC_TEXT_MAX_BYTES);
+    if (m.has_id && !has_bad_id)
         ret->id = m.id;
-    if (rc < 0 || id_is_nested || !m.version_ok || !take_method(&m, ret)) {
+    if (rc < 0 || has_bad_id || !m.version_ok || !take_method(&m, ret)) {
         jsonrpc_set_error(ret_error, JSONRPC_INVALID_REQUEST, "invalid request");
         return;
     }
@@ -100,6 +100,30 @@ void jsonrpc_parse(struct json_span text, struct jsonrpc_message *ret, struct js
     else if (ret->method == NULL)
         jsonrpc_set_error(ret_error, JSONRPC_METHOD_NOT_FOUND, "the method %s does not exist/is not available",
                           ret->method_name);
+    else if (ret->method->id != METHOD_COMMIT && m.params.len > JSONRPC_TEXT_MAX_BYTES)
+        jsonrpc_set_error(ret_error, JSONRPC_INVALID_PARAMS, "the params are longer than %zu bytes",
+                          JSONRPC_TEXT_MAX_BYTES);
+}
+
+bool jsonrpc_begins_with_commit(const char *text, size_t len)
+{
+    struct json_cursor c = jsonrpc_read((struct json_span){text, len});
+    struct json_span name, value;
+    char method[JSONRPC_METHOD_NAME_MAX];
+    (void)json_take(&c, '[');
+    if (!json_take(&c, '{'))
+        return false;
+    while (json_take_name(&c, &name)) {
+        if (json_name_is(name, "params"))
+            return json_take(&c, '[') && json_take(&c, '{');
+        if (!json_take_value(&c, &value))
+            return false;
+        if (json_name_is(name, "method"))
+            return json_string_decode(value, method, sizeof method) >= 0 &&
+                   strcmp(method, method_get(METHOD_COMMIT)->name) == 0;
+        (void)json_take(&c, ',');
+    }
+    return false;
 }
 
 static const char *skip_space_back(const char *at, const char *end)

@@ -22,6 +22,9 @@ enum jsonrpc_code {
 
 /* The most calls in a batch. */
 #define JSONRPC_BATCH_MAX 1000
+/* The Go op-conductor's limit for any body. Here it applies to a batch, an id, and the params of all methods but one.
+ */
+#define JSONRPC_TEXT_MAX_BYTES ((size_t)5 << 20)
 #define JSONRPC_METHOD_NAME_MAX 128
 
 struct jsonrpc_error {
@@ -53,6 +56,10 @@ void jsonrpc_parse(struct json_span text, struct jsonrpc_message *ret, struct js
 /* Recognises a large conductor_commitUnsafePayload request without parsing its payload. Returns true if jsonrpc, id and
  * method come first, and the last member is params in the form [X]. *ret_payload is then X, unchecked. */
 bool jsonrpc_peek_commit(const char *text, size_t len, struct jsonrpc_message *ret, struct json_span *ret_payload);
+
+/* Whether the beginning of a request, or of a batch's first request, is that of a commit. If the params come before the
+ * method, they tell: no other method takes an object as its first argument. */
+bool jsonrpc_begins_with_commit(const char *text, size_t len);
 
 /* Splits the params into arguments and checks them against the method's signature. */
 void jsonrpc_check_args(const struct jsonrpc_message *msg, struct jsonrpc_args *ret, struct jsonrpc_error *ret_error);

@@ -29,6 +29,13 @@ int status_set_page(struct status *s, const struct msg_page *page, int fd)
     return 0;
 }
 
+void status_note_consensus_alive(struct status *s, uint32_t incarnation)
+{
+    const struct page_reader *page = s->pages[ROLE_CONSENSUS];
+    if (page != NULL && page_incarnation(page) == incarnation)
+        s->is_consensus_down = false;
+}
+
 int status_set_events(struct status *s, int fd)
 {
     struct event_reader *events = event_reader_open(fd);

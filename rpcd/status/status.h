@@ -18,7 +18,7 @@
 struct status {
     const struct config_common *config;
     struct page_reader *pages[ROLE_RELAY + 1]; /* by owner; to be read with the functions below */
-    bool is_consensus_down;                    /* its page is stale until the next consensus process has one */
+    bool is_consensus_down;                    /* its channel has ended, so its page counts as stale */
     struct event_reader *events;               /* NULL until the supervisor has sent it */
     struct commit_history commits;
     struct failed_commits failed_commits;
@@ -27,6 +27,8 @@ struct status {
 
 /* Maps a shared page in place of its owner's previous one. Borrows fd. Returns 0, OC_EPROTO or -errno. */
 int status_set_page(struct status *s, const struct msg_page *page, int fd);
+/* That process of consensus answers on a new channel, so its page counts again. */
+void status_note_consensus_alive(struct status *s, uint32_t incarnation);
 /* Maps the event ring. Borrows fd. Returns 0 or -errno. */
 int status_set_events(struct status *s, int fd);
 

@@ -53,6 +53,15 @@ int listener_open(const struct sockaddr *addr, int backlog)
     return open_exactly(addr, backlog);
 }
 
+void listener_repair(int fd, int backlog)
+{
+    int is_listening = 1;
+    socklen_t len = sizeof is_listening;
+    (void)getsockopt(fd, SOL_SOCKET, SO_ACCEPTCONN, &is_listening, &len);
+    if (is_listening == 0 && listen(fd, backlog) == 0)
+        LOG_WARN("A listening socket had been shut down, and was reopened");
+}
+
 void listener_unmap_client(struct sockaddr_storage *addr)
 {
     struct sockaddr_in6 v6;

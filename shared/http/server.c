@@ -1,5 +1,8 @@
 /* The server's listeners, and the timer that enforces deadlines. */
+#include "shared/base/clock.h"
 #include "shared/base/fd.h"
+#include "shared/base/listener.h"
+#include "shared/base/log.h"
 #include "shared/http/server_internal.h"
 
 #include <errno.h>
@@ -11,6 +14,11 @@
 
 /* Connections accepted per wake-up. More would delay the connections that are already open. */
 #define ACCEPT_BATCH 32
+/* While no connection can be accepted, a listener stays readable, and polling it would keep the loop spinning. */
+#define ACCEPT_PAUSE_MS 50
+/* Replaces the write timeout while answers are refused for lack of memory, which clients that do not read are holding.
+ */
+#define PRESSED_WRITE_TIMEOUT_MS 2000
 
 void http_server_options_init(struct http_server_options *options)
 {
@@ -24,7 +32,8 @@ void http_server_options_init(struct http_server_options *options)
     options->idle_timeout_ms = 120000;
     options->write_timeout_ms = 30000;
     options->write_queue_bytes = 1 << 20;
-    options->unsent_total_bytes = UINT64_C(256) << 20;
+    options->bodies_total_bytes = options->priority_bodies_total_bytes = UINT64_C(256) << 20;
+    options->answers_total_bytes = UINT64_C(256) << 20;
     options->read_ahead_bytes = 64 << 10;
     options->handshake_timeout_ms = 10000;
     options->max_handshakes = 128;
@@ -40,9 +49,17 @@ static void on_tick(uv_timer_t *timer)
 {
     struct http_server *s = timer->data;
     uint64_t now_ms = uv_now(s->loop);
+    uint32_t write_timeout_ms = s->options.write_timeout_ms;
+    if (s->answers.refusals != s->seen_refusals) {
+        write_timeout_ms = min_u32(write_timeout_ms, PRESSED_WRITE_TIMEOUT_MS);
+        if (log_repeat_note(&s->refusal_log, 0, clock_mono_ns()))
+            LOG_WARN("Refusing large answers, because earlier ones take all the memory for them",
+                     LOG_U("limit_bytes", s->answers.limit_bytes), LOG_U("refused_total", s->answers.refusals));
+    }
+    s->seen_refusals = s->answers.refusals;
     for (struct http_conn *c = s->conns, *next; c != NULL; c = next) {
         next = c->next;
-        http_conn_check_deadline(c, now_ms);
+        http_conn_check_deadline(c, now_ms, write_timeout_ms);
     }
     if (s->conns == NULL)
         uv_timer_stop(timer);
@@ -75,7 +92,8 @@ struct http_server *http_server_new(uv_loop_t *loop, const struct http_server_op
         return NULL;
     s->loop = loop;
     s->options = *options;
-    s->max_buffered_bytes = 4 * options->max_body_bytes;
+    s->answers.limit_bytes = options->answers_total_bytes;
+    s->writers_end = &s->writers;
     s->accepting = true;
     http_parse_init_settings(&s->settings);
     uv_timer_init(loop, &s->tick);
@@ -87,7 +105,10 @@ struct http_server *http_server_new(uv_loop_t *loop, const struct http_server_op
     uv_unref((uv_handle_t *)&s->turn_end);
     uv_timer_init(loop, &s->handshakes.pause);
     s->handshakes.pause.data = s;
-    s->open_handles = 3;
+    uv_timer_init(loop, &s->accept_pause);
+    uv_idle_init(loop, &s->write_turn);
+    s->accept_pause.data = s->write_turn.data = s;
+    s->open_handles = 5;
     return s;
 }
 
@@ -99,20 +120,26 @@ void http_server_set_tls(struct http_server *s, SSL_CTX *context)
     s->tls = context;
 }
 
-/* Finds the connection to close for a new one. There are two groups: regular clients and all others. The victim comes
- * from the larger group, and is the connection whose state has not changed for the longest time. So a flood of
- * connections displaces its own kind, and neither op-node nor the admin socket is locked out. */
+/* Finds the connection to close for a new one, or NULL. Connections with priority are spared up to their reserved
+ * number. Otherwise the victim comes from the larger of two groups, regular clients and all others, so that a flood of
+ * connections displaces its own kind. Within a group, it is the one whose state has not changed for the longest time.
+ */
 static struct http_conn *find_victim(const struct http_server *s)
 {
-    struct http_conn *oldest[2] = {NULL, NULL};
-    uint32_t count[2] = {0, 0};
+    enum { OTHER, REGULAR, PRIORITY, GROUP_COUNT };
+    struct http_conn *oldest[GROUP_COUNT] = {NULL};
+    uint32_t count[GROUP_COUNT] = {0};
     for (struct http_conn *c = s->conns; c != NULL; c = c->next) {
-        bool is_regular = http_conn_is_regular(c);
-        count[is_regular]++;
-        if (oldest[is_regular] == NULL || c->state_since_ms <= oldest[is_regular]->state_since_ms)
-            oldest[is_regular] = c;
+        unsigned group = http_conn_is_regular(c) ? REGULAR : OTHER;
+        if (c->has_priority)
+            group = PRIORITY;
+        count[group]++;
+        if (oldest[group] == NULL || c->state_since_ms <= oldest[group]->state_since_ms)
+            oldest[group] = c;
     }
-    return oldest[count[true] > count[false]];
+    if (count[PRIORITY] > HTTP_PRIORITY_CONNECTIONS)
+        return oldest[PRIORITY];
+    return oldest[count[REGULAR] > count[OTHER] ? REGULAR : OTHER];
 }
 
 static void on_listener(uv_poll_t *poll, int status, int events);
@@ -125,11 +152,32 @@ static void set_polling(struct http_listener *l, bool on)
         uv_poll_stop(&l->poll);
 }
 
-/* Accepting resumes when a connection closes. */
+static void on_accept_pause_over(uv_timer_t *timer)
+{
+    struct http_server *s = timer->data;
+    for (struct http_listener *l = s->listeners; l != NULL; l = l->next)
+        set_polling(l, true);
+}
+
 static void pause_accepting(struct http_listener *l)
 {
-    l->server->is_full = true;
     set_polling(l, false);
+    uv_timer_start(&l->server->accept_pause, on_accept_pause_over, ACCEPT_PAUSE_MS, 0);
+}
+
+static void on_accept_failed(struct http_listener *l, int rc)
+{
+    struct http_server *s = l->server;
+    const bool lacks_descriptors = rc == -EMFILE || rc == -ENFILE;
+    struct http_conn *victim = lacks_descriptors ? find_victim(s) : NULL;
+    if (log_repeat_note(&s->accept_log, (uint64_t)-rc, clock_mono_ns()))
+        LOG_WARN("Cannot accept a connection", LOG_E(rc));
+    if (victim != NULL) {
+        http_conn_close(victim);
+        return;
+    }
+    listener_repair(l->fd, SOMAXCONN);
+    pause_accepting(l);
 }
 
 static void on_listener(uv_poll_t *poll, int status, int events)
@@ -137,8 +185,10 @@ static void on_listener(uv_poll_t *poll, int status, int events)
     struct http_listener *l = poll->data;
     struct http_server *s = l->server;
     (void)events;
-    if (status < 0)
+    if (status < 0) {
+        on_accept_failed(l, status);
         return;
+    }
     for (int i = 0; i < ACCEPT_BATCH; i++) {
         struct http_conn *victim = NULL;
         if (s->conn_count >= s->options.max_connections && (victim = find_victim(s)) == NULL) {
@@ -146,17 +196,13 @@ static void on_listener(uv_poll_t *poll, int status, int events)
             return;
         }
         int fd = accept4(l->fd, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
+        if (fd < 0 && (errno == EINTR || errno == ECONNABORTED))
+            continue;
         if (fd < 0) {
-            if (errno == EINTR || errno == ECONNABORTED)
-                continue;
-            /* Out of file descriptors. Close a connection to get one back. */
-            if (errno == EMFILE || errno == ENFILE) {
-                victim = find_victim(s);
-                if (victim != NULL)
-                    http_conn_close(victim);
-                else if (s->conn_count > 0)
-                    pause_accepting(l);
-            }
+            /* Without a free descriptor, accept fails even if no client waits. Only the first try is sure to have one.
+             */
+            if (errno != EAGAIN && i == 0)
+                on_accept_failed(l, -errno);
             return;
         }
         if (victim != NULL)
@@ -164,6 +210,32 @@ static void on_listener(uv_poll_t *poll, int status, int events)
         if (http_conn_open(s, fd, l->guard) == 0)
             start_tick(s);
     }
+}
+
+static void on_listener_closed(uv_handle_t *handle)
+{
+    struct http_listener *l = handle->data;
+    struct http_server *s = l->server;
+    fd_close(&l->fd);
+    free(l);
+    s->open_handles--;
+    http_server_maybe_free(s);
+}
+
+static void remove_listener(struct http_listener **link)
+{
+    struct http_listener *l = *link;
+    *link = l->next;
+    uv_close((uv_handle_t *)&l->poll, on_listener_closed);
+}
+
+static void remove_guarded_listener(struct http_server *s, http_guard_fn guard)
+{
+    struct http_listener **link = &s->listeners;
+    while (*link != NULL && (*link)->guard != guard)
+        link = &(*link)->next;
+    if (*link != NULL)
+        remove_listener(link);
 }
 
 int http_server_add_listener(struct http_server *s, int listen_fd, http_guard_fn guard)
@@ -178,6 +250,8 @@ int http_server_add_listener(struct http_server *s, int listen_fd, http_guard_fn
     rc = uv_poll_init(s->loop, &l->poll, listen_fd);
     if (rc < 0)
         goto fail;
+    if (guard != NULL)
+        remove_guarded_listener(s, guard);
     l->server = s;
     l->fd = listen_fd;
     l->guard = guard;
@@ -194,24 +268,11 @@ fail:
     return rc;
 }
 
-static void on_listener_closed(uv_handle_t *handle)
-{
-    struct http_listener *l = handle->data;
-    struct http_server *s = l->server;
-    fd_close(&l->fd);
-    free(l);
-    s->open_handles--;
-    http_server_maybe_free(s);
-}
-
 void http_server_stop_accepting(struct http_server *s)
 {
     s->accepting = false;
-    while (s->listeners != NULL) {
-        struct http_listener *l = s->listeners;
-        s->listeners = l->next;
-        uv_close((uv_handle_t *)&l->poll, on_listener_closed);
-    }
+    while (s->listeners != NULL)
+        remove_listener(&s->listeners);
     for (struct http_conn *c = s->conns, *next; c != NULL; c = next) {
         next = c->next;
         if (http_conn_is_idle(c) || c->state == CONN_HANDSHAKE)
@@ -222,10 +283,6 @@ void http_server_stop_accepting(struct http_server *s)
 void http_server_conn_gone(struct http_server *s)
 {
     s->conn_count--;
-    if (s->is_full && s->accepting)
-        for (struct http_listener *l = s->listeners; l != NULL; l = l->next)
-            set_polling(l, true);
-    s->is_full = false;
     http_server_maybe_free(s);
 }
 
@@ -234,6 +291,7 @@ void http_server_maybe_free(struct http_server *s)
     if (!s->closing || s->open_handles > 0 || s->conn_count > 0 || s->pending_count > 0 || s->handshakes.is_computing)
         return;
     SSL_CTX_free(s->tls);
+    free(s->spare);
     free(s);
 }
 
@@ -257,6 +315,13 @@ void http_server_close(struct http_server *s)
     uv_close((uv_handle_t *)&s->tick, on_own_closed);
     uv_close((uv_handle_t *)&s->turn_end, on_own_closed);
     uv_close((uv_handle_t *)&s->handshakes.pause, on_own_closed);
+    uv_close((uv_handle_t *)&s->accept_pause, on_own_closed);
+    uv_close((uv_handle_t *)&s->write_turn, on_own_closed);
+}
+
+struct memory_budget *http_server_answer_budget(struct http_server *s)
+{
+    return &s->answers;
 }
 
 uint32_t http_server_connection_count(const struct http_server *s)

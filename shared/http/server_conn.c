@@ -4,10 +4,16 @@
 
 #include <errno.h>
 #include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
+
+/* A read may hold pipelined requests, which each connection then has to keep. */
+#define SHORT_READ_BYTES ((size_t)16 << 10)
+/* Without this limit, the kernel keeps up to 4 MiB for each client that does not read. */
+#define KERNEL_UNSENT_BYTES (128 << 10)
 
 static void pump(struct http_conn *c);
 
@@ -46,6 +52,7 @@ void http_conn_close(struct http_conn *c)
     http_handshake_abandon(c);
     if (c->tls != NULL)
         http_tls_close(c);
+    http_conn_drop_output(c);
     uv_close(&c->uv.handle, on_closed);
 }
 
@@ -88,16 +95,15 @@ static void alloc_buffer(uv_handle_t *handle, size_t suggested, uv_buf_t *buf)
         *buf = uv_buf_init(NULL, 0); /* reads nothing; libuv asks again in the loop's next iteration */
         return;
     }
-    if (c->state == CONN_BODY && c->req->body_length_known && c->tls == NULL) {
+    const struct http_request *req = c->req;
+    if (c->state == CONN_BODY && req->is_classified && req->content_length < req->body_size && c->tls == NULL) {
         /* Read straight into the body, which has room for the whole length. */
-        size_t left = (size_t)c->parser.content_length;
-        if (left > 0 && left <= c->req->body_size - c->req->body_len) {
-            *buf = uv_buf_init(c->req->body + c->req->body_len,
-                               (unsigned)(left < HTTP_TURN_BYTES ? left : HTTP_TURN_BYTES));
-            return;
-        }
+        const size_t left = req->content_length - req->body_len;
+        const size_t most = c->has_priority ? HTTP_TURN_BYTES : HTTP_READ_CHUNK_BYTES;
+        *buf = uv_buf_init(req->body + req->body_len, (unsigned)(left < most ? left : most));
+        return;
     }
-    *buf = uv_buf_init(c->server->read_buf, (unsigned)sizeof c->server->read_buf);
+    *buf = uv_buf_init(c->server->read_buf, c->has_priority ? HTTP_READ_CHUNK_BYTES : SHORT_READ_BYTES);
 }
 
 static void on_read(uv_stream_t *stream, ssize_t nread, const uv_buf_t *buf);
@@ -113,10 +119,10 @@ void http_conn_set_reading(struct http_conn *c, bool on)
         http_conn_close(c);
 }
 
-/* libuv sends what it has before it shuts the sending side down. What is not encrypted yet has to reach it first. */
+/* libuv sends what it has before it shuts the sending side down. The last slice has to reach it first. */
 static void shut_when_queued(struct http_conn *c)
 {
-    if (c->state != CONN_LINGER || c->is_shut || c->clear != NULL)
+    if (c->state != CONN_LINGER || c->is_shut || c->output != NULL)
         return;
     c->is_shut = true;
     if (c->tls != NULL) {
@@ -141,7 +147,7 @@ static void finish(struct http_conn *c)
     shut_when_queued(c);
 }
 
-static void reject(struct http_conn *c, int status, const char *text)
+void http_conn_reject(struct http_conn *c, int status, const char *text)
 {
     char head[512], body[128];
     snprintf(body, sizeof body, "%s\n", text);
@@ -155,20 +161,8 @@ static void reject(struct http_conn *c, int status, const char *text)
         http_request_free(c->req);
         c->req = NULL;
     }
-    http_conn_write(c, head, head_len, body, body_len, NULL);
+    http_conn_write(c, (struct http_part[]){{head, head_len, NULL}, {body, body_len, NULL}}, 2);
     finish(c);
-}
-
-bool http_conn_drop_oldest_body(const struct http_conn *c)
-{
-    struct http_conn *oldest = NULL;
-    for (struct http_conn *other = c->server->conns; other != NULL; other = other->next)
-        if (other != c && other->state == CONN_BODY && other->req->counted_bytes > 0 &&
-            (oldest == NULL || other->state_since_ms <= oldest->state_since_ms))
-            oldest = other;
-    if (oldest != NULL)
-        reject(oldest, 503, HTTP_TOO_MANY_BODIES);
-    return oldest != NULL;
 }
 
 /* Parses bytes of a request's head. Returns how many were used. */
@@ -226,7 +220,7 @@ static size_t feed(struct http_conn *c, char *data, size_t len)
         if (c->state == CONN_CLOSED)
             break;
         if (c->reject_status != 0)
-            reject(c, c->reject_status, c->reject_text);
+            http_conn_reject(c, c->reject_status, c->reject_text);
         else if (c->message_complete)
             hand_over(c);
     }
@@ -346,13 +340,12 @@ void http_conn_answered(struct http_conn *c)
 void http_conn_on_written(struct http_conn *c)
 {
     c->write_progress_ms = now_ms(c);
-    http_tls_write_more(c);
     shut_when_queued(c);
     if (c->state == CONN_BUSY && c->req == NULL)
         http_conn_answered(c);
 }
 
-void http_conn_check_deadline(struct http_conn *c, uint64_t now)
+void http_conn_check_deadline(struct http_conn *c, uint64_t now, uint64_t write_timeout_ms)
 {
     const struct http_server_options *o = &c->server->options;
     size_t queued = http_conn_unsent_bytes(c);
@@ -361,7 +354,7 @@ void http_conn_check_deadline(struct http_conn *c, uint64_t now)
         c->write_queue_seen = queued;
         c->write_progress_ms = now;
     }
-    if (queued > 0 && now - c->write_progress_ms > o->write_timeout_ms) {
+    if (queued > 0 && now - c->write_progress_ms > write_timeout_ms) {
         http_conn_close(c);
         return;
     }
@@ -373,7 +366,7 @@ void http_conn_check_deadline(struct http_conn *c, uint64_t now)
         http_handshake_fail(c, "the handshake took too long");
     else if ((c->state == CONN_HEAD && c->req != NULL && age_ms > o->header_timeout_ms) ||
              (c->state == CONN_BODY && age_ms > o->body_timeout_ms))
-        reject(c, 408, "the request took too long to arrive");
+        http_conn_reject(c, 408, "the request took too long to arrive");
 }
 
 int http_conn_open(struct http_server *s, int fd, http_guard_fn guard)
@@ -394,6 +387,7 @@ int http_conn_open(struct http_server *s, int fd, http_guard_fn guard)
         rc = uv_tcp_open(&c->uv.tcp, fd);
         if (rc == 0)
             uv_tcp_nodelay(&c->uv.tcp, 1);
+        (void)setsockopt(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &(int){KERNEL_UNSENT_BYTES}, sizeof(int));
     }
     c->uv.handle.data = c;
     c->server = s;

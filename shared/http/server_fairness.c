@@ -1,18 +1,29 @@
-/* Limits how much the server reads per turn, which is one iteration of the loop. There are two groups of connections:
- * those that have received an answer before, such as op-node's, and all others. Each group may read about
- * HTTP_TURN_BYTES per turn. If this limit stops a connection, those that have already read must wait until all others
- * of the group have read too. This is a round. Without rounds, the first connections could starve the last, because
- * libuv always serves them in the same order. */
+/* Limits how much the server reads per turn, which is one iteration of the loop. Each group of connections (enum
+ * http_read_class) has its own allowance. If that stops a connection, those that have already read must wait until all
+ * others of the group have read too. This is a round. Without rounds, the first connections could starve the last,
+ * because libuv always serves them in the same order. */
 #include "shared/http/server_internal.h"
+
+/* A block must not need many turns, because other clients can make each of them slow. */
+#define PRIORITY_TURN_BYTES ((size_t)8 << 20)
+
+static struct http_read_group *group_of(const struct http_conn *c)
+{
+    if (c->has_priority)
+        return &c->server->read_groups[READ_PRIORITY];
+    return &c->server->read_groups[c->was_answered ? READ_ANSWERED : READ_NEW];
+}
 
 bool http_share_take(struct http_conn *c)
 {
-    uint64_t turn = c->server->turn;
-    struct http_read_group *group = &c->server->read_groups[c->was_answered];
-    bool was_served = c->read_turn >= group->round_start;
-    if (was_served && c->read_turn < turn)
+    const uint64_t turn = c->server->turn;
+    struct http_read_group *group = group_of(c);
+    const bool was_served = c->read_turn >= group->round_start;
+    /* Other connections read once per round. That keeps rounds short for a first request, whose priority is unknown. */
+    const bool may_continue = c->has_priority && c->read_turn == turn;
+    if (was_served && !may_continue)
         return false;
-    if (group->read_bytes >= HTTP_TURN_BYTES) {
+    if (group->read_bytes >= (c->has_priority ? PRIORITY_TURN_BYTES : HTTP_TURN_BYTES)) {
         group->has_waiting |= !was_served;
         return false;
     }
@@ -22,13 +33,13 @@ bool http_share_take(struct http_conn *c)
 
 void http_share_count(struct http_conn *c, size_t read_bytes)
 {
-    c->server->read_groups[c->was_answered].read_bytes += read_bytes;
+    group_of(c)->read_bytes += read_bytes;
 }
 
 void http_share_end_turn(struct http_server *s)
 {
     s->turn++;
-    for (size_t i = 0; i < sizeof s->read_groups / sizeof s->read_groups[0]; i++) {
+    for (size_t i = 0; i < READ_CLASS_COUNT; i++) {
         struct http_read_group *group = &s->read_groups[i];
         if (!group->has_waiting)
             group->round_start = s->turn;

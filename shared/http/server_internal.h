@@ -2,6 +2,7 @@
 #ifndef OC_SHARED_HTTP_SERVER_INTERNAL_H
 #define OC_SHARED_HTTP_SERVER_INTERNAL_H
 
+#include "shared/base/log_repeat.h"
 #include "shared/http/scan.h"
 #include "shared/http/server.h"
 #include "shared/tls/stream.h"
@@ -9,9 +10,11 @@
 #include <llhttp.h>
 
 #define HTTP_READ_CHUNK_BYTES ((size_t)64 << 10)
-/* What a group of connections may read per turn (see server_fairness.c), and the largest single read. Takes about 0.1
- * ms to process. */
+/* What a group of connections may read per turn (see server_fairness.c), and what all may be sent of long answers.
+ * Takes about 0.1 ms to process. */
 #define HTTP_TURN_BYTES ((size_t)256 << 10)
+/* A longer answer is sent in slices of this size. */
+#define HTTP_SLICE_BYTES MEMORY_BUDGET_SMALL_BYTES
 /* How long a connection waits for the client to close its side, after the last answer. */
 #define HTTP_LINGER_MS 1000
 /* Fits the longest head of an answer. */
@@ -26,6 +29,8 @@ struct http_listener {
 };
 
 /* See server_fairness.c. */
+enum http_read_class { READ_NEW, READ_ANSWERED, READ_PRIORITY, READ_CLASS_COUNT };
+
 struct http_read_group {
     uint64_t round_start; /* the first turn of the round */
     size_t read_bytes;    /* in this turn */
@@ -42,9 +47,13 @@ struct http_handshakes {
 struct http_server {
     uv_loop_t *loop;
     struct http_server_options options;
-    uint64_t max_buffered_bytes; /* limit of buffered_bytes */
-    uint64_t buffered_bytes;     /* all request bodies together */
-    uint64_t queued_bytes;       /* all unsent answers together */
+    uint64_t body_bytes[2]; /* of all requests; [true]: with priority */
+    char *spare;            /* see server_body.c */
+    size_t spare_size;
+    struct memory_budget answers;
+    uint64_t seen_refusals;                   /* of `answers`, at the last check of deadlines */
+    struct http_conn *writers, **writers_end; /* connections that wait for their turn to send a slice */
+    uv_idle_t write_turn;
     struct http_listener *listeners;
     struct http_conn *conns;
     uint32_t conn_count;
@@ -52,10 +61,11 @@ struct http_server {
     uint32_t open_handles; /* uv handles that must close before the server is freed */
     uv_timer_t tick;
     uv_check_t turn_end;
-    uint64_t turn;                         /* number of the loop's iteration, from 1 */
-    struct http_read_group read_groups[2]; /* [true]: connections that have received an answer */
+    uint64_t turn; /* number of the loop's iteration, from 1 */
+    struct http_read_group read_groups[READ_CLASS_COUNT];
     bool accepting;
-    bool is_full; /* a listener has stopped accepting until a connection closes */
+    uv_timer_t accept_pause;
+    struct log_repeat accept_log, refusal_log;
     bool closing;
     llhttp_settings_t settings;
     SSL_CTX *tls; /* NULL: none */
@@ -95,6 +105,7 @@ struct http_conn {
     bool is_feeding;
     bool is_reading;
     bool was_answered;
+    bool has_priority; /* its latest request had it */
     bool is_eof;
     bool has_trailer;
     bool is_guarded;     /* its listener has a guard */
@@ -110,10 +121,12 @@ struct http_conn {
     bool has_begun; /* its first byte has told TLS from plain */
     bool is_shut;   /* its sending side */
     enum http_peer_place place;
-    struct tls_stream *tls;                     /* NULL: plain, or `step` has it */
-    struct http_handshake_step *step;           /* waits for its turn, or is computed */
-    struct http_clear_text *clear, *clear_last; /* answers that are not encrypted yet */
-    size_t clear_bytes;
+    struct tls_stream *tls;                   /* NULL: plain, or `step` has it */
+    struct http_handshake_step *step;         /* waits for its turn, or is computed */
+    struct http_output *output, *output_last; /* the parts of long answers that were not sliced yet */
+    size_t output_bytes;
+    struct http_conn *next_writer;
+    bool is_writer; /* it is in server->writers */
 };
 
 struct http_header {
@@ -131,8 +144,9 @@ struct http_request {
     uint64_t first_byte_ns, complete_ns;
     char *body;
     size_t body_len, body_size;
-    bool body_length_known;
-    uint64_t counted_bytes; /* its share of server->buffered_bytes */
+    size_t content_length;  /* HTTP_LENGTH_UNKNOWN: the body is chunked */
+    uint64_t counted_bytes; /* its share of server->body_bytes */
+    bool is_classified, has_priority;
     const char *extra[HTTP_EXTRA_HEADERS_MAX];
     uint32_t extra_count;
     char *text; /* path, query and headers, each with a NUL */
@@ -160,19 +174,25 @@ void http_conn_take(struct http_conn *c, char *data, size_t len);
 /* The client sends no more. status: UV_EOF, or why the connection broke. */
 void http_conn_take_end(struct http_conn *c, int status);
 /* Closes or rejects a connection whose deadline has passed. */
-void http_conn_check_deadline(struct http_conn *c, uint64_t now_ms);
+void http_conn_check_deadline(struct http_conn *c, uint64_t now_ms, uint64_t write_timeout_ms);
 /* Continues after an answer: takes the next request, or closes. */
 void http_conn_answered(struct http_conn *c);
 /* Called when a queued answer was sent. */
 void http_conn_on_written(struct http_conn *c);
-/* Rejects the oldest request whose body is incomplete, other than c's. So incomplete bodies cannot use up the memory
- * for bodies. Returns false if there is none. */
-bool http_conn_drop_oldest_body(const struct http_conn *c);
-#define HTTP_TOO_MANY_BODIES "too many large requests at once"
+/* Answers the incomplete request with an error, and closes. */
+void http_conn_reject(struct http_conn *c, int status, const char *text);
 bool http_conn_is_idle(const struct http_conn *c);
 /* Whether the client has received an answer before, and the server is not waiting for it to finish a request or to read
  * an answer. */
 bool http_conn_is_regular(const struct http_conn *c);
+
+/* server_body.c */
+#define HTTP_TOO_MANY_BODIES "too many large requests at once: try again"
+/* Asks the server's owner whether the connection's request has priority, unless that is known. */
+void http_body_classify(struct http_conn *c);
+/* Appends to the body of the connection's request. Returns 0, or -1 after http_parse_refuse. */
+int http_body_add(struct http_conn *c, const char *at, size_t len);
+void http_body_release(struct http_request *req);
 
 /* server_fairness.c */
 /* Whether the connection may read now. If so, its turn is noted. */
@@ -203,12 +223,9 @@ bool http_peer_is_here(const struct sockaddr_storage *peer, const struct sockadd
 void http_tls_decrypt(struct http_conn *c);
 /* Sends the output of c->tls. */
 void http_tls_flush(struct http_conn *c);
-/* As http_conn_write. */
-void http_tls_write(struct http_conn *c, const char *head, size_t head_len, const char *body, size_t body_len,
-                    char *owned);
-/* Encrypts and sends the next part of a long answer, if the last one has left. */
-void http_tls_write_more(struct http_conn *c);
-/* Call it before the handle closes. Drops the unsent answers. */
+/* Encrypts the bytes, and sends them with http_conn_send. */
+void http_tls_send(struct http_conn *c, const uv_buf_t *bufs, unsigned count);
+/* Call it before the handle closes. */
 void http_tls_close(struct http_conn *c);
 
 /* server_parse.c */
@@ -219,16 +236,12 @@ size_t http_parse_feed(struct http_conn *c, char *data, size_t len);
 int http_parse_refuse(struct http_conn *c, int status, const char *text);
 
 /* server_write.c */
-/* Writes an answer. `owned` is the malloc'd body to take over, or NULL if the body must be copied. */
-void http_conn_write(struct http_conn *c, const char *head, size_t head_len, const char *body, size_t body_len,
-                     char *owned);
-/* Like that, but the bytes go to the socket as they are. */
-void http_conn_send(struct http_conn *c, const char *head, size_t head_len, const char *body, size_t body_len,
-                    char *owned);
-/* Sends malloc'd bytes without a look at the limits. http_conn_on_written follows, but not in this turn. */
-__attribute__((nonnull)) void http_conn_queue(struct http_conn *c, char *owned, size_t len);
-/* Whether the server may keep that many more bytes of answers. */
-bool http_server_has_room(const struct http_server *s, size_t bytes);
+/* Writes an answer of at most 1 + HTTP_PARTS_MAX parts. Closes the connection if there is no memory for it. */
+void http_conn_write(struct http_conn *c, const struct http_part *parts, size_t count);
+/* Gives a few bytes to the socket as they are, and copies what it does not take at once. */
+void http_conn_send(struct http_conn *c, const uv_buf_t *bufs, unsigned count);
+/* Call it when a connection closes. */
+void http_conn_drop_output(struct http_conn *c);
 size_t http_conn_unsent_bytes(const struct http_conn *c);
 /* Builds an answer's head into buf. Returns its length. */
 #define HTTP_LENGTH_UNKNOWN SIZE_MAX /* as body_len: the body ends with the connection */
@@ -240,7 +253,5 @@ struct http_request *http_request_new(struct http_conn *c);
 void http_request_free(struct http_request *req);
 /* Appends to req->text. Returns 0 or -ENOMEM. */
 int http_request_append(struct http_request *req, const char *at, size_t len);
-/* Makes room for a body of `total` bytes. Returns 0 or -ENOMEM. */
-int http_request_reserve_body(struct http_request *req, size_t total);
 
 #endif

@@ -10,6 +10,8 @@
 /* The most framing that a chunked body may have: a fixed part, plus a part that grows with the body. */
 #define FRAMING_BASE_BYTES ((uint64_t)64 << 10)
 #define FRAMING_PER_BODY_BYTE 2
+/* A request stays with the handler after its client has gone, so the number of connections does not limit them. */
+#define ORPHANED_REQUESTS_MAX 256
 
 int http_parse_refuse(struct http_conn *c, int status, const char *text)
 {
@@ -151,14 +153,10 @@ static int on_headers_complete(llhttp_t *parser)
                  (uint64_t)parser->content_length, o->max_body_bytes);
         return http_parse_refuse(c, 413, text);
     }
-    if (has_length) {
-        req->body_length_known = true;
-        if (http_request_reserve_body(req, (size_t)parser->content_length) < 0)
-            return refuse_memory(c);
-    }
+    req->content_length = has_length ? (size_t)parser->content_length : HTTP_LENGTH_UNKNOWN;
     if (((has_length && parser->content_length > 0) || is_chunked) && http_request_header(req, "expect") != NULL) {
         static const char go_on[] = "HTTP/1.1 100 Continue\r\n\r\n";
-        http_conn_write(c, go_on, sizeof go_on - 1, NULL, 0, NULL);
+        http_conn_write(c, &(struct http_part){go_on, sizeof go_on - 1, NULL}, 1);
         if (c->state == CONN_CLOSED)
             return -1;
     }
@@ -175,22 +173,16 @@ static int on_body(llhttp_t *parser, const char *at, size_t len)
         snprintf(text, sizeof text, "request body larger than %" PRIu64 " bytes", s->options.max_body_bytes);
         return http_parse_refuse(c, 413, text);
     }
-    while (s->buffered_bytes + len > s->max_buffered_bytes)
-        if (!http_conn_drop_oldest_body(c))
-            return http_parse_refuse(c, 503, HTTP_TOO_MANY_BODIES);
-    if (http_request_reserve_body(req, req->body_len + len) < 0)
-        return refuse_memory(c);
-    if (at != req->body + req->body_len) /* otherwise the socket was read straight into the body */
-        memcpy(req->body + req->body_len, at, len);
-    req->body_len += len;
-    req->counted_bytes += len;
-    s->buffered_bytes += len;
-    return 0;
+    return http_body_add(c, at, len);
 }
 
 static int on_message_complete(llhttp_t *parser)
 {
     struct http_conn *c = parser->data;
+    const struct http_server *s = c->server;
+    http_body_classify(c);
+    if (!c->req->has_priority && s->pending_count >= s->options.max_connections + ORPHANED_REQUESTS_MAX)
+        return http_parse_refuse(c, 503, "too many requests at once: try again");
     c->message_complete = true;
     c->keep_alive = c->server->options.keep_alive && llhttp_should_keep_alive(parser) != 0 && !c->has_trailer &&
                     parser->method != HTTP_CONNECT;
@@ -218,7 +210,7 @@ size_t http_parse_feed(struct http_conn *c, char *data, size_t len)
         used = (size_t)(llhttp_get_error_pos(&c->parser) - data);
     else if (rc != HPE_OK)
         (void)http_parse_refuse(c, 400, llhttp_errno_name(rc));
-    if (was_body && !c->req->body_length_known) {
+    if (was_body && c->req->content_length == HTTP_LENGTH_UNKNOWN) {
         c->framing_bytes += used - (c->req->body_len - body_before);
         if (c->framing_bytes > FRAMING_BASE_BYTES + FRAMING_PER_BODY_BYTE * c->req->body_len)
             (void)http_parse_refuse(c, 400, "too much chunk framing");

@@ -1,5 +1,7 @@
 #include "shared/http/server_internal.h"
 
+#include "shared/base/invariant.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
@@ -23,10 +25,9 @@ struct http_request *http_request_new(struct http_conn *c)
 void http_request_free(struct http_request *req)
 {
     struct http_server *s = req->server;
-    s->buffered_bytes -= req->counted_bytes;
+    http_body_release(req);
     if (req->is_handed_over)
         s->pending_count--;
-    free(req->body);
     free(req->text);
     free(req);
     http_server_maybe_free(s);
@@ -46,26 +47,6 @@ int http_request_append(struct http_request *req, const char *at, size_t len)
     }
     memcpy(req->text + req->text_len, at, len);
     req->text_len += (uint32_t)len;
-    return 0;
-}
-
-int http_request_reserve_body(struct http_request *req, size_t total)
-{
-    size_t size = req->body_size;
-    if (total + 1 <= size)
-        return 0;
-    if (req->body_length_known) {
-        size = total + 1;
-    } else {
-        size = size == 0 ? 4096 : size;
-        while (size < total + 1)
-            size *= 2;
-    }
-    char *body = realloc(req->body, size);
-    if (body == NULL)
-        return -ENOMEM;
-    req->body = body;
-    req->body_size = size;
     return 0;
 }
 
@@ -114,6 +95,11 @@ bool http_request_client_closed(const struct http_request *req)
     return req->is_gone;
 }
 
+bool http_request_has_priority(const struct http_request *req)
+{
+    return req->has_priority;
+}
+
 bool http_request_is_guarded(const struct http_request *req)
 {
     return req->conn != NULL && req->conn->is_guarded;
@@ -160,15 +146,21 @@ void http_request_add_header(struct http_request *req, const char *line)
         req->extra[req->extra_count++] = line;
 }
 
-static void respond(struct http_request *req, int status, const char *content_type, const char *body, size_t len,
-                    char *owned)
+void http_respond_parts(struct http_request *req, int status, const char *content_type, const struct http_part *parts,
+                        size_t count)
 {
     struct http_conn *c = req->conn;
     char head[HTTP_HEAD_MAX_BYTES];
+    struct http_part all[1 + HTTP_PARTS_MAX];
+    size_t len = 0;
+    INVARIANT(count <= HTTP_PARTS_MAX, "an answer has few parts");
     if (c == NULL) {
-        free(owned);
         http_request_free(req);
         return;
+    }
+    for (size_t i = 0; i < count; i++) {
+        all[1 + i] = parts[i];
+        len += parts[i].len;
     }
     if (!c->server->accepting || c->is_eof)
         c->keep_alive = c->keep_alive && c->ahead_len > c->ahead_off;
@@ -179,17 +171,16 @@ static void respond(struct http_request *req, int status, const char *content_ty
         connection = "keep-alive";
     const size_t head_len =
         http_format_head(head, sizeof head, status, content_type, len, req->extra, req->extra_count, connection);
-    if (req->method == HTTP_HEAD)
-        len = 0;
+    all[0] = (struct http_part){head, head_len, NULL};
     c->req = NULL;
-    http_conn_write(c, head, head_len, body, len, owned);
+    http_conn_write(c, all, req->method == HTTP_HEAD ? 1 : 1 + count);
     http_request_free(req); /* only now, because the answer may point into the request */
     http_conn_answered(c);
 }
 
 void http_respond(struct http_request *req, int status, const char *content_type, const void *body, size_t len)
 {
-    respond(req, status, content_type, body, len, NULL);
+    http_respond_parts(req, status, content_type, &(struct http_part){body, len, NULL}, 1);
 }
 
 void http_respond_text(struct http_request *req, int status, const char *text)
@@ -199,7 +190,17 @@ void http_respond_text(struct http_request *req, int status, const char *text)
 
 void http_respond_take(struct http_request *req, int status, const char *content_type, char *body, size_t len)
 {
-    respond(req, status, content_type, body, len, body);
+    if (len <= HTTP_SLICE_BYTES || req->conn == NULL) {
+        http_respond(req, status, content_type, body, len);
+        free(body);
+        return;
+    }
+    struct http_buffer *buffer = http_buffer_new(&req->server->answers, body, len);
+    if (buffer != NULL)
+        http_respond_parts(req, status, content_type, &(struct http_part){buffer->data, len, buffer}, 1);
+    else
+        http_respond_text(req, 503, HTTP_TOO_MANY_ANSWERS "\n");
+    http_buffer_unref(buffer);
 }
 
 int http_respond_upgrade(struct http_request *req, const char *head, size_t len)
@@ -220,16 +221,13 @@ void http_stream_begin(struct http_request *req, const char *content_type)
     int buffer_bytes = STREAM_SEND_BUFFER_BYTES;
     char head[HTTP_HEAD_MAX_BYTES];
     /* A body would count against the memory for all bodies as long as the stream lasts. */
-    req->server->buffered_bytes -= req->counted_bytes;
-    free(req->body);
-    req->body = NULL;
-    req->counted_bytes = req->body_len = req->body_size = 0;
+    http_body_release(req);
     if (req->conn == NULL)
         return;
     (void)uv_send_buffer_size(&req->conn->uv.handle, &buffer_bytes);
     size_t len = http_format_head(head, sizeof head, 200, content_type, HTTP_LENGTH_UNKNOWN, req->extra,
                                   req->extra_count, "close");
-    http_conn_write(req->conn, head, len, NULL, 0, NULL);
+    http_conn_write(req->conn, &(struct http_part){head, len, NULL}, 1);
 }
 
 bool http_stream_send(struct http_request *req, const void *data, size_t len, size_t queue_max_bytes)
@@ -237,7 +235,7 @@ bool http_stream_send(struct http_request *req, const void *data, size_t len, si
     if (req->is_gone || !req->server->accepting)
         return false;
     if (len > 0)
-        http_conn_write(req->conn, data, len, NULL, 0, NULL);
+        http_conn_write(req->conn, &(struct http_part){data, len, NULL}, 1);
     return !req->is_gone && http_conn_unsent_bytes(req->conn) <= queue_max_bytes;
 }
 

@@ -1,4 +1,5 @@
-/* Sends answers at once if the socket takes them. Otherwise queues the rest. */
+/* Sends answers. A short one goes to the socket at once. A long one is sent in slices, only as fast as its client reads
+ * and in turn with the other long ones, so that a thousand readers cannot occupy the loop. */
 #include "shared/http/server_internal.h"
 
 #include <stdio.h>
@@ -7,9 +8,12 @@
 
 struct pending_write {
     uv_write_t req;
-    size_t bytes;
-    char *owned; /* the body, if this write must free it; or NULL */
-    char tail[]; /* a copy of the unsent bytes that are not in `owned` */
+    char unsent[];
+};
+
+struct http_output {
+    struct http_output *next;
+    struct http_part rest; /* holds a reference to its buffer */
 };
 
 static const char *status_text(int status)
@@ -66,104 +70,186 @@ size_t http_format_head(char *buf, size_t size, int status, const char *content_
     return len + 2;
 }
 
-static void on_written(uv_write_t *req, int status)
-{
-    struct pending_write *w = req->data;
-    struct http_conn *c = req->handle->data;
-    c->server->queued_bytes -= w->bytes;
-    free(w->owned);
-    free(w);
-    if (c->state == CONN_CLOSED)
-        return;
-    if (status < 0)
-        http_conn_close(c);
-    else
-        http_conn_on_written(c);
-}
-
-bool http_server_has_room(const struct http_server *s, size_t bytes)
-{
-    return s->queued_bytes == 0 || s->queued_bytes + bytes <= s->options.unsent_total_bytes;
-}
-
 size_t http_conn_unsent_bytes(const struct http_conn *c)
 {
-    return uv_stream_get_write_queue_size(&c->uv.stream) + c->clear_bytes;
+    return uv_stream_get_write_queue_size(&c->uv.stream) + c->output_bytes;
 }
 
-/* Queues all but the first `sent` bytes. */
-static void queue_rest(struct http_conn *c, const char *head, size_t head_len, const char *body, size_t body_len,
-                       char *owned, size_t sent)
+static void on_write_turn(uv_idle_t *idle);
+
+static void await_turn(struct http_conn *c)
 {
-    /* Copy the unsent part of the head, and that of the body unless this function owns it. */
-    size_t head_left = sent < head_len ? head_len - sent : 0;
-    size_t body_sent = sent > head_len ? sent - head_len : 0;
-    size_t body_copied = owned == NULL ? body_len - body_sent : 0;
-    struct pending_write *w = malloc(sizeof *w + head_left + body_copied);
+    struct http_server *s = c->server;
+    if (c->is_writer || c->output == NULL || uv_stream_get_write_queue_size(&c->uv.stream) > 0)
+        return;
+    c->is_writer = true;
+    c->next_writer = NULL;
+    *s->writers_end = c;
+    s->writers_end = &c->next_writer;
+    uv_idle_start(&s->write_turn, on_write_turn);
+}
+
+static void leave_writers(struct http_conn *c)
+{
+    struct http_server *s = c->server;
+    struct http_conn **link = &s->writers;
+    while (*link != c)
+        link = &(*link)->next_writer;
+    *link = c->next_writer;
+    if (c->next_writer == NULL)
+        s->writers_end = link;
+    c->is_writer = false;
+}
+
+static void on_written(uv_write_t *req, int status)
+{
+    struct http_conn *c = req->handle->data;
+    free(req);
+    if (c->state == CONN_CLOSED)
+        return;
+    if (status < 0) {
+        http_conn_close(c);
+        return;
+    }
+    await_turn(c);
+    http_conn_on_written(c);
+}
+
+/* Copies and queues the last `unsent` bytes. Returns false on failure. */
+static bool queue_rest(struct http_conn *c, const uv_buf_t *bufs, unsigned count, size_t unsent)
+{
+    struct pending_write *w = malloc(sizeof *w + unsent);
     if (w == NULL)
-        goto fail;
-    if (head_left > 0)
-        memcpy(w->tail, head + (head_len - head_left), head_left);
-    if (body_copied > 0)
-        memcpy(w->tail + head_left, body + body_sent, body_copied);
-    w->req.data = w;
-    w->bytes = head_len + body_len - sent;
-    w->owned = owned;
-    uv_buf_t left[2];
-    unsigned count = 0;
-    if (head_left + body_copied > 0)
-        left[count++] = uv_buf_init(w->tail, (unsigned)(head_left + body_copied));
-    if (owned != NULL && body_len > body_sent)
-        left[count++] = uv_buf_init(owned + body_sent, (unsigned)(body_len - body_sent));
+        return false;
+    for (size_t left = unsent; left > 0 && count > 0;) {
+        const uv_buf_t *last = &bufs[--count];
+        const size_t len = last->len < left ? last->len : left;
+        left -= len;
+        if (len > 0)
+            memcpy(w->unsent + left, last->base + last->len - len, len);
+    }
+    const uv_buf_t rest = uv_buf_init(w->unsent, (unsigned)unsent);
     if (uv_stream_get_write_queue_size(&c->uv.stream) == 0)
         c->write_progress_ms = uv_now(c->server->loop);
-    if (uv_write(&w->req, &c->uv.stream, left, count, on_written) < 0)
-        goto fail;
-    c->server->queued_bytes += w->bytes;
-    return;
-fail:
+    if (uv_write(&w->req, &c->uv.stream, &rest, 1, on_written) == 0)
+        return true;
     free(w);
-    free(owned);
-    http_conn_close(c);
+    return false;
 }
 
-void http_conn_queue(struct http_conn *c, char *owned, size_t len)
+void http_conn_send(struct http_conn *c, const uv_buf_t *bufs, unsigned count)
 {
-    queue_rest(c, NULL, 0, owned, len, owned, 0);
-}
-
-void http_conn_send(struct http_conn *c, const char *head, size_t head_len, const char *body, size_t body_len,
-                    char *owned)
-{
-    const uv_buf_t bufs[2] = {uv_buf_init((char *)(uintptr_t)head, (unsigned)head_len),
-                              uv_buf_init((char *)(uintptr_t)body, (unsigned)body_len)};
-    size_t sent = 0;
+    size_t unsent = 0;
     if (c->state == CONN_CLOSED)
-        goto out;
-    int rc = uv_try_write(&c->uv.stream, bufs, body_len > 0 ? 2 : 1);
+        return;
+    for (unsigned i = 0; i < count; i++)
+        unsent += bufs[i].len;
+    const int rc = uv_try_write(&c->uv.stream, bufs, count);
     if (rc > 0)
-        sent = (size_t)rc;
-    else if (rc < 0 && rc != UV_EAGAIN) {
+        unsent -= (size_t)rc;
+    if ((rc < 0 && rc != UV_EAGAIN) || (unsent > 0 && !queue_rest(c, bufs, count, unsent)))
         http_conn_close(c);
-        goto out;
-    }
-    if (sent == head_len + body_len)
-        goto out;
-    if (!http_server_has_room(c->server, head_len + body_len - sent)) {
-        http_conn_close(c); /* otherwise clients that never read could use up all memory */
-        goto out;
-    }
-    queue_rest(c, head, head_len, body, body_len, owned, sent);
-    return;
-out:
-    free(owned);
 }
 
-void http_conn_write(struct http_conn *c, const char *head, size_t head_len, const char *body, size_t body_len,
-                     char *owned)
+static void send_clear_text(struct http_conn *c, const uv_buf_t *bufs, unsigned count)
 {
-    if (c->tls != NULL && c->state != CONN_CLOSED)
-        http_tls_write(c, head, head_len, body, body_len, owned);
+    if (c->tls != NULL)
+        http_tls_send(c, bufs, count);
     else
-        http_conn_send(c, head, head_len, body, body_len, owned);
+        http_conn_send(c, bufs, count);
+}
+
+static uv_buf_t as_uv_buf(const char *at, size_t len)
+{
+    return uv_buf_init((char *)(uintptr_t)at, (unsigned)len);
+}
+
+/* Forgets the first bytes of the first part. */
+static void consume_output(struct http_conn *c, size_t len)
+{
+    struct http_output *first = c->output;
+    c->output_bytes -= len;
+    first->rest.at += len;
+    first->rest.len -= len;
+    if (first->rest.len > 0)
+        return;
+    c->output = first->next;
+    http_buffer_unref(first->rest.buffer);
+    free(first);
+}
+
+static void send_slice(struct http_conn *c)
+{
+    const size_t len = c->output->rest.len < HTTP_SLICE_BYTES ? c->output->rest.len : HTTP_SLICE_BYTES;
+    const uv_buf_t slice = as_uv_buf(c->output->rest.at, len);
+    send_clear_text(c, &slice, 1);
+    if (c->state == CONN_CLOSED)
+        return;
+    consume_output(c, len);
+    await_turn(c);
+    http_conn_on_written(c);
+}
+
+static void on_write_turn(uv_idle_t *idle)
+{
+    struct http_server *s = idle->data;
+    for (size_t i = 0; i < HTTP_TURN_BYTES / HTTP_SLICE_BYTES && s->writers != NULL; i++) {
+        struct http_conn *c = s->writers;
+        leave_writers(c);
+        send_slice(c);
+    }
+    if (s->writers == NULL)
+        uv_idle_stop(idle);
+}
+
+/* Returns false if there is no memory for it. */
+static bool keep_output(struct http_conn *c, struct http_part part)
+{
+    struct http_output *output = malloc(sizeof *output);
+    if (output == NULL)
+        return false;
+    if (part.buffer != NULL) {
+        http_buffer_ref(part.buffer);
+    } else if ((part.buffer = http_buffer_copy(&c->server->answers, part.at, part.len)) != NULL) {
+        part.at = part.buffer->data;
+    } else {
+        free(output);
+        return false;
+    }
+    *output = (struct http_output){.rest = part};
+    *(c->output == NULL ? &c->output : &c->output_last->next) = output;
+    c->output_last = output;
+    c->output_bytes += part.len;
+    return true;
+}
+
+void http_conn_write(struct http_conn *c, const struct http_part *parts, size_t count)
+{
+    uv_buf_t bufs[1 + HTTP_PARTS_MAX];
+    size_t len = 0;
+    if (c->state == CONN_CLOSED)
+        return;
+    for (size_t i = 0; i < count; i++) {
+        bufs[i] = as_uv_buf(parts[i].at, parts[i].len);
+        len += parts[i].len;
+    }
+    if (c->output == NULL && len <= HTTP_SLICE_BYTES) {
+        send_clear_text(c, bufs, (unsigned)count);
+        return;
+    }
+    for (size_t i = 0; i < count; i++) {
+        if (parts[i].len > 0 && !keep_output(c, parts[i])) {
+            http_conn_close(c);
+            return;
+        }
+    }
+    await_turn(c);
+}
+
+void http_conn_drop_output(struct http_conn *c)
+{
+    if (c->is_writer)
+        leave_writers(c);
+    while (c->output != NULL)
+        consume_output(c, c->output->rest.len);
 }

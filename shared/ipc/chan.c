@@ -1,8 +1,10 @@
 #include "shared/ipc/chan.h"
 
+#include "shared/base/clock.h"
 #include "shared/base/err.h"
 #include "shared/base/fd.h"
 #include "shared/base/log.h"
+#include "shared/base/log_repeat.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -35,6 +37,7 @@ struct chan {
     size_t queued_bytes;
     struct chan_queued *queue_head;
     struct chan_queued **queue_tail;
+    struct log_repeat full_log, fd_log;
     alignas(16) unsigned char body[MSG_BODY_MAX_BYTES];
 };
 
@@ -129,7 +132,14 @@ static int log_violation(const struct chan *c, const char *message, unsigned typ
     return OC_EPROTO;
 }
 
-/* Returns 0, -EAGAIN, OC_EFULL (out of memory, or too many fds in transit) or OC_ECLOSED. */
+static void log_lost_fd(struct chan *c, const struct msg_spec *spec)
+{
+    if (log_repeat_note(&c->fd_log, 0, clock_mono_ns()))
+        LOG_WARN("A request between two processes fails for lack of file descriptors: check ulimit -n",
+                 LOG_S("peer", proc_role_name(c->peer)), LOG_S("type", spec->name), LOG_E(-EMFILE));
+}
+
+/* Returns 0, -EAGAIN, OC_EFULL (out of memory), -EMFILE (too many fds in transit) or OC_ECLOSED. */
 static int send_now(struct chan *c, const struct msg_header *header, const void *body, int fd)
 {
     struct iovec iov[2] = {
@@ -158,8 +168,9 @@ static int send_now(struct chan *c, const struct msg_header *header, const void 
             return -EAGAIN;
         case ENOMEM:
         case ENOBUFS:
-        case ETOOMANYREFS:
             return OC_EFULL;
+        case ETOOMANYREFS:
+            return -EMFILE;
         case EPIPE:
         case ECONNRESET:
         case ENOTCONN:
@@ -168,6 +179,8 @@ static int send_now(struct chan *c, const struct msg_header *header, const void 
             LOG_ERROR("Cannot send to another process", LOG_S("peer", proc_role_name(c->peer)), LOG_E(-errno));
             break;
         }
+        /* A peer that is still alive must see the end, or it would wait for answers on a half-open channel. */
+        (void)shutdown(c->fd, SHUT_WR);
         c->send_ended = true;
         queue_drop_all(c);
         return OC_ECLOSED;
@@ -183,7 +196,8 @@ static int queue_push(struct chan *c, const struct msg_header *header, const voi
     q->header = *header;
     q->fd = fd;
     memcpy(q->body, body, header->body_bytes);
-    if (queued_cost(q) > c->queue_cap_bytes - c->queued_bytes) {
+    /* A supervisor that was suspended pings before it has read its backlog. Only one PONG is ever due. */
+    if (c->queued_bytes + queued_cost(q) > c->queue_cap_bytes && header->type != MSG_PONG) {
         free(q);
         return OC_EFULL;
     }
@@ -191,7 +205,7 @@ static int queue_push(struct chan *c, const struct msg_header *header, const voi
         q->fd = fcntl(fd, F_DUPFD_CLOEXEC, 3);
         if (q->fd < 0) {
             free(q);
-            return OC_EFULL;
+            return -EMFILE;
         }
     }
     *c->queue_tail = q;
@@ -200,23 +214,31 @@ static int queue_push(struct chan *c, const struct msg_header *header, const voi
     return 0;
 }
 
+static int send_or_queue(struct chan *c, const struct msg_header *header, const void *body, int fd)
+{
+    const int rc = c->queue_head == NULL ? send_now(c, header, body, fd) : -EAGAIN;
+    return rc == -EAGAIN ? queue_push(c, header, body, fd) : rc;
+}
+
 int chan_send(struct chan *c, enum msg_type type, uint64_t request_id, const void *body, int fd)
 {
     const struct msg_spec *spec = msg_spec_get(type);
     struct msg_header header = {.type = type, .request_id = request_id, .incarnation = c->self_incarnation};
     const char *why = find_violation(c, spec, c->self, c->peer, spec != NULL ? spec->body_bytes : 0, fd >= 0);
-    int rc;
     if (spec == NULL || why != NULL)
         return log_violation(c, "Not sending a message that violates the protocol", type, why);
     if (c->broken || c->send_ended)
         return OC_ECLOSED;
     header.body_bytes = (uint32_t)spec->body_bytes;
-    if (c->queue_head == NULL) {
-        rc = send_now(c, &header, body, fd);
-        if (rc != -EAGAIN)
-            return rc;
+    int rc = send_or_queue(c, &header, body, fd);
+    if (rc == -EMFILE) {
+        log_lost_fd(c, spec);
+        return spec->fd_rule == MSG_FD_MAY ? send_or_queue(c, &header, body, -1) : OC_EFULL;
     }
-    return queue_push(c, &header, body, fd);
+    if (rc == OC_EFULL && log_repeat_note(&c->full_log, 0, clock_mono_ns()))
+        LOG_WARN("Dropping a message, because the queue to another process is full",
+                 LOG_S("peer", proc_role_name(c->peer)), LOG_S("type", spec->name));
+    return rc;
 }
 
 /* Ignores errors: reading finds out when the peer is gone. */
@@ -280,16 +302,24 @@ static int receive_one(struct chan *c, chan_handler_fn handler, void *ctx)
         return OC_ECLOSED;
 
     size_t body_bytes = (size_t)n < sizeof header ? 0 : (size_t)n - sizeof header;
+    const struct msg_spec *spec = msg_spec_get(header.type);
+    const bool has_lost_fd = n_fds == 0 && (msg.msg_flags & MSG_CTRUNC) != 0;
     if ((size_t)n < sizeof header || (msg.msg_flags & MSG_TRUNC) || header.body_bytes != body_bytes)
         why = "its length is not what its header says";
-    else if (n_fds > 1 || (msg.msg_flags & MSG_CTRUNC))
-        why = "it carries several file descriptors, or this process has none left";
+    else if (n_fds > 1)
+        why = "it carries several file descriptors";
     else
-        why = find_violation(c, msg_spec_get(header.type), c->peer, c->self, body_bytes, n_fds == 1);
+        why = find_violation(c, spec, c->peer, c->self, body_bytes, n_fds == 1 || has_lost_fd);
     if (why != NULL) {
         fd_close(&fd);
         c->broken = true;
         return log_violation(c, "Closing the channel to a process that violated the protocol", header.type, why);
+    }
+
+    if (has_lost_fd) {
+        log_lost_fd(c, spec);
+        if (spec->fd_rule == MSG_FD_MUST)
+            return -EMFILE;
     }
 
     struct chan_msg out = {

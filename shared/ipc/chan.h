@@ -2,7 +2,10 @@
  * SOCK_SEQPACKET socket. The owner polls chan_fd() for chan_want() and calls chan_step(). Not thread-safe.
  *
  * A channel ends when it receives a message that proto/messages.def does not allow, because of its type, size, sender,
- * phase or fd. Then chan_step returns OC_EPROTO, and the owner must call chan_close. */
+ * phase or fd. Then chan_step returns OC_EPROTO, and the owner must call chan_close.
+ *
+ * A full queue rejects one message, and never ends the channel. If either process has no descriptor left, a message
+ * whose fd is optional (FD_MAY) arrives without it, so that only its own request fails. */
 #ifndef OC_SHARED_IPC_CHAN_H
 #define OC_SHARED_IPC_CHAN_H
 
@@ -45,11 +48,12 @@ short chan_want(const struct chan *c);
 void chan_set_phase(struct chan *c, enum msg_phase phase);
 
 /* Sends or queues a message. Copies the body and borrows `fd` (-1: none). Returns 0, OC_EFULL (the peer does not read),
- * OC_ECLOSED, or OC_EPROTO (the message is not legal here, which is a bug). */
+ * OC_ECLOSED, or OC_EPROTO (the message is not legal here, which is a bug). Logs a rejected message. */
 int chan_send(struct chan *c, enum msg_type type, uint64_t request_id, const void *body, int fd);
 
 /* Sends queued messages, then receives at most CHAN_BATCH messages and calls the handler for each. More may be left, so
- * the fd must be polled level-triggered. Returns 0, OC_ECLOSED, OC_EPROTO or the handler's error. */
+ * the fd must be polled level-triggered. Returns 0, OC_ECLOSED, OC_EPROTO, the handler's error, or -EMFILE if a
+ * required fd could not be received. */
 #define CHAN_BATCH 64
 int chan_step(struct chan *c, chan_handler_fn handler, void *ctx);
 

@@ -6,7 +6,6 @@
 #include <errno.h>
 #include <poll.h>
 #include <stdlib.h>
-#include <sys/socket.h>
 
 static void on_event(uv_poll_t *poll, int status, int events);
 
@@ -68,9 +67,4 @@ int chan_poll_send(struct chan_poll *p, enum msg_type type, uint64_t request_id,
     int rc = chan_send(p->chan, type, request_id, body, fd);
     update_events(p);
     return rc;
-}
-
-void chan_poll_break(struct chan_poll *p)
-{
-    (void)shutdown(chan_fd(p->chan), SHUT_RDWR);
 }

@@ -23,7 +23,5 @@ void chan_poll_close(struct chan_poll *p);
 
 /* Like chan_send. Returns OC_ECLOSED if there is no channel. */
 int chan_poll_send(struct chan_poll *p, enum msg_type type, uint64_t request_id, const void *body, int fd);
-/* Shuts the channel down. The loop calls on_end later. */
-void chan_poll_break(struct chan_poll *p);
 
 #endif

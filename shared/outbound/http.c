@@ -24,7 +24,9 @@ static size_t on_data(char *data, size_t size, size_t count, void *ctx)
 {
     struct outbound_call *call = ctx;
     const size_t max_bytes = call->client->options.reply_max_bytes;
-    const int rc = reply_buffer_add(&call->received, data, size * count, max_bytes);
+    int rc = -ENOBUFS;
+    if (memory_budget_resize(call->client->options.reply_budget, &call->reply_share, call->received.len + size * count))
+        rc = reply_buffer_add(&call->received, data, size * count, max_bytes);
     if (rc < 0)
         reply_fail_to_read(&call->reply, rc, max_bytes);
     return rc < 0 ? 0 : size * count;

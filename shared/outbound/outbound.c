@@ -35,6 +35,7 @@ static void release_transport(struct outbound_call *call)
 static void free_call(struct outbound_call *call)
 {
     release_transport(call);
+    memory_budget_release(call->client->options.reply_budget, &call->reply_share);
     free(call->reply.body);
     free(call->body);
     free(call);
@@ -111,6 +112,7 @@ static void dispatch(uv_idle_t *dispatcher)
             uv_idle_stop(dispatcher);
             break;
         }
+        memory_budget_release(o->options.reply_budget, &call->reply_share);
         call->done(call->ctx, &call->reply);
         remove_call(o, call);
     }

@@ -6,6 +6,8 @@
 #ifndef OC_SHARED_OUTBOUND_OUTBOUND_H
 #define OC_SHARED_OUTBOUND_OUTBOUND_H
 
+#include "shared/base/memory_budget.h"
+
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -32,9 +34,10 @@ struct outbound_endpoint {
 
 /* The client borrows what the pointers refer to. */
 struct outbound_options {
-    size_t reply_max_bytes;      /* after decompression */
-    uint64_t connect_timeout_ms; /* 0: the request's timeout */
-    bool uses_proxy_variables;   /* as the curl command does; a worker's sandbox would deny the connection */
+    size_t reply_max_bytes;             /* after decompression */
+    struct memory_budget *reply_budget; /* for all replies until their callbacks are called; may be NULL */
+    uint64_t connect_timeout_ms;        /* 0: the request's timeout */
+    bool uses_proxy_variables;          /* as the curl command does; a worker's sandbox would deny the connection */
     struct outbound_endpoint endpoints[OUTBOUND_ENDPOINTS_MAX];
 };
 

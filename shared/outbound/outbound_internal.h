@@ -47,6 +47,7 @@ struct outbound_call {
     size_t body_len;
     uint64_t timeout_ms, deadline_ms;
     struct outbound_reply reply;
+    size_t reply_share; /* of options.reply_budget */
     outbound_done_fn done;
     void *ctx;
     /* WebSocket and IPC: */

@@ -66,6 +66,8 @@ static void on_message(void *ctx, const char *data, size_t len)
     p->call->reply.status = 200;
     p->call->reply.body = stream_keep_message(p->stream, len);
     p->call->reply.body_len = len;
+    p->call->reply_share = p->stream->input_share;
+    p->stream->input_share = 0;
     outbound_set_state(p->call, OUTBOUND_DONE);
     detach_call(p);
     p->idle_since_ms = clock_mono_ms();

@@ -46,6 +46,8 @@ void reply_fail_to_read(struct outbound_reply *reply, int rc, size_t max_bytes)
 {
     if (rc == -EMSGSIZE)
         reply_fail(reply, OC_ERANGE, "the answer is larger than %zu bytes", max_bytes);
+    else if (rc == -ENOBUFS)
+        reply_fail(reply, -EIO, "too many large answers at once: try again");
     else
         reply_fail(reply, -EIO, "%s", err_text(rc));
 }

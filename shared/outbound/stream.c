@@ -260,6 +260,7 @@ void stream_free(struct stream *s)
         (void)close(s->fd);
     transfer_close(&s->transfer);
     frames_free(s->frames);
+    memory_budget_release(s->transfer.client->options.reply_budget, &s->input_share);
     free(s->input.data);
     while (s->output != NULL)
         drop_first_output(s);

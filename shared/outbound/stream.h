@@ -34,6 +34,7 @@ struct stream {
     int polled_events;
     bool has_unread;           /* TLS may hold bytes that the socket no longer shows */
     struct reply_buffer input; /* the handshake response, or an IPC message */
+    size_t input_share;        /* of the client's reply budget, for the message that is arriving */
     struct json_stream json;
     struct frames *frames; /* NULL for IPC */
     char key[HANDSHAKE_KEY_SIZE];

@@ -92,7 +92,12 @@ static int decode_ipc(struct stream *s, const char *data, size_t len)
 
 void stream_decode(struct stream *s, const char *data, size_t len)
 {
-    const int rc = s->frames != NULL ? decode_websocket(s, data, len) : decode_ipc(s, data, len);
+    struct memory_budget *budget = s->transfer.client->options.reply_budget;
+    int rc = -ENOBUFS;
+    if (memory_budget_resize(budget, &s->input_share, s->input_share + len))
+        rc = s->frames != NULL ? decode_websocket(s, data, len) : decode_ipc(s, data, len);
+    if (!stream_is_inside_message(s))
+        memory_budget_release(budget, &s->input_share);
     if (rc == 0 || s->state == STREAM_ENDED)
         return;
     end_with_close_frame(s, rc == -EMSGSIZE   ? WSLAY_CODE_MESSAGE_TOO_BIG

@@ -11,6 +11,7 @@
 #include <string.h>
 
 #define LOOPBACK_HOSTS "localhost,127.0.0.0/8,::1"
+#define ADDRESS_CACHE_S 1L
 
 /* op-node reads the same NO_PROXY. Go also accepts "*.domain", "host:port" and a "*" among other entries, which
  * libcurl would ignore. */
@@ -69,6 +70,8 @@ int transfer_open(struct transfer *t, const char *url, const char *ca_file, uint
     (void)curl_easy_setopt(easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
     /* libcurl divides this time among the addresses of a name. */
     (void)curl_easy_setopt(easy, CURLOPT_CONNECTTIMEOUT_MS, (long)(connect_ms > 0 ? connect_ms : timeout_ms));
+    /* libcurl's default of 60 s ignores the record's TTL, and would keep a replaced pod unreachable for that long. */
+    (void)curl_easy_setopt(easy, CURLOPT_DNS_CACHE_TIMEOUT, ADDRESS_CACHE_S);
     curl_loop_track_sockets(t);
     name_lookups_limit(easy, url);
     if (ca_file == NULL)

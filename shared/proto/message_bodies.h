@@ -46,6 +46,12 @@ struct msg_drain {
 struct msg_peer {
     uint32_t role;
     uint32_t incarnation;
+    uint64_t serial; /* of the channel, so that news of an earlier one is not taken for news of this one */
+};
+
+struct msg_peer_state {
+    uint64_t serial;
+    uint64_t is_open;
 };
 
 struct msg_page {
@@ -196,7 +202,7 @@ enum ready_reason {
     READY_NO_LEADER,    /* it has not heard a leader for a while */
     /* Peers are told these. Older versions read them as READY_UNKNOWN. */
     READY_RIVAL,        /* its cluster is new, and a sequencer outside of it builds the same chain */
-    READY_NO_RPC,       /* its rpcd is down or keeps exiting, so op-node cannot commit */
+    READY_NO_RPC,       /* its rpcd is down, unstable or cut off from consensus, so op-node cannot commit */
     READY_COMPARING,    /* its op-node went back, and consensus waits for evidence */
     READY_OTHER_BRANCH, /* its op-node is on blocks that consensus does not have */
     READY_REFUSES,      /* its op-node has got the next block of consensus, and does not take it */
@@ -522,8 +528,10 @@ struct commit_stamps {
     uint64_t applied;
 };
 
+#define COMMIT_IN_FD UINT64_MAX
+
 struct msg_commit {
-    uint64_t offset; /* in the ring; ignored with an fd */
+    uint64_t offset; /* in the ring, or COMMIT_IN_FD */
     uint64_t len;    /* of the payload record */
     uint64_t deadline_mono_ns;
     struct block_id block;
@@ -563,15 +571,22 @@ struct msg_order {
     uint64_t deadline_mono_ns;
 };
 
+/* After a rewind for a bad hash, another payload can have the same number and hash. The time tells them apart. */
+struct payload_identity {
+    struct block_id block;
+    uint64_t head_changed_ms;
+};
+
 struct msg_payload_get {
-    struct block_id block; /* by its number; 0: the head */
-    uint64_t is_discarded; /* a block that is no longer in the chain. Its hash is optional */
+    struct block_id block;         /* by its number; 0: the head */
+    uint64_t is_discarded;         /* a block that is no longer in the chain. Its hash is optional */
+    struct payload_identity known; /* of the payload that rpcd still has; all zero: none */
 };
 
 struct msg_payload_result {
-    int32_t rc; /* 0: the message has an fd; OC_EUNKNOWN: the window does not have this payload */
-    uint32_t reserved;
-    struct block_id block;
+    int32_t rc;            /* OC_EUNKNOWN: the payload is not retained */
+    uint32_t is_unchanged; /* it is the known one, so the message has no fd */
+    struct payload_identity version;
     uint64_t bytes;
 };
 

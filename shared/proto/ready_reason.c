@@ -30,7 +30,7 @@ const struct ready_reason_words *ready_reason_words(uint32_t reason)
         [READY_OTHER_CHAIN] = {"other_chain", "on another chain", "op-node follows another chain"},
         [READY_SHARED_NODE] = {"shared_node", "shares its op-node", "another member has the same op-node"},
         [READY_DRAINED] = {"drained", "drained", "drained by an operator"},
-        [READY_NO_RPC] = {"no_rpc", "rpcd down", "rpcd is down or keeps exiting"},
+        [READY_NO_RPC] = {"no_rpc", "rpcd down", "rpcd is down, keeps exiting or cannot reach consensus"},
     };
     return &table[reason < READY_REASON_COUNT ? reason : READY_UNKNOWN];
 }

@@ -15,6 +15,7 @@
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -39,6 +40,15 @@ static void ignore_signals(void)
     static const int ignored[] = {SIGPIPE, SIGINT, SIGTERM, SIGHUP};
     for (size_t i = 0; i < sizeof ignored / sizeof ignored[0]; i++)
         (void)signal(ignored[i], SIG_IGN);
+}
+
+/* The usual soft limit of 1,024 exists for programs that use select(). No worker does. */
+static uint64_t raise_descriptor_limit(void)
+{
+    struct rlimit files = {0};
+    (void)getrlimit(RLIMIT_NOFILE, &files);
+    const bool is_raised = setrlimit(RLIMIT_NOFILE, &(struct rlimit){files.rlim_max, files.rlim_max}) == 0;
+    return is_raised ? files.rlim_max : files.rlim_cur;
 }
 
 static bool is_seqpacket_socket(int fd)
@@ -124,6 +134,7 @@ int worker_open(struct worker *w, enum proc_role role, void *ret_config, size_t 
     fd_close(&config_fd);
     memcpy(&common, ret_config, sizeof common);
     start_logging(&common);
+    w->descriptor_limit = raise_descriptor_limit();
     crash_install(build_id());
     if (role != ROLE_CONSENSUS)
         memory_offer();

@@ -32,6 +32,7 @@ struct worker {
     struct page_writer *page;
     bool draining;
     uint64_t drain_deadline_ns;
+    uint64_t descriptor_limit; /* the soft limit, which worker_open has raised as far as possible */
     size_t config_bytes;
     /* Optional; set both after worker_open. Gets new settings: the struct of this role, valid only during the call.
      * Returns 0, or a negative code with a message of at most TEXT_SIZE bytes, and has then changed nothing. */

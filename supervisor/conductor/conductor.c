@@ -216,6 +216,18 @@ void conductor_on_worker(struct conductor *c, uint64_t now_ns, enum proc_role ro
     run(c);
 }
 
+void conductor_set_rpcd_cut_off(struct conductor *c, uint64_t now_ns, bool is_cut_off)
+{
+    if (is_cut_off == c->facts.rpcd.is_cut_off)
+        return;
+    if (is_cut_off)
+        LOG_ERROR("rpcd has no channel to consensus, so this node cannot commit; retrying");
+    take_time(c, now_ns);
+    look(c);
+    c->facts.rpcd.is_cut_off = is_cut_off;
+    run(c);
+}
+
 void conductor_on_node(struct conductor *c, uint64_t now_ns, bool up, uint32_t incarnation)
 {
     take_time(c, now_ns);

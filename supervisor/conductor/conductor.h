@@ -52,6 +52,9 @@ int conductor_on_message(struct conductor *c, uint64_t now_ns, struct chan_msg *
 /* A worker entered its running phase (messages may be sent to it) or left it. */
 void conductor_on_worker(struct conductor *c, uint64_t now_ns, enum proc_role role, bool up);
 
+/* Sets whether rpcd runs without a channel to consensus, so that op-node cannot commit. Only a change has an effect. */
+void conductor_set_rpcd_cut_off(struct conductor *c, uint64_t now_ns, bool is_cut_off);
+
 /* The managed op-node was spawned or has exited. */
 void conductor_on_node(struct conductor *c, uint64_t now_ns, bool up, uint32_t incarnation);
 

@@ -8,7 +8,7 @@ uint64_t backoff_on_death(struct backoff *b, bool was_ready, uint64_t ran_ms, ui
     uint64_t delay_ms = BACKOFF_FIRST_MS;
     if (was_ready) {
         b->was_ever_ready = true;
-        if (ran_ms >= BACKOFF_STABLE_MS)
+        if (ran_ms >= (b->stable_ms != 0 ? b->stable_ms : BACKOFF_STABLE_MS))
             b->deaths = 0;
     } else if (b->failed_starts < UINT32_MAX) {
         b->failed_starts++;

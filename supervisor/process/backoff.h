@@ -1,7 +1,7 @@
 /* Decides when a process that died is restarted. Pure.
  *
  * The first restart is immediate if the process was ready. Each further death doubles the delay, up to a cap, until the
- * process has run for BACKOFF_STABLE_MS. backoff_is_final tells when to give up instead. */
+ * process has run for `stable_ms`. backoff_is_final tells when to give up instead. */
 #ifndef OC_SUPERVISOR_PROCESS_BACKOFF_H
 #define OC_SUPERVISOR_PROCESS_BACKOFF_H
 
@@ -14,6 +14,7 @@
 #define BACKOFF_START_TRIES 5
 
 struct backoff {
+    uint64_t stable_ms;  /* 0: BACKOFF_STABLE_MS */
     uint32_t deaths;     /* since the last stable run */
     bool was_ever_ready; /* since the supervisor started */
     uint32_t failed_starts;

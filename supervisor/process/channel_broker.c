@@ -6,6 +6,11 @@
 
 #include <sys/socket.h>
 
+/* The shortest time between two channels, so that one which always fails does not keep three processes busy. */
+#define REOPEN_PAUSE_NS (50 * MS_NS)
+/* A consensus process that is silent for this long has been killed as hung, so the channel must be at fault. */
+#define CONFIRM_LIMIT_NS ((WORKER_CHANNEL_PONG_LIMIT_CONSENSUS_MS + 1000) * MS_NS)
+
 static bool is_up(const struct worker_channel *w)
 {
     return w->chan != NULL && (w->child->state == LIFE_STARTING || w->child->state == LIFE_RUNNING);
@@ -35,31 +40,81 @@ static void send_listener(struct worker_channel *to, enum listener_kind kind, ui
     (void)worker_channel_send(to, MSG_LISTENER, 0, &listener, fd);
 }
 
-static void connect_peers(struct broker *b)
+static void connect_peers(struct broker *b, uint64_t now_ns)
 {
-    const struct msg_peer consensus = {.role = ROLE_CONSENSUS, .incarnation = b->consensus->child->incarnation};
-    const struct msg_peer rpcd = {.role = ROLE_RPCD, .incarnation = b->rpcd->child->incarnation};
+    struct peer_channel *p = &b->peers;
     int fds[2];
-    if (b->peers_are_connected || !is_up(b->consensus) || !is_up(b->rpcd))
-        return;
-    int rc = fd_make_socketpair(fds);
+    p->attempt_ns = now_ns;
+    const int rc = fd_make_socketpair(fds);
     if (rc < 0) {
-        LOG_ERROR("Cannot connect rpcd to consensus", LOG_E(rc));
-        child_request_kill(b->rpcd->child, "it cannot be connected to consensus");
+        if (log_repeat_note(&p->failure_log, (uint64_t)-rc, now_ns))
+            LOG_ERROR("Cannot connect rpcd to consensus; retrying", LOG_E(rc));
         return;
     }
+    p->state = PEER_CHANNEL_UNCONFIRMED;
+    p->serial++;
+    const struct msg_peer consensus = {ROLE_CONSENSUS, b->consensus->child->incarnation, p->serial};
+    const struct msg_peer rpcd = {ROLE_RPCD, b->rpcd->child->incarnation, p->serial};
     (void)worker_channel_send(b->consensus, MSG_PEER_UP, 0, &rpcd, fds[0]);
     (void)worker_channel_send(b->rpcd, MSG_PEER_UP, 0, &consensus, fds[1]);
     fd_close(&fds[0]);
     fd_close(&fds[1]);
-    b->peers_are_connected = true;
 }
 
-void broker_on_started(struct broker *b, struct worker_channel *w)
+void broker_on_peer_state(struct broker *b, const struct msg_peer_state *state, uint64_t now_ns)
+{
+    struct peer_channel *p = &b->peers;
+    if (state->serial != p->serial || p->state == PEER_CHANNEL_NONE)
+        return;
+    if (state->is_open == 0) {
+        p->state = PEER_CHANNEL_NONE;
+        p->is_reopened = true;
+        return;
+    }
+    /* The end of a channel is not logged, because it usually means that consensus is exiting. */
+    if (p->is_reopened && log_repeat_note(&p->reopen_log, 0, now_ns))
+        LOG_WARN("The channel between rpcd and consensus had ended, and was reopened");
+    p->state = PEER_CHANNEL_OPEN;
+    p->missing_ns = 0;
+}
+
+uint64_t broker_tick(struct broker *b, uint64_t now_ns)
+{
+    struct peer_channel *p = &b->peers;
+    /* While consensus starts, it may read its log for minutes without answering. */
+    if (p->state == PEER_CHANNEL_OPEN || b->consensus->child->state != LIFE_RUNNING ||
+        b->rpcd->child->state != LIFE_RUNNING) {
+        p->missing_ns = 0;
+        return UINT64_MAX;
+    }
+    if (p->missing_ns == 0)
+        p->missing_ns = now_ns;
+    const uint64_t due_ns = p->state == PEER_CHANNEL_NONE
+                                ? p->attempt_ns + REOPEN_PAUSE_NS
+                                : limit_longer(p->attempt_ns, p->missing_ns) + CONFIRM_LIMIT_NS;
+    if (now_ns >= due_ns)
+        connect_peers(b, now_ns);
+    return now_ns + REOPEN_PAUSE_NS;
+}
+
+bool broker_is_rpcd_cut_off(const struct broker *b, uint64_t now_ns)
+{
+    return b->peers.missing_ns != 0 && now_ns >= b->peers.missing_ns + PACE_ANSWER_MS * MS_NS;
+}
+
+void broker_replace_admin_socket(struct broker *b, int fd)
+{
+    b->admin_fd = fd;
+    if (is_up(b->rpcd))
+        send_listener(b->rpcd, LISTENER_ADMIN, 0, fd);
+}
+
+void broker_on_started(struct broker *b, struct worker_channel *w, uint64_t now_ns)
 {
     const struct msg_empty empty = {0};
     /* Connect first: once rpcd names a leader, clients send requests that need consensus. */
-    connect_peers(b);
+    if (b->peers.state == PEER_CHANNEL_NONE && is_up(b->consensus) && is_up(b->rpcd))
+        connect_peers(b, now_ns);
     if (w == b->rpcd || w == b->relay)
         send_page(w, ROLE_SUPERVISOR, 1, b->page_fd);
     share_page(b->consensus, b->rpcd, w);
@@ -83,9 +138,10 @@ void broker_on_gone(struct broker *b, struct worker_channel *w)
     struct worker_channel *other = w == b->consensus ? b->rpcd : b->consensus;
     if (w == b->consensus && is_up(b->relay))
         (void)worker_channel_send(b->relay, MSG_PEER_DOWN, 0, &gone, -1);
-    if (!b->peers_are_connected || (w != b->consensus && w != b->rpcd))
+    if (w != b->consensus && w != b->rpcd)
         return;
-    b->peers_are_connected = false;
-    if (is_up(other))
+    if (b->peers.state != PEER_CHANNEL_NONE && is_up(other))
         (void)worker_channel_send(other, MSG_PEER_DOWN, 0, &gone, -1);
+    b->peers.state = PEER_CHANNEL_NONE;
+    b->peers.is_reopened = false;
 }

@@ -58,6 +58,7 @@ static uint64_t check_health(const struct situation *s, const struct course *cou
         COND_IF(WITNESS, f->opts->raft_witness) | COND_IF(NODE_EXITED, f->node.sequencer == SEQUENCER_DOWN);
     if (!rpcd_health_serves(&f->rpcd, f->now_ns))
         found |= f->rpcd.is_up ? COND(RPCD_UNSTABLE) : COND(RPCD_DOWN);
+    found |= COND_IF(RPCD_DOWN, f->rpcd.is_cut_off);
     /* A leader's sequencer leaves orphaned blocks by itself, and its disk shows in its commits. */
     if (!cluster_is_led_here(&f->cluster))
         found |= COND_IF(ORPHANED, f->place.placement == PLACED_DOOMED) |

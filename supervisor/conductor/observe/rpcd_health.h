@@ -7,6 +7,7 @@
 
 struct rpcd_life {
     bool is_up;
+    bool is_cut_off;           /* it has no channel to consensus */
     uint64_t down_ns;          /* when it last ended */
     uint64_t repeats_until_ns; /* another exit before then is a crash loop */
     uint64_t doubted_until_ns; /* the end of the penalty for that */

@@ -80,7 +80,7 @@ static void answer_payload(struct fixture *f, const struct chan_msg *msg)
     int fd = -1;
     if (f->last_record != NULL) {
         result.rc = 0;
-        result.block = f->last_commit.block;
+        result.version.block = f->last_commit.block;
         result.bytes = f->last_commit.len;
         fd = fd_make_memfd("payload", 0);
         CHECK(fd >= 0 && fd_write_all(fd, f->last_record, f->last_commit.len) == 0 && fd_seal(fd, FD_SEALS_FINAL) == 0);
@@ -97,7 +97,7 @@ static int on_cons(void *ctx, struct chan_msg *msg)
     case MSG_RING:
         CHECK(!f->ring_open && ring_view_open(&f->ring, msg->fd, (size_t)64 << 20) == 0);
         f->ring_open = true;
-        return 0;
+        return chan_send(f->cons, MSG_RING_OPEN, 0, &(struct msg_empty){0}, -1);
     case MSG_COMMIT:
         take_commit(f, msg);
         return 0;
@@ -121,7 +121,7 @@ static int on_cons(void *ctx, struct chan_msg *msg)
 
 void fixture_consensus_up(struct fixture *f)
 {
-    const struct msg_peer peer = {ROLE_CONSENSUS, ++f->cons_incarnation};
+    const struct msg_peer peer = {.role = ROLE_CONSENSUS, .incarnation = ++f->cons_incarnation};
     int fds[2];
     pthread_mutex_lock(&f->lock);
     CHECK(fd_make_socketpair(fds) == 0);
@@ -138,7 +138,7 @@ void fixture_consensus_up(struct fixture *f)
 
 void fixture_consensus_down(struct fixture *f, bool tell_rpcd)
 {
-    const struct msg_peer peer = {ROLE_CONSENSUS, f->cons_incarnation};
+    const struct msg_peer peer = {.role = ROLE_CONSENSUS, .incarnation = f->cons_incarnation};
     pthread_mutex_lock(&f->lock);
     shutdown(chan_fd(f->cons), SHUT_RDWR); /* a close alone waits until the other thread's poll has ended */
     chan_close(f->cons);
@@ -171,6 +171,8 @@ static int on_sup(void *ctx, struct chan_msg *msg)
     case MSG_READY:
         chan_set_phase(f->sup, PHASE_RUNNING);
         f->is_running = true;
+        return 0;
+    case MSG_PEER_STATE:
         return 0;
     case MSG_END_NODE:
         f->end_request = msg->request_id;

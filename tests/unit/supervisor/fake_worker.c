@@ -145,6 +145,10 @@ static int on_message(void *ctx, struct chan_msg *msg)
         break;
     case MSG_PEER_UP:
         note(f, "peer_up");
+        if (f->role == ROLE_RPCD) {
+            const struct msg_peer_state open = {.serial = ((const struct msg_peer *)msg->body)->serial, .is_open = 1};
+            return chan_send(f->worker.sup, MSG_PEER_STATE, 0, &open, -1);
+        }
         break;
     case MSG_PEER_DOWN:
         note(f, "peer_down");

@@ -224,7 +224,7 @@ static void test_export_and_payload(void **state)
     /* any member serves payloads */
     cluster_wait_head(&cluster, 2, &tip.id, LEADER_MS);
     assert_int_equal(node_get_payload(&cluster, 2, 0), 0);
-    assert_memory_equal(&cluster.nodes[2].payload.block, &tip.id, sizeof tip.id);
+    assert_memory_equal(&cluster.nodes[2].payload.version.block, &tip.id, sizeof tip.id);
     assert_int_equal(cluster.nodes[2].payload.bytes, tip.len);
     assert_int_equal(node_get_payload(&cluster, 2, 1), OC_EUNKNOWN);
 }

@@ -111,7 +111,8 @@ static int start(SSL_CTX *tls, enum haste haste)
     o.idle_timeout_ms = haste == HASTY_READS ? 2000 : NEVER_MS;
     o.write_timeout_ms = haste == HASTY_WRITES ? 500 : NEVER_MS;
     o.write_queue_bytes = 65536;
-    o.unsent_total_bytes = 4u << 20;
+    o.answers_total_bytes = 12u << 20;
+    o.bodies_total_bytes = o.priority_bodies_total_bytes = 4 * MAX_BODY;
     o.handshake_timeout_ms = haste == HASTY_HANDSHAKES ? 1000 : NEVER_MS;
     o.max_handshakes = 3;
     o.handler = handle;

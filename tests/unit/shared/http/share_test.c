@@ -33,11 +33,17 @@ static unsigned handled, others_handled;
 static void handle(void *ctx, struct http_request *req)
 {
     (void)ctx;
-    if (strcmp(http_request_path(req), "/other") == 0)
+    if (strncmp(http_request_path(req), "/other", 6) == 0)
         others_handled++;
     else
         handled++;
     http_respond(req, 200, NULL, "", 0);
+}
+
+static bool has_priority(void *ctx, struct http_request *req)
+{
+    (void)ctx;
+    return strcmp(http_request_path(req), "/other/first") == 0;
 }
 
 static void turn(void)
@@ -79,6 +85,7 @@ static int setup(void **state)
     handled = others_handled = 0;
     http_server_options_init(&o);
     o.handler = handle;
+    o.has_priority = has_priority;
     assert_int_equal(uv_loop_init(&loop), 0);
     server = http_server_new(&loop, &o);
     assert_non_null(server);
@@ -129,9 +136,26 @@ static void test_regulars_do_not_wait(void **state)
     for (int i = 0; i < CROWD; i++)
         post(crowd[i], "/");
     post(other, "/other");
+    for (int i = 0; i < TURNS_MAX && others_handled == 1; i++)
+        turn();
+    assert_int_equal(others_handled, 2);
+    assert_int_equal(handled, 0);
+}
+
+static void test_request_with_priority_takes_one_turn(void **state)
+{
+    (void)state;
+    post(other, "/other/first");
+    for (int i = 0; i < CROWD; i++)
+        post(crowd[i], "/");
+    for (int i = 0; i < TURNS_MAX && handled < CROWD; i++)
+        turn();
+    for (int i = 0; i < CROWD; i++)
+        post(crowd[i], "/");
+    post(other, "/other/first");
     turn();
     assert_int_equal(others_handled, 2);
-    assert_in_range(handled, 0, TURN_BODIES_MAX);
+    assert_int_equal(handled, CROWD);
 }
 
 static void fill(int fd)
@@ -180,6 +204,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_many_bodies_take_many_turns, setup, teardown),
         cmocka_unit_test_setup_teardown(test_regulars_do_not_wait, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_request_with_priority_takes_one_turn, setup, teardown),
         cmocka_unit_test_setup_teardown(test_newcomers_get_their_share, setup, teardown),
         cmocka_unit_test_setup_teardown(test_regulars_get_their_share, setup, teardown),
     };

@@ -35,7 +35,7 @@ static int open_stream(void **state)
     helper_send_text(client, "GET / HTTP/1.1\r\nHost: a\r\nContent-Length: 4\r\n\r\nbody");
     for (stream = NULL; stream == NULL;)
         uv_run(&loop, UV_RUN_ONCE);
-    assert_int_equal(server->buffered_bytes, 0);
+    assert_int_equal(server->body_bytes[false], 0);
     assert_true(http_stream_send(stream, "a", 1, QUEUE_MAX_BYTES));
     return 0;
 }
@@ -58,7 +58,7 @@ static void a_client_that_does_not_read_is_given_up(void **state)
     while (count < 1000 && http_stream_send(stream, piece, sizeof piece, QUEUE_MAX_BYTES))
         count++;
     assert_in_range(count, QUEUE_MAX_BYTES / sizeof piece, 999);
-    assert_in_range(server->queued_bytes, 1, QUEUE_MAX_BYTES + sizeof piece);
+    assert_in_range(http_conn_unsent_bytes(server->conns), 1, QUEUE_MAX_BYTES + sizeof piece);
 }
 
 static void it_ends_when_the_client_goes(void **state)

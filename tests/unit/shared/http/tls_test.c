@@ -150,7 +150,7 @@ static void test_large_body(void **state)
     hang_up(ssl);
 }
 
-/* The long answers are larger than the limit for all unsent ones, and the last is still unencrypted at the close. */
+/* The long answers do not fit into the budget together, and the last is still unencrypted at the close. */
 static void test_pipelined_answers_keep_their_order(void **state)
 {
     SSL *ssl = dial(TLS1_3_VERSION);
@@ -158,12 +158,12 @@ static void test_pipelined_answers_keep_their_order(void **state)
     send_text(ssl, "GET /big?9000000 HTTP/1.1\r\nHost: a\r\n\r\n"
                    "GET /later HTTP/1.1\r\nHost: a\r\n\r\n"
                    "GET /big?70000 HTTP/1.1\r\nHost: a\r\n\r\n" HELLO
-                   "GET /big?3000000 HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n");
+                   "GET /big?4000000 HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n");
     expect_big(ssl, 9000000);
     expect_text(ssl, "later");
     expect_big(ssl, 70000);
     expect_text(ssl, "hello");
-    expect_big(ssl, 3000000);
+    expect_big(ssl, 4000000);
     expect_clean_end(ssl);
 }
 
@@ -181,14 +181,14 @@ static void test_client_that_does_not_read_is_closed(void **state)
 {
     SSL *ssl = dial(TLS1_3_VERSION);
     (void)state;
-    send_text(ssl, "GET /big?30000000 HTTP/1.1\r\nHost: a\r\n\r\n");
+    send_text(ssl, "GET /big?10000000 HTTP/1.1\r\nHost: a\r\n\r\n");
     usleep(1500000);
-    assert_in_range(helper_drain(SSL_get_fd(ssl)), 1, 20000000);
+    assert_in_range(helper_drain(SSL_get_fd(ssl)), 1000, 6000000);
     hang_up(ssl);
     /* What it had not read counts no more. */
     ssl = dial(TLS1_3_VERSION);
-    send_text(ssl, "GET /big?1000000 HTTP/1.1\r\nHost: a\r\n\r\n");
-    expect_big(ssl, 1000000);
+    send_text(ssl, "GET /big?10000000 HTTP/1.1\r\nHost: a\r\n\r\n");
+    expect_big(ssl, 10000000);
     hang_up(ssl);
 }
 

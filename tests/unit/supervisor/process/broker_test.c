@@ -66,9 +66,9 @@ static void rpcd_reaches_consensus_before_it_tells_of_a_leader(void **state)
         relay.link.page_fd = healthd.link.page_fd = consensus.link.page_fd = rpcd.link.page_fd = -1;
         b.page_fd = b.events_fd = b.rpc_fd = b.metrics_fd = b.admin_fd = -1;
         start(first, consensus_is_first ? ROLE_CONSENSUS : ROLE_RPCD, STDERR_FILENO);
-        broker_on_started(&b, &first->link);
+        broker_on_started(&b, &first->link, 1);
         start(second, consensus_is_first ? ROLE_RPCD : ROLE_CONSENSUS, STDERR_FILENO);
-        broker_on_started(&b, &second->link);
+        broker_on_started(&b, &second->link, 1);
         assert_int_equal(chan_step(rpcd.end, on_message, &seen), 0);
         assert_int_equal(seen.pages, 1);
         stop(&consensus);

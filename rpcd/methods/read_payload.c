@@ -1,0 +1,228 @@
+#include "rpcd/methods/read_payload.h"
+
+#include "rpcd/channels.h"
+#include "rpcd/methods/methods.h"
+#include "rpcd/rpcd.h"
+#include "shared/base/clock.h"
+#include "shared/base/err.h"
+#include "shared/base/fd.h"
+#include "shared/payload/json.h"
+
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+
+#define TIMEOUT_MS 5000
+/* The JSON is freed when nobody has asked for this long. */
+#define KEEP_MS 5000
+/* For the names and punctuation of the known fields. */
+#define JSON_FRAME_BYTES ((size_t)8 << 10)
+
+struct reader {
+    struct reader *next;
+    struct rpc_call *call;
+    struct msg_payload_get request;
+    /* The outcome of its round: */
+    struct http_buffer *json; /* NULL: `rc` says why there is none */
+    int rc;
+    const char *text;
+};
+
+struct payload_readers {
+    struct rpcd *app;
+    struct reader *waiting, **waiting_end;
+    struct reader *round; /* NULL: no round is under way */
+    struct http_buffer *json;
+    struct payload_identity version; /* of `json`, or of the record that is being encoded */
+    uv_timer_t expiry;
+    /* While a record is encoded: */
+    void *record;
+    size_t record_bytes, share;
+    struct payload_view view;
+    char *text;
+    size_t text_len;
+};
+
+static void start_round(struct payload_readers *all);
+
+static void forget_json(struct payload_readers *all)
+{
+    http_buffer_unref(all->json);
+    all->json = NULL;
+}
+
+static void on_expiry(uv_timer_t *timer)
+{
+    forget_json(timer->data);
+}
+
+static void answer(void *ctx)
+{
+    struct reader *r = ctx;
+    if (r->json != NULL)
+        rpc_reply_buffer(r->call, r->json, (struct json_span){r->json->data, r->json->len});
+    else if (r->rc == OC_EUNKNOWN)
+        rpc_reply_null(r->call);
+    else if (r->text != NULL)
+        rpc_reply_outcome(r->call, r->rc, r->text);
+    else
+        reply_consensus_failure(r->call, r->rc);
+    http_buffer_unref(r->json);
+    free(r);
+}
+
+/* With rc 0, the readers get all->json. `text` is a literal, or NULL for the usual text of `rc`. */
+static void finish_round(struct payload_readers *all, int rc, const char *text)
+{
+    struct reader *round = all->round;
+    for (struct reader *r = round; r != NULL; r = r->next) {
+        r->json = rc == 0 ? http_buffer_ref(all->json) : NULL;
+        r->rc = rc;
+        r->text = text;
+    }
+    for (struct reader *r = round, *next; r != NULL; r = next) {
+        next = r->next;
+        client_queue_add(&all->app->client_queue, CLIENT_QUEUE_OTHERS, answer, r);
+    }
+    all->round = NULL; /* only now, so that a reader who asks again at once waits for the others */
+    uv_timer_start(&all->expiry, on_expiry, KEEP_MS, 0);
+    start_round(all);
+}
+
+/* May run in a thread. */
+static void encode(void *ctx)
+{
+    struct payload_readers *all = ctx;
+    all->text = payload_record_to_json(&all->view, &all->text_len);
+    (void)munmap(all->record, all->record_bytes);
+}
+
+static void on_encoded(void *ctx)
+{
+    struct payload_readers *all = ctx;
+    struct memory_budget *budget = all->app->rpc.answer_budget;
+    memory_budget_release(budget, &all->share);
+    all->json = all->text != NULL ? http_buffer_new(budget, all->text, all->text_len) : NULL;
+    finish_round(all, all->json != NULL ? 0 : OC_ECORRUPT, "cannot convert the payload to JSON");
+}
+
+/* Returns why it cannot, or NULL. */
+static const char *start_encoding(struct payload_readers *all, int fd)
+{
+    uint64_t bytes;
+    if (fd < 0 || fd_check_sealed(fd, F_SEAL_SHRINK | F_SEAL_WRITE, &bytes) < 0 || bytes == 0)
+        return "the payload did not arrive from consensus: try again";
+    all->record_bytes = bytes;
+    all->record = mmap(NULL, bytes, PROT_READ, MAP_SHARED, fd, 0);
+    if (all->record == MAP_FAILED)
+        return "out of memory";
+    const char *problem = NULL;
+    if (payload_view_open(all->record, bytes, &all->view) != 0)
+        problem = "consensus sent an unusable payload";
+    else if (!memory_budget_resize(all->app->rpc.answer_budget, &all->share,
+                                   bytes + payload_json_content_bytes(&all->view) + JSON_FRAME_BYTES))
+        problem = HTTP_TOO_MANY_ANSWERS;
+    if (problem != NULL)
+        (void)munmap(all->record, bytes);
+    else
+        client_queue_work(&all->app->client_queue, CLIENT_QUEUE_OTHERS, bytes, encode, on_encoded, all);
+    return problem;
+}
+
+static void on_result(void *ctx, int rc, const void *body, int *fd)
+{
+    struct payload_readers *all = ctx;
+    const struct msg_payload_result *result = body;
+    if (rc < 0 || result->rc != 0) {
+        finish_round(all, rc < 0 ? rc : result->rc, NULL);
+        return;
+    }
+    if (result->is_unchanged != 0 && all->json != NULL) {
+        finish_round(all, 0, NULL);
+        return;
+    }
+    forget_json(all);
+    all->version = result->version;
+    const char *problem = start_encoding(all, *fd);
+    if (problem != NULL)
+        finish_round(all, OC_EFULL, problem);
+}
+
+static bool is_same_request(const struct msg_payload_get *a, const struct msg_payload_get *b)
+{
+    return a->is_discarded == b->is_discarded && block_id_equal(&a->block, &b->block);
+}
+
+/* Moves all readers with that request from the waiting ones to the round. */
+static void gather_round(struct payload_readers *all, const struct msg_payload_get *request)
+{
+    struct reader **round_end = &all->round, **link = &all->waiting;
+    while (*link != NULL) {
+        struct reader *r = *link;
+        if (is_same_request(&r->request, request)) {
+            *link = r->next;
+            *round_end = r;
+            round_end = &r->next;
+        } else {
+            link = &r->next;
+        }
+    }
+    *round_end = NULL;
+    all->waiting_end = link;
+}
+
+static void start_round(struct payload_readers *all)
+{
+    if (all->round != NULL || all->waiting == NULL)
+        return;
+    struct msg_payload_get request = all->waiting->request;
+    gather_round(all, &request);
+    uv_timer_stop(&all->expiry);
+    if (all->json != NULL)
+        request.known = all->version;
+    const int rc = channels_request(all->app->channels, ROLE_CONSENSUS, MSG_PAYLOAD_GET, &request, -1,
+                                    clock_mono_ns() + TIMEOUT_MS * MS_NS, on_result, all);
+    if (rc < 0)
+        finish_round(all, rc, NULL);
+}
+
+static void add_reader(struct rpc_call *call, const struct msg_payload_get *request)
+{
+    struct payload_readers *all = call->app->payload_readers;
+    struct reader *r = malloc(sizeof *r);
+    if (r == NULL) {
+        rpc_reply_error(call, JSONRPC_SERVER, "out of memory");
+        return;
+    }
+    *r = (struct reader){.call = call, .request = *request};
+    *all->waiting_end = r;
+    all->waiting_end = &r->next;
+    start_round(all);
+}
+
+void answer_latest_payload(struct rpc_call *call)
+{
+    add_reader(call, &(struct msg_payload_get){0});
+}
+
+void answer_discarded_payload(struct rpc_call *call)
+{
+    struct msg_payload_get get = {.is_discarded = 1};
+    if (!rpc_take_u64(call, 0, &get.block.number))
+        rpc_reply_error(call, JSONRPC_INVALID_PARAMS, "invalid argument 0: want a block number");
+    else if (call->args.count < 2 || call->args.value[1].at[0] != '"' || rpc_take_hash(call, 1, get.block.hash))
+        add_reader(call, &get);
+}
+
+struct payload_readers *payload_readers_new(struct rpcd *app)
+{
+    struct payload_readers *all = calloc(1, sizeof *all);
+    if (all == NULL)
+        return NULL;
+    all->app = app;
+    all->waiting_end = &all->waiting;
+    uv_timer_init(&app->loop, &all->expiry);
+    all->expiry.data = all;
+    return all;
+}

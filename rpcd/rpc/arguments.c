@@ -1,0 +1,35 @@
+/* Reads the arguments of a call, whose types jsonrpc_check_args has checked. */
+#include "rpcd/rpc/calls.h"
+
+#include "shared/payload/hex.h"
+
+bool rpc_take_u64(const struct rpc_call *call, unsigned index, uint64_t *ret)
+{
+    return index < call->args.count && json_u64_decode(call->args.value[index], ret) == 0; /* not null */
+}
+
+bool rpc_take_string(struct rpc_call *call, unsigned index, char *buf, size_t size)
+{
+    buf[0] = '\0';
+    if (json_span_is(call->args.value[index], "null") || json_string_decode(call->args.value[index], buf, size) >= 0)
+        return true;
+    rpc_reply_error(call, JSONRPC_INVALID_PARAMS, "invalid argument %u: longer than %zu bytes", index, size - 1);
+    return false;
+}
+
+bool rpc_take_flag(const struct rpc_call *call, unsigned index)
+{
+    return index < call->args.count && json_span_is(call->args.value[index], "true");
+}
+
+bool rpc_take_hash(struct rpc_call *call, unsigned index, uint8_t ret_hash[HASH_SIZE])
+{
+    char text[2 * HASH_SIZE + 8];
+    if (index < call->args.count &&
+        json_string_decode(call->args.value[index], text, sizeof text) == 2 + 2 * HASH_SIZE && text[0] == '0' &&
+        text[1] == 'x' && hex_decode(text + 2, 2 * (size_t)HASH_SIZE, ret_hash) == 0)
+        return true;
+    rpc_reply_error(call, JSONRPC_INVALID_PARAMS, "invalid argument %u: want a block hash, 0x and 64 hex digits",
+                    index);
+    return false;
+}
