@@ -2,6 +2,7 @@
 #include "supervisor/runtime_internal.h"
 
 #include "shared/base/clock.h"
+#include "shared/base/crc32c.h"
 #include "shared/base/err.h"
 #include "shared/base/fd.h"
 #include "shared/base/log.h"
@@ -35,8 +36,8 @@ static void note_in_node_log(const struct child *c, enum node_log_kind kind)
     child_describe_end(c, how, sizeof how);
     if (kind == NODE_LOG_ENDED)
         snprintf(text, sizeof text, "process %d: %s", (int)c->last_pid, how);
-    else if (c->pid != 0)
-        snprintf(text, sizeof text, "process %d started", (int)c->pid);
+    else if (c->last_pid != 0)
+        snprintf(text, sizeof text, "process %d started", (int)c->last_pid);
     node_log_add(&node_log, clock_wall_ms(), kind, text, strlen(text));
 }
 
@@ -74,7 +75,7 @@ static void on_spawned(void *ctx, struct child *c, bool ok)
     /* If the child's end stayed open here, the channel would not end when the child dies. */
     fd_close(&rt->spawn_control_fd);
     fd_close(&rt->spawn_config_fd);
-    if (channel == NULL)
+    if (!ok && channel == NULL)
         note_in_node_log(c, NODE_LOG_STARTED);
     else if (!ok)
         worker_channel_close(channel);
@@ -137,14 +138,15 @@ static void worker_changed(struct runtime *rt, struct child *c, struct worker_ch
 static void node_changed(struct runtime *rt, struct child *c, enum lifecycle_state old, uint64_t now_ns)
 {
     if (c->state == LIFE_STARTING && old == LIFE_SPAWNING) {
-        LOG_INFO("op-node started", LOG_I("process_id", c->pid), LOG_U("incarnation", c->incarnation),
+        note_in_node_log(c, NODE_LOG_STARTED);
+        LOG_INFO("op-node started", LOG_I("process_id", c->last_pid), LOG_U("incarnation", c->incarnation),
                  LOG_S("path", rt->op_node.path));
         rt->node_is_announced = true;
         conductor_on_node(rt->conductor, now_ns, true, c->incarnation);
     }
     if (c->state == LIFE_REAPED) {
         note_in_node_log(c, NODE_LOG_ENDED);
-        rt->sweep_orphans = true;
+        rt->sweep_orphans |= c->has_lost_guardian;
         if (rt->node_is_announced)
             conductor_on_node(rt->conductor, now_ns, false, c->incarnation);
         rt->node_is_announced = false;
@@ -258,7 +260,7 @@ void children_init(struct runtime *rt)
             .format = rt->opts->log_format, .role = name, .prefix = "", .level = LOG_WARN};
 
         child_init(c, LIFE_KIND_WORKER, name, &style, &rt->hooks, rt->loop, rt->out);
-        c->limits_ms[LIFE_SPAWNING] = 5000;
+        c->limits_ms[LIFE_SPAWNING] = CHILD_SPAWN_MS;
         c->limits_ms[LIFE_HANDSHAKE] = 5000;
         c->limits_ms[LIFE_STARTING] = specs[i].start_ms;
         c->limits_ms[LIFE_DRAINING] = specs[i].drain_ms;
@@ -275,8 +277,9 @@ void children_init(struct runtime *rt)
     known_secrets_find(&node_secrets, rt->op_node.argv);
     known_secrets_find(&node_secrets, rt->op_node.envp);
     node_log.instance = clock_wall_ms();
-    node->limits_ms[LIFE_SPAWNING] = 5000;
-    node->limits_ms[LIFE_KILLING] = 2000;
+    node->node_key = (uint64_t)crc32c(0, rt->opts->storage_dir, strlen(rt->opts->storage_dir)) << 32 |
+                     crc32c(0, rt->opts->server_id, strlen(rt->opts->server_id));
+    node->limits_ms[LIFE_KILLING] = GUARDIAN_DUMP_MS;
     children_take_options(rt);
 }
 
@@ -285,7 +288,7 @@ void children_take_options(struct runtime *rt)
     struct child *node = &rt->children[CHILD_NODE];
     for (unsigned i = 0; i < CHILD_NODE; i++)
         rt->channels[i].log_level = rt->opts->log_level;
-    node->limits_ms[LIFE_TERMINATING] = rt->opts->node_stop_timeout_ms > 0 ? rt->opts->node_stop_timeout_ms : 1;
+    child_set_stop_timeout(node, rt->opts->node_stop_timeout_ms);
     node->backoff_cap_ms = rt->opts->node_restart_delay_max_ms;
 }
 
@@ -322,7 +325,7 @@ static bool is_own_child(void *ctx, pid_t pid)
 void children_sweep_orphans(struct runtime *rt)
 {
     orphans_collect(is_own_child, rt);
-    if (!rt->sweep_orphans || rt->children[CHILD_NODE].pid != 0)
+    if (!rt->sweep_orphans)
         return;
     /* The children of killed processes become ours. SIGCHLD brings us back here until none is left. */
     unsigned count = orphans_kill(is_own_child, rt);

@@ -48,11 +48,11 @@ static int io_node_restart(void *ctx)
     return ask_node(ctx, child_request_restart);
 }
 
-static void io_node_kill(void *ctx, const char *why, bool finds_own_head)
+static void io_node_kill(void *ctx, const char *why, bool finds_own_head, bool wants_dump)
 {
     struct runtime *rt = ctx;
     rt->op_node.finds_own_head |= finds_own_head;
-    child_request_kill(&rt->children[CHILD_NODE], why);
+    (wants_dump ? child_request_dump : child_request_kill)(&rt->children[CHILD_NODE], why);
 }
 
 static int io_worker_restart(void *ctx, enum proc_role role)

@@ -8,11 +8,11 @@
 static void record_ready(struct recorder *rec, const struct child *c, uint64_t now_ns)
 {
     struct event_record r = event_record_make(RECORDED_PROCESS_UP, c->name, "");
-    r.count = (uint64_t)c->pid;
+    r.count = (uint64_t)c->last_pid;
     r.duration_us = (now_ns - c->spawned_ns) / 1000;
     snprintf(r.detail, sizeof r.detail, "incarnation %u", c->incarnation);
     recorder_put(rec, now_ns, &r);
-    LOG_INFO("Process is ready", LOG_S("process", c->name), LOG_I("process_id", c->pid),
+    LOG_INFO("Process is ready", LOG_S("process", c->name), LOG_I("process_id", c->last_pid),
              LOG_U("incarnation", c->incarnation));
 }
 

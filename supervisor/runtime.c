@@ -71,8 +71,8 @@ void runtime_publish(struct runtime *rt, uint64_t now_ns)
     struct process_usage node = {.resident_bytes = 0};
     for (unsigned i = 0; i < CHILD_COUNT; i++)
         child_fill_page(&rt->children[i], &rt->status.children[i]);
-    if (rt->children[CHILD_NODE].pid > 0)
-        (void)process_usage_read(rt->children[CHILD_NODE].pid, &node);
+    if (rt->status.children[CHILD_NODE].pid > 0)
+        (void)process_usage_read((pid_t)rt->status.children[CHILD_NODE].pid, &node);
     rt->status.children[CHILD_NODE].resident_bytes = node.resident_bytes;
     rt->status.certificates_refused = rt->certificates.is_refused || rt->reload.are_certificates_refused;
     rt->status.relay_port = rt->broker.relay_port;

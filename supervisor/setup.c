@@ -10,19 +10,41 @@
 #include "supervisor/process/orphans.h"
 
 #include <errno.h>
+#include <poll.h>
 #include <stdio.h>
+
+/* If a conductor is killed, its workers hold its sockets until they have noticed that and exited. */
+#define SOCKET_WAIT_MS 2000
+#define SOCKET_RETRY_MS 10
+
+/* Sleeps, and returns true, if the socket should be tried again. The loop does not run yet. */
+static bool await_socket(int rc, uint64_t begun_ms)
+{
+    return rc == -EADDRINUSE && clock_mono_ms() < begun_ms + SOCKET_WAIT_MS && poll(NULL, 0, SOCKET_RETRY_MS) == 0;
+}
+
+static int open_port(const char *host, uint32_t port, const char *flags_text, uint32_t *ret_port, char *error,
+                     size_t error_size)
+{
+    const uint64_t begun_ms = clock_mono_ms();
+    int fd;
+    do
+        fd = port_open(host, port, flags_text, ret_port, error, error_size);
+    while (await_socket(fd, begun_ms));
+    return fd;
+}
 
 static int open_listeners(struct runtime *rt, char *error, size_t error_size)
 {
     const struct options *o = rt->opts;
     struct broker *b = &rt->broker;
-    b->rpc_fd = port_open(o->rpc_host, o->rpc_port, "--rpc.addr, --rpc.port", &b->rpc_port, error, error_size);
+    b->rpc_fd = open_port(o->rpc_host, o->rpc_port, "--rpc.addr, --rpc.port", &b->rpc_port, error, error_size);
     if (b->rpc_fd < 0)
         return b->rpc_fd;
     LOG_INFO("Listening for RPC", LOG_S("addr", o->rpc_host), LOG_U("port", b->rpc_port));
     if (!o->metrics_enabled)
         return 0;
-    b->metrics_fd = port_open(o->metrics_host, o->metrics_port, "--metrics.addr, --metrics.port", &b->metrics_port,
+    b->metrics_fd = open_port(o->metrics_host, o->metrics_port, "--metrics.addr, --metrics.port", &b->metrics_port,
                               error, error_size);
     if (b->metrics_fd < 0)
         return b->metrics_fd;
@@ -39,7 +61,7 @@ static int open_relay_port(struct runtime *rt, char *error, size_t error_size)
         return 0;
     }
     rt->relay_host = o->relay_host[0] != '\0' ? o->relay_host : port_any_address();
-    b->relay_fd = port_open(rt->relay_host, o->relay_port, "--websocket.server-addr, --websocket.server-port",
+    b->relay_fd = open_port(rt->relay_host, o->relay_port, "--websocket.server-addr, --websocket.server-port",
                             &b->relay_port, error, error_size);
     return b->relay_fd < 0 ? b->relay_fd : 0;
 }
@@ -51,7 +73,11 @@ static int open_admin_socket(struct runtime *rt, char *const envp[], char *error
     admin_socket_choose(rt->opts, envp, path, sizeof path);
     if (*path == '\0')
         return 0;
-    int rc = admin_socket_open(&rt->admin, path, error, error_size);
+    const uint64_t begun_ms = clock_mono_ms();
+    int rc;
+    do
+        rc = admin_socket_open(&rt->admin, path, error, error_size);
+    while (await_socket(rc, begun_ms));
     if (rc == 0)
         LOG_INFO("Listening on the admin socket", LOG_S("path", path));
     else if (!rt->opts->admin_socket_given)

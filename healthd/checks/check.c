@@ -1,5 +1,6 @@
 #include "healthd/checks/check.h"
 
+#include "shared/base/time_limits.h"
 #include "shared/proto/health_text.h"
 
 #include <stdarg.h>
@@ -113,10 +114,13 @@ static void check_builder(const struct config_healthd *config, const struct chec
     snprintf(v->text, sizeof v->text, "%s", health_reason_text(reason));
 }
 
-bool check_lost_blocks(struct check_el_head *head, uint64_t node_number, uint64_t el_number)
+bool check_lost_blocks(struct check_el_head *head, uint64_t node_number, uint64_t el_number, uint64_t now_ns)
 {
+    if (node_number != head->node_number || el_number != head->last_number)
+        head->still_ns = now_ns;
     bool is_lower = el_number < head->number && el_number < node_number;
-    uint64_t slack = head->is_exact ? 0 : 1;
+    /* The client takes a block, crashes and loses it, all between two looks. It is then one block behind for good. */
+    uint64_t slack = head->is_exact || now_ns >= head->still_ns + LIMIT_TAKE_MS * MS_NS ? 0 : 1;
     bool is_behind = el_number != UINT64_MAX && el_number + slack < node_number;
     bool stays_behind = is_behind && head->is_behind && el_number + slack < head->node_number;
     if (el_number != UINT64_MAX && !is_lower)
@@ -127,6 +131,7 @@ bool check_lost_blocks(struct check_el_head *head, uint64_t node_number, uint64_
         head->lost_count = is_lower || is_behind;
     head->is_behind = is_behind;
     head->node_number = node_number;
+    head->last_number = el_number;
     return check_knows_loss(head);
 }
 
@@ -139,6 +144,12 @@ void check_evaluate(const struct config_healthd *config, const struct check_fact
                     struct check_verdict *v)
 {
     *v = (struct check_verdict){.reason = HEALTH_OK};
+    if (!f->sync.ok && f->hang_ms >= LIMIT_CLIENT_MS) {
+        fail(v, HEALTH_NODE_UNREACHABLE, "op-node hangs: it has answered no call for %llu s",
+             (unsigned long long)f->hang_ms / 1000);
+        v->failing |= HEALTH_BIT(HEALTH_NODE_HANGS);
+        return;
+    }
     if (!f->sync.ok) {
         fail(v, HEALTH_NODE_UNREACHABLE, "optimism_syncStatus: %s", f->sync.text);
         return;

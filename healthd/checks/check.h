@@ -20,7 +20,8 @@ struct check_facts {
     bool wall_distrusted;  /* this machine's clock is wrong: do not compare it with the timestamps of blocks */
     uint64_t head_still_s; /* seconds since op-node's unsafe head last changed */
     struct check_call sync;
-    bool el_gone; /* the execution client has answered before, but does not answer now; el_text says why */
+    uint64_t hang_ms; /* for how long op-node has answered no call, if they time out; else 0 */
+    bool el_gone;     /* the execution client has answered before, but does not answer now; el_text says why */
     char el_text[128];
     bool el_lost;
     bool is_wedged;
@@ -50,14 +51,16 @@ struct check_el_head {
     uint64_t number;      /* the highest, unless op-node stepped back with it */
     bool is_exact;        /* op-node shows no block before its client has it; the caller sets this */
     uint64_t node_number; /* op-node's at the last look */
+    uint64_t last_number; /* the execution client's at the last look */
     bool is_behind;      /* far enough to lack the parent of op-node's head, unless the two were asked at other times */
     unsigned lost_count; /* looks in a row that found it lower than that, and lower than op-node's */
+    uint64_t still_ns;   /* since when neither head has changed */
 };
 
 /* Whether the execution client has lost blocks that op-node has, in two looks in a row. After an L1 reorg, op-node
  * steps back as well, so that does not count. While a block is being inserted, op-node may be ahead of its client, but
  * the client does not go back, and at the next look it has the block. UINT64_MAX: its head is not known. */
-bool check_lost_blocks(struct check_el_head *head, uint64_t node_number, uint64_t el_number);
+bool check_lost_blocks(struct check_el_head *head, uint64_t node_number, uint64_t el_number, uint64_t now_ns);
 /* The same, as the last look found it. */
 bool check_knows_loss(const struct check_el_head *head);
 

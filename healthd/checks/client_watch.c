@@ -84,6 +84,24 @@ void client_watch_take_result(const struct msg_node_result *result, struct clien
     r->block_bytes = result->large_bytes;
 }
 
+void client_watch_take_answer(struct client_watch *w, uint64_t now_ns, struct client_report *r)
+{
+    w->contact_ns = now_ns;
+    r->silent_ms = 0;
+}
+
+/* Counts only the time that a check and the pause before it should take. Otherwise a machine that was suspended for a
+ * minute would wake up, find its calls timed out, and take op-node for hung. */
+void client_watch_take_silence(struct client_watch *w, const struct silent_check *check, uint64_t now_ns,
+                               struct client_report *r)
+{
+    const uint64_t pause_ms = w->contact_ns != 0 ? limit_minus(check->begun_ns, w->contact_ns) / MS_NS : 0;
+    const uint64_t wait_ms = (now_ns - limit_longer(check->begun_ns, w->contact_ns)) / MS_NS;
+    if (check->is_evidence)
+        r->silent_ms += limit_shorter(pause_ms, LIMIT_RECHECK_MAX_MS) + limit_shorter(wait_ms, check->timeout_ms);
+    w->contact_ns = now_ns;
+}
+
 bool client_watch_is_slow(const struct client_watch *w, const struct client_report *r)
 {
     return client_has(r->kind, HABIT_SLOW_STATUS) ||

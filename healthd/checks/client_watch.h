@@ -16,6 +16,13 @@ struct client_watch {
     uint64_t blank_ns;               /* since when it answers without ever having had one; 0: it does not */
     uint64_t el_number, el_lacks_ns; /* the execution client's head, and since when it has lacked blocks there */
     uint64_t status_ms;              /* how long the last status took */
+    uint64_t contact_ns;             /* the last answer, or the end of the last full check without one */
+};
+
+/* A full check in which op-node answered no call. */
+struct silent_check {
+    uint64_t begun_ns, timeout_ms;
+    bool is_evidence; /* the calls timed out or were refused, so it was not healthd that failed */
 };
 
 /* Another process may answer from now on. */
@@ -31,6 +38,10 @@ void client_watch_take_status(struct client_watch *w, const struct node_status *
 void client_watch_take_el(struct client_watch *w, uint64_t el_number, bool el_lacks, uint64_t now_ns,
                           struct client_report *r);
 void client_watch_take_result(const struct msg_node_result *result, struct client_report *r);
+
+void client_watch_take_answer(struct client_watch *w, uint64_t now_ns, struct client_report *r);
+void client_watch_take_silence(struct client_watch *w, const struct silent_check *check, uint64_t now_ns,
+                               struct client_report *r);
 
 /* Whether more callers would only make op-node's status slower. */
 bool client_watch_is_slow(const struct client_watch *w, const struct client_report *r);

@@ -41,7 +41,8 @@ struct monitor {
     struct block_id el_latest; /* as the last round saw it; all zero: it did not ask */
     uint64_t el_timestamp;
     uint64_t next_full_ns, next_light_ns, next_probe_ns, next_pulse_ns, next_identity_ns;
-    uint64_t round_begun_ns;
+    uint64_t round_begun_ns, round_timeout_ms;
+    unsigned rechecks;          /* full checks in a row that kept this node from being ready */
     uint64_t fast_until_ns;     /* until then, probe every MONITOR_PROBE_FAST_MS */
     uint64_t next_loss_ns;      /* until then, ignore lost connections */
     uint64_t head_moved_ns;     /* when the unsafe head last changed */
@@ -149,6 +150,7 @@ static void take_status(struct monitor *m, const struct node_status *given, uint
     struct msg_health *h = &m->page.last;
     struct node_status filled = *given;
     const struct node_status *s = &filled;
+    client_watch_take_answer(&m->client, now_ns, &h->client);
     client_watch_take_status(&m->client, given, now_ns, &h->client);
     client_watch_fill_status(&h->client, &m->el_latest, m->el_timestamp, &filled);
     /* Where such a client went back, and why, says nothing about L1. */
@@ -194,13 +196,13 @@ static bool el_is_gone(struct monitor *m, const struct round_facts *f, uint64_t 
     return m->el_silent_checks == EL_SILENT_CHECKS;
 }
 
-static bool el_has_lost_blocks(struct monitor *m, const struct round_facts *f)
+static bool el_has_lost_blocks(struct monitor *m, const struct round_facts *f, uint64_t now_ns)
 {
     m->el_head.is_exact = client_has(m->page.last.client.kind, HABIT_TAKES_ANY);
     if (f->node_answered && !f->check.sync.ok) /* a knock */
-        (void)check_lost_blocks(&m->el_head, m->page.last.unsafe_head.number, f->el_number);
+        (void)check_lost_blocks(&m->el_head, m->page.last.unsafe_head.number, f->el_number, now_ns);
     else if (!f->check.sync.ok || !node_status_is_blank(&f->status)) /* else op-node resets, perhaps because of that */
-        (void)check_lost_blocks(&m->el_head, f->check.sync.ok ? f->status.unsafe_head.number : 0, f->el_number);
+        (void)check_lost_blocks(&m->el_head, f->check.sync.ok ? f->status.unsafe_head.number : 0, f->el_number, now_ns);
     m->facts.may_have_lost |= m->el_head.lost_count > 0 || (m->el_seen && !f->el_answered);
     return check_knows_loss(&m->el_head);
 }
@@ -224,7 +226,7 @@ static void take_identity(struct monitor *m, const struct round_facts *f, uint64
 
 static void take_full(struct monitor *m, const struct round_facts *f, uint64_t now_ns)
 {
-    bool was_suspect = m->el_head.lost_count > 0, el_lacks = el_has_lost_blocks(m, f);
+    bool was_suspect = m->el_head.lost_count > 0, el_lacks = el_has_lost_blocks(m, f, now_ns);
     struct msg_health *h = &m->page.last;
     struct check_facts facts = f->check;
     struct check_verdict v;
@@ -232,6 +234,7 @@ static void take_full(struct monitor *m, const struct round_facts *f, uint64_t n
     facts.wall_distrusted = m->clock_distrusted;
     facts.el_gone = el_is_gone(m, f, now_ns);
     facts.el_lost = f->el_syncing != NODE_YES && el_lacks;
+    facts.hang_ms = f->node_late == ROUND_NODE_CALLS ? h->client.silent_ms : 0;
     facts.is_wedged = h->client.trouble == TROUBLE_WEDGED;
     if (f->check.sync.ok && node_status_is_blank(&f->status)) { /* the status may have been filled in */
         facts.unsafe_timestamp = h->unsafe_timestamp;
@@ -266,6 +269,30 @@ static void take_full(struct monitor *m, const struct round_facts *f, uint64_t n
         m->page.checks_ok_total++;
     else
         m->page.checks_failed_total[v.reason]++;
+}
+
+/* Only a full check is evidence of silence, because it makes several kinds of calls. A status may be waiting for L1. */
+static void take_contact(struct monitor *m, enum round_kind kind, const struct round_facts *f, uint64_t now_ns)
+{
+    const struct silent_check check = {m->round_begun_ns, m->round_timeout_ms,
+                                       .is_evidence = f->node_gone + f->node_late == ROUND_NODE_CALLS};
+    if (f->node_answered)
+        client_watch_take_answer(&m->client, now_ns, &m->page.last.client);
+    else if (kind == ROUND_FULL)
+        client_watch_take_silence(&m->client, &check, now_ns, &m->page.last.client);
+}
+
+/* Only a full check can lift what a full check has found, and some operators set an interval of minutes. */
+static void plan_recheck(struct monitor *m, uint64_t now_ns)
+{
+    const struct msg_health *h = &m->page.last;
+    const bool is_well = h->healthy && h->is_identified && h->el_syncing != NODE_YES &&
+                         h->conductor_enabled == NODE_YES && h->client.trouble == TROUBLE_NONE &&
+                         h->client.needs_from == 0;
+    m->rechecks = is_well ? 0 : m->rechecks + 1;
+    const uint64_t pause_ms = limit_backoff_ms(m->rechecks, LIMIT_RECHECK_FIRST_MS, LIMIT_RECHECK_MAX_MS);
+    if (!is_well)
+        m->next_full_ns = limit_shorter(m->next_full_ns, now_ns + pause_ms * MS_NS);
 }
 
 static void on_pool(void *ctx, const struct rpc_answer *a)
@@ -305,6 +332,7 @@ static void on_round(void *ctx, enum round_kind kind, const struct round_facts *
     h->client.status_ms = client_watch_is_slow(&m->client, &h->client) ? m->client.status_ms : 0;
     m->el_latest = f->el_head;
     m->el_timestamp = f->el_timestamp;
+    take_contact(m, kind, f, now_ns);
     take_identity(m, f, now_ns);
     if (f->check.sync.ok && !m->has_answered) /* else a command has read a newer status */
         take_status(m, &f->status, now_ns);
@@ -320,6 +348,7 @@ static void on_round(void *ctx, enum round_kind kind, const struct round_facts *
         take_active(m, f->active);
     if (kind == ROUND_FULL) {
         take_full(m, f, now_ns);
+        plan_recheck(m, now_ns);
         sample_block(m, f, now_ns);
         emit(m, true, now_ns);
         return;
@@ -338,9 +367,12 @@ static void on_pulse(void *ctx, enum round_kind kind, const struct round_facts *
 {
     struct monitor *m = ctx;
     struct msg_health *h = &m->page.last;
-    bool is_useless = el_has_lost_blocks(m, f) || (m->el_seen && !f->el_answered);
+    const uint64_t now_ns = clock_mono_ns();
+    bool is_useless = el_has_lost_blocks(m, f, now_ns) || (m->el_seen && !f->el_answered);
     bool has_fallen_silent = !(kind == ROUND_KNOCK ? f->node_answered : f->check.sync.ok) && h->node_reachable != 0;
     m->pulse = NULL;
+    if (f->node_answered)
+        client_watch_take_answer(&m->client, now_ns, &h->client);
     if (f->check.sync.ok)
         m->client.status_ms = f->status_ms;
     /* A sequencer that went back, or has a new L1 head, may be waiting for consensus. */
@@ -354,7 +386,7 @@ static void on_pulse(void *ctx, enum round_kind kind, const struct round_facts *
     if (!has_fallen_silent)
         return;
     h->node_reachable = 0;
-    emit(m, false, clock_mono_ns());
+    emit(m, false, now_ns);
 }
 
 /* Short enough to notice a hanging op-node before the last verdict expires, which takes two intervals, and no later
@@ -372,6 +404,7 @@ static void start_round(struct monitor *m, enum round_kind kind, uint64_t now_ns
     m->round_generation = m->active_generation;
     m->has_answered = false;
     m->round_begun_ns = now_ns;
+    m->round_timeout_ms = timeout_ms;
     if (kind == ROUND_FULL) {
         m->full_wanted = false;
         m->next_full_ns = now_ns + m->config->interval_ms * MS_NS;
@@ -444,6 +477,8 @@ void monitor_node_event(struct monitor *m, bool up, uint32_t incarnation, uint64
     m->facts.may_have_lost = true;
     doubt_identity(m);
     m->client.blank_ns = m->client.el_lacks_ns = 0;
+    m->rechecks = 0;
+    client_watch_take_answer(&m->client, now_ns, &h->client); /* the silence was that of another process */
     h->client.trouble = TROUBLE_NONE;
     h->client.needs_from = 0;
     h->node_incarnation = incarnation;

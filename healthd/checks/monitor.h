@@ -1,7 +1,7 @@
-/* Schedules the health checks, and keeps op-node's current health. A full check runs every interval, and as soon as
- * op-node begins to answer. Light checks in between read only the head and the sequencer's state. While op-node does
- * not answer, it is probed often. While it sequences, a pulse beside the other checks finds out within 1.5 s if op-node
- * or its execution client hangs. */
+/* Schedules the health checks, and keeps op-node's current health. A full check runs every interval, as soon as
+ * op-node begins to answer, and within seconds after one that found a fault. Light checks in between read only the head
+ * and the sequencer's state. While op-node does not answer, it is probed often. While it sequences, a pulse beside the
+ * other checks finds out within 1.5 s if op-node or its execution client hangs. */
 #ifndef OC_HEALTHD_CHECKS_MONITOR_H
 #define OC_HEALTHD_CHECKS_MONITOR_H
 

@@ -134,7 +134,6 @@ static void copy_text(const cJSON *item, char *ret, size_t size)
 static void read_identity(struct round_facts *f, enum round_call which, const struct rpc_answer *a)
 {
     f->identity_answers += a->rc == NODE_OK || a->rc == NODE_REFUSED;
-    f->node_answered |= a->http_status != 0;
     f->is_kind_open |= which != CALL_CHAIN && rpc_read_error(a) == CLIENT_SAYS_NO_REASON;
     if (a->rc != NODE_OK)
         return;
@@ -150,9 +149,13 @@ static void read_identity(struct round_facts *f, enum round_call which, const st
     }
 }
 
-static bool is_to_node(enum round_call which)
+static void read_node_contact(struct round_facts *f, enum round_call which, const struct rpc_answer *a)
 {
-    return which == CALL_SYNC || which == CALL_ACTIVE || which == CALL_ENABLED || which == CALL_PEERS;
+    const bool is_regular = which == CALL_SYNC || which == CALL_ACTIVE || which == CALL_ENABLED || which == CALL_PEERS;
+    if (is_regular || which == CALL_CHAIN || which == CALL_SELF || which == CALL_VERSION)
+        f->node_answered |= a->http_status != 0;
+    f->node_gone += is_regular && a->is_gone;
+    f->node_late += is_regular && a->rc == NODE_TIMEOUT;
 }
 
 static void on_answer(void *ctx, const struct rpc_answer *a)
@@ -162,7 +165,7 @@ static void on_answer(void *ctx, const struct rpc_answer *a)
     struct round_facts *f = &r->facts;
     slot->call = NULL;
     r->open--;
-    f->node_gone += a->is_gone && is_to_node(slot->which);
+    read_node_contact(f, slot->which, a);
     switch (slot->which) {
     case CALL_SYNC:
         read_sync(f, a);
@@ -230,7 +233,7 @@ static enum boost_state boost_of_status(long status)
 static enum boost_state boost_of_body(const struct outbound_reply *reply)
 {
     enum boost_state state = BOOST_UNREACHABLE;
-    cJSON *root = reply->status == 200 ? cJSON_ParseWithLength(reply->body, reply->body_len) : NULL;
+    cJSON *root = reply->status == 200 ? rpc_parse_body(reply) : NULL;
     const cJSON *health = cJSON_GetObjectItemCaseSensitive(root, "rollup_boost_health");
     if (cJSON_IsString(health)) {
         if (strcmp(health->valuestring, "Healthy") == 0)

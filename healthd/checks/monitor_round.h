@@ -44,10 +44,11 @@ struct round_facts {
     struct node_status status; /* valid if check.sync.ok */
     enum node_tristate active, enabled, el_syncing;
     unsigned node_gone; /* how many calls to op-node failed because the connection was refused or broke */
+    unsigned node_late; /* how many timed out */
+    bool node_answered; /* any call, perhaps with an error */
     bool el_answered;   /* the execution client answered, perhaps with an error */
     unsigned el_silent; /* how many calls to the execution client got no HTTP answer; check.el_text says why */
     unsigned el_late;   /* how many of these timed out */
-    bool node_answered; /* to ROUND_KNOCK */
     uint64_t status_ms; /* how long the status took */
     struct block_id el_head;
     uint64_t el_timestamp, gas_limit; /* of el_head */

@@ -4,6 +4,7 @@
 #include "shared/base/hide.h"
 #include "shared/base/known_secrets.h"
 #include "shared/base/url.h"
+#include "shared/json/json_scan.h"
 #include "shared/payload/hex.h"
 
 #include <errno.h>
@@ -12,6 +13,9 @@
 #include <string.h>
 
 #define MESSAGE_SIZE 4096
+/* cJSON needs about 100 bytes for a value that takes 2 in the text. The largest real answer, a block with the hashes of
+ * its transactions, has less than half as many. */
+#define VALUES_MAX 131072
 
 struct rpc_call {
     struct outbound_call *request;
@@ -19,6 +23,16 @@ struct rpc_call {
     void *ctx;
     char url[];
 };
+
+static bool has_too_many_values(const struct outbound_reply *reply)
+{
+    return reply->body_len > VALUES_MAX && json_count_values(reply->body, reply->body_len) > VALUES_MAX;
+}
+
+cJSON *rpc_parse_body(const struct outbound_reply *reply)
+{
+    return has_too_many_values(reply) ? NULL : cJSON_ParseWithLength(reply->body, reply->body_len);
+}
 
 static void read_object(const cJSON *root, struct rpc_answer *ret)
 {
@@ -46,7 +60,7 @@ static void on_reply(void *ctx, struct outbound_reply *reply)
                                 .retry_after_ms = reply->retry_after_ms,
                                 .text = ""};
     char status[MESSAGE_SIZE], message[MESSAGE_SIZE];
-    cJSON *root = cJSON_ParseWithLength(reply->body, reply->body_len);
+    cJSON *root = rpc_parse_body(reply);
     if (reply->rc != 0) {
         answer.rc = reply->rc == -ETIMEDOUT ? NODE_TIMEOUT : NODE_UNREACHABLE;
         answer.is_gone = reply->rc == -ECONNRESET;
@@ -63,6 +77,9 @@ static void on_reply(void *ctx, struct outbound_reply *reply)
         answer.text = status;
     } else if (cJSON_IsObject(root)) {
         read_object(root, &answer);
+    } else if (has_too_many_values(reply)) {
+        snprintf(status, sizeof status, "the answer has more than %d JSON values", VALUES_MAX);
+        answer.text = status;
     } else {
         answer.text = "the answer is not a JSON-RPC object";
     }

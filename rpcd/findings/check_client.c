@@ -119,8 +119,8 @@ static void check_trouble(struct doctor_report *r, const struct conductor_status
     case TROUBLE_GAP:
         doctor_add(
             r, DOCTOR_ERROR, FINDING_CLIENT_STUCK,
-            "unless the execution client is syncing, restart op-node, this once with " CLIENT_SYNC_OWN_HEAD_ARGUMENT
-            ". To avoid this, " SET_ENGINE,
+            "the conductor restarts or resets op-node. If that does not help and the execution client is not syncing, "
+            "restart op-node, this once with " CLIENT_SYNC_OWN_HEAD_ARGUMENT ". To avoid this, " SET_ENGINE,
             "the execution client lacks the blocks below op-node's head, and op-node does not forward them");
         break;
     case TROUBLE_UNAWARE:

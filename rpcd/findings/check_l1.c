@@ -1,4 +1,5 @@
 /* Checks whether batches reach L1, what the op-nodes see of L1, and whether they are on the same branch. */
+#include "rpcd/findings/expected.h"
 #include "rpcd/findings/findings.h"
 
 #include <inttypes.h>
@@ -8,7 +9,7 @@
 
 static void check_safe_head(struct doctor_report *r, const struct conductor_status *s)
 {
-    if (!s->safe_head.is_known)
+    if (!s->safe_head.is_known || expected_stale_heads(s->self))
         return;
     if (s->safe_lag_s > s->safe_interval_s)
         doctor_add(
@@ -22,16 +23,16 @@ static void check_safe_head(struct doctor_report *r, const struct conductor_stat
         doctor_pass(r, FINDING_SAFE_HEAD_LAG, "the safe head is %" PRIu64 " s behind the unsafe head", s->safe_lag_s);
 }
 
-/* The timestamp of the L1 head of a member's op-node. 0: it is unknown, or belongs to another chain. */
+/* The timestamp of the L1 head of a member's op-node. 0: it is unknown or stale, or belongs to another chain. */
 static uint64_t l1_time_s(const struct member_status *m)
 {
-    return m->is_current && m->readiness != READY_OTHER_CHAIN ? m->l1_timestamp : 0;
+    return m->is_current && m->readiness != READY_OTHER_CHAIN && !expected_stale_heads(m) ? m->l1_timestamp : 0;
 }
 
 static void check_l1_heads(struct doctor_report *r, const struct conductor_status *s)
 {
     const struct member_status *best = &s->nobody;
-    if (s->l1_lag_s > L1_LAG_MAX_S)
+    if (s->l1_lag_s > L1_LAG_MAX_S && !expected_stale_heads(s->self))
         doctor_add(r, DOCTOR_WARNING, FINDING_L1_STALE, "check or replace the L1 endpoint of op-node (--l1)",
                    "the newest L1 block that op-node knows is %" PRIu64 " s old", s->l1_lag_s);
     FOR_EACH_MEMBER (m, s)

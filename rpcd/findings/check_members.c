@@ -53,6 +53,12 @@ static void check_readiness(struct doctor_report *r, const struct conductor_stat
     char fix[DOCTOR_FIX_SIZE];
     if (m->is_self || expected_ready(s, m))
         return;
+    if (member_op_node_hangs(m)) {
+        snprintf(fix, sizeof fix, "restart that op-node. conductorctl doctor %.128s says how", m->id);
+        doctor_add(r, DOCTOR_WARNING, FINDING_MEMBER_NOT_READY, fix, "%s is not ready to take over: its op-node hangs",
+                   m->id);
+        return;
+    }
     if (m->readiness != READY_PAUSED)
         snprintf(fix, sizeof fix, "conductorctl doctor %.128s says why", m->id);
     else if (s->halt.kind == HALT_NONE)
@@ -103,7 +109,8 @@ static void check_member(struct doctor_report *r, const struct conductor_status 
     if (m->readiness == READY_WITNESS)
         return;
     check_readiness(r, s, m);
-    check_lag(r, s, m);
+    if (!expected_stale_heads(m))
+        check_lag(r, s, m);
 }
 
 void doctor_check_members(struct doctor_report *r, const struct conductor_status *s)

@@ -73,11 +73,25 @@ static void check_health_with_old_head(struct doctor_report *r, const struct con
             s->health_text);
 }
 
+static void report_hang(struct doctor_report *r, const struct conductor_status *s)
+{
+    doctor_add(
+        r, DOCTOR_ERROR, FINDING_OP_NODE_UNREACHABLE,
+        s->op_node != NULL
+            ? "restart it with conductorctl node restart. Unless it is paused, the conductor does that itself "
+              "after --node.hang-timeout"
+            : "restart op-node. SIGQUIT ends it with a goroutine dump. If it runs on another machine, check that "
+              "machine and the network first",
+        "%s", s->health_text);
+}
+
 static void check_health(struct doctor_report *r, const struct conductor_status *s)
 {
     const bool is_old = (HEALTH_BIT(s->health) & HEALTH_BITS_OF_AGE) != 0 && s->node_head.is_known;
     if (s->health == HEALTH_OK)
         doctor_pass(r, FINDING_UNHEALTHY, "op-node and its execution client are healthy");
+    else if (s->health == HEALTH_NODE_UNREACHABLE && member_op_node_hangs(s->self))
+        report_hang(r, s);
     else if (s->health == HEALTH_NODE_UNREACHABLE || s->health == HEALTH_SUPERVISOR_UNREACHABLE)
         doctor_add(r, DOCTOR_ERROR, FINDING_OP_NODE_UNREACHABLE,
                    "check that op-node and the execution client are running, and that --node.rpc, --execution.rpc and "

@@ -65,3 +65,8 @@ bool expected_ready(const struct conductor_status *s, const struct member_status
     return m->readiness == READY_OK || m->readiness == READY_DRAINED ||
            (m->readiness == READY_PAUSED && s->halt.kind == HALT_PAUSED);
 }
+
+bool expected_stale_heads(const struct member_status *m)
+{
+    return m->readiness == READY_NODE_DOWN || member_op_node_hangs(m);
+}

@@ -1,5 +1,5 @@
-/* Which symptoms are expected during a halt or a drain, and while the chain catches up afterwards. The checks do not
- * report these as faults. */
+/* Which symptoms are expected during a halt or a drain, while the chain catches up afterwards, and while an op-node is
+ * down. The checks do not report these as faults. */
 #ifndef OC_RPCD_FINDINGS_EXPECTED_H
 #define OC_RPCD_FINDINGS_EXPECTED_H
 
@@ -26,6 +26,8 @@ bool expected_no_blocks(const struct conductor_status *s);
 bool expected_block_is_overdue(const struct conductor_status *s);
 /* Whether an old head on this member only means that the leader is still building the blocks that it missed. */
 bool expected_catch_up(const struct conductor_status *s, const struct member_status *m);
+/* Whether the member's op-node does not answer, so that all its heads are those of its last answer. */
+bool expected_stale_heads(const struct member_status *m);
 /* Whether the member is ready, or would be without a halt, a drain or a catch-up. */
 bool expected_ready(const struct conductor_status *s, const struct member_status *m);
 

@@ -193,6 +193,10 @@ const char *member_suffrage(const struct member_status *m);
 void member_describe_absence(const struct member_status *m, char ret[MEMBER_ABSENCE_SIZE]);
 /* How far its clock is ahead of that of the node that answered; 0 if unknown. */
 int64_t member_clock_ahead_ms(const struct conductor_status *s, const struct member_status *m);
+static inline bool member_op_node_hangs(const struct member_status *m)
+{
+    return (m->failing & HEALTH_BIT(HEALTH_NODE_HANGS)) != 0;
+}
 /* From this offset on, clocks are reported as skewed. */
 #define MEMBER_CLOCK_SKEW_MS 500
 

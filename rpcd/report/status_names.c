@@ -31,6 +31,7 @@ static const char *const health_checks[] = {
     [HEALTH_EL_GONE] = "el_gone",
     [HEALTH_EL_LOST] = "el_lost",
     [HEALTH_WEDGED] = "wedged",
+    [HEALTH_NODE_HANGS] = "node_hangs",
 };
 static const char *const abilities[] = {
     [ABILITY_NONE] = "none",       [ABILITY_TRIED] = "tried", [ABILITY_MAYBE] = "maybe",

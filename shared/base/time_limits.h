@@ -82,6 +82,12 @@ static inline uint64_t limit_verdict_ms(const struct pace *p)
     return limit_longer(2 * p->check_ms, LIMIT_CLIENT_MS);
 }
 
+/* While a check keeps a node from being ready, it is repeated sooner than --healthcheck.interval. The pause doubles. */
+#define LIMIT_RECHECK_FIRST_MS UINT64_C(1000)
+#define LIMIT_RECHECK_MAX_MS UINT64_C(5000)
+/* The time between two restarts of an op-node that hangs doubles up to this. */
+#define LIMIT_HANG_BACKOFF_MAX_MS UINT64_C(300000)
+
 /* ---- progress ---- */
 
 /* Slow blocks and failures as leader are remembered for this long. */

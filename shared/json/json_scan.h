@@ -41,6 +41,9 @@ bool json_take_value(struct json_cursor *c, struct json_span *ret_span);
 /* Whether the text is empty or a list of members: "name":value,… */
 bool json_is_member_list(const char *text, size_t len);
 
+/* At least as many values as a parser would find in the text before its end or its first error. */
+size_t json_count_values(const char *text, size_t len);
+
 /* Iterates over the members of an object or the elements of an array:
  *   while ((rc = json_next(&walk)) > 0) { use walk.name and walk.value }
  * At the end, rc is 0 and the cursor is behind the closing bracket. If the JSON is malformed, rc is negative. */

@@ -97,7 +97,9 @@ void transfer_close(struct transfer *t)
 
 void transfer_explain(const struct transfer *t, CURLcode code, struct outbound_reply *ret)
 {
-    const bool is_broken = code == CURLE_COULDNT_CONNECT || code == CURLE_SEND_ERROR || code == CURLE_RECV_ERROR ||
+    /* Running out of descriptors here must not look as if the server had exited. */
+    const bool is_refused = code == CURLE_COULDNT_CONNECT && t->socket_errno != EMFILE && t->socket_errno != ENFILE;
+    const bool is_broken = is_refused || code == CURLE_SEND_ERROR || code == CURLE_RECV_ERROR ||
                            code == CURLE_GOT_NOTHING || code == CURLE_PARTIAL_FILE;
     const int rc = is_broken ? -ECONNRESET : code == CURLE_OPERATION_TIMEDOUT ? -ETIMEDOUT : -EIO;
     const char *text = t->error[0] != '\0' ? t->error : curl_easy_strerror(code);

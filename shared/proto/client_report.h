@@ -33,6 +33,7 @@ struct client_report {
     uint64_t block_bytes;  /* … and its size */
     uint64_t gas_limit;    /* of the newest block; 0: not known */
     uint64_t status_ms;    /* how long a status takes; 0: it is answered from memory */
+    uint64_t silent_ms;    /* for how long healthd has seen op-node answer no call at all */
     uint32_t has_engine;
     uint32_t engine; /* enum engine_state */
     struct hard_fork unknown_fork;

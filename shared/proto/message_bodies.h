@@ -314,9 +314,10 @@ enum health_reason {
     HEALTH_BOOST_UNREACHABLE,
     HEALTH_BOOST_PARTIAL,
     HEALTH_BOOST_UNHEALTHY,
-    HEALTH_EL_GONE, /* the execution client answered earlier, but not any more */
-    HEALTH_EL_LOST, /* the execution client has lost blocks that op-node has */
-    HEALTH_WEDGED,  /* see TROUBLE_WEDGED */
+    HEALTH_EL_GONE,    /* the execution client answered earlier, but not any more */
+    HEALTH_EL_LOST,    /* the execution client has lost blocks that op-node has */
+    HEALTH_WEDGED,     /* see TROUBLE_WEDGED */
+    HEALTH_NODE_HANGS, /* only beside HEALTH_NODE_UNREACHABLE: its calls time out, and none is refused */
     HEALTH_REASON_COUNT
 };
 

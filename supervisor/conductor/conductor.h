@@ -25,7 +25,7 @@ struct conductor_io {
     int (*node_stop)(void *ctx);
     int (*node_restart)(void *ctx);
     /* Kills the managed op-node, which then restarts as after a crash. See struct remedy. */
-    void (*node_kill)(void *ctx, const char *why, bool finds_own_head);
+    void (*node_kill)(void *ctx, const char *why, bool finds_own_head, bool wants_dump);
     /* Restarts a worker. Returns 0 or a negative code. */
     int (*worker_restart)(void *ctx, enum proc_role role);
     /* Publishes the status page. The loop fills in children[] and log_dropped_total, which are zero here. */

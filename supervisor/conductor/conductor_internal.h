@@ -53,6 +53,7 @@ struct conductor {
     struct resumes resumes;
     struct endings endings;
     struct remedy_tried remedy_tried;
+    struct hang_restarts hang_restarts;
     struct msg_question question; /* the last one from consensus, for a new healthd */
     struct page_supervisor status;
     struct report report;

@@ -1,4 +1,4 @@
-/* Kills the managed op-node when decide/remedy.h says so. */
+/* Kills or resets op-node when decide/remedy.h says so. */
 #include "supervisor/conductor/conductor_internal.h"
 
 #include "shared/base/err.h"
@@ -8,11 +8,11 @@
 static void kill_node(struct conductor *c, const struct remedy *remedy)
 {
     LOG_WARN("Killing op-node to restart it", LOG_S("reason", remedy->why));
-    c->io.node_kill(c->io.ctx, remedy->why, remedy->finds_own_head);
+    c->io.node_kill(c->io.ctx, remedy->why, remedy->finds_own_head, remedy->kind == REMEDY_DUMP);
     news_learn(c, NEWS_NODE_DOWN); /* the real exit is reported later */
 }
 
-void end_node_on_time(struct conductor *c)
+static void remedy_trouble(struct conductor *c)
 {
     const struct remedy remedy = remedy_for_trouble(&c->facts, &c->remedy_tried);
     const struct client_report *client = &c->facts.node.health.client;
@@ -22,6 +22,22 @@ void end_node_on_time(struct conductor *c)
     if (remedy.why == NULL)
         return;
     c->remedy_tried = (struct remedy_tried){client->trouble, client->block, c->facts.now_ns};
+    if (remedy.kind != REMEDY_RESET) {
+        kill_node(c, &remedy);
+        return;
+    }
+    LOG_WARN("Resetting op-node's derivation pipeline", LOG_S("reason", remedy.why));
+    sequencer_reset_node(&c->sequencer);
+}
+
+void end_node_on_time(struct conductor *c)
+{
+    const struct remedy remedy = remedy_for_hang(&c->facts, &c->hang_restarts);
+    if (remedy.why == NULL) {
+        remedy_trouble(c);
+        return;
+    }
+    c->hang_restarts = remedy_count_hang(c->hang_restarts, c->facts.now_ns);
     kill_node(c, &remedy);
 }
 

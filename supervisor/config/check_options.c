@@ -234,6 +234,8 @@ static int check_raft(const struct check *c)
         return FAIL_CONFIG(c, "failed to create raft: --raft.snapshot-threshold is 0; want at least 1");
     if (o->replace_voter_after_ms != 0 && o->replace_voter_after_ms < REPLACE_VOTER_MIN_MS)
         return FAIL_CONFIG(c, "--raft.replace-voter-after must be at least 1s, or 0 to turn it off");
+    if (o->node_hang_timeout_ms != 0 && o->node_hang_timeout_ms < LIMIT_CLIENT_MS)
+        return FAIL_CONFIG(c, "--node.hang-timeout must be at least 3s, or 0 to turn it off");
     if (o->max_level == 0 && given_text(c->given, "raft.max-level") != NULL)
         return FAIL_CONFIG(c, "--raft.max-level is 0; want at least 1, or leave it out");
     /* A node that lags by less than the window counts as ready, so consensus must be able to keep that many. */

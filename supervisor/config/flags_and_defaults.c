@@ -123,6 +123,9 @@ const struct flag flag_table[] = {
      "COMMAND`, and quotes work as in a shell.", TEXT_THAT(SECRET)},
     {"node.stop-timeout", FLAG_DURATION, GROUP_MANAGED, NEED_NO, "DURATION", "10s",
      "How long op-node may take to stop before it is killed.", FIELD_THAT(RELOADS, node_stop_timeout_ms)},
+    {"node.hang-timeout", FLAG_DURATION, GROUP_MANAGED, NEED_NO, "DURATION", "60s",
+     "How long op-node may answer no call at all before it is restarted with a goroutine dump. The value 0 disables "
+     "this.", FIELD_THAT(RELOADS, node_hang_timeout_ms)},
     {"node.restart-delay-max", FLAG_DURATION, GROUP_MANAGED, NEED_NO, "DURATION", "10s",
      "Maximum backoff before a crashed op-node is restarted.", FIELD_THAT(RELOADS, node_restart_delay_max_ms)},
     {"node.user", FLAG_STRING, GROUP_MANAGED, NEED_NO, "USER", "",

@@ -82,6 +82,7 @@ struct options {
     bool node_needs_block;  /* see CLIENT_SYNC_NEEDS_BLOCK */
     bool node_engine_sync;  /* see CLIENT_ENGINE_SYNC_FLAG */
     uint64_t node_stop_timeout_ms;
+    uint64_t node_hang_timeout_ms; /* 0: never restart it for that */
     uint64_t node_restart_delay_max_ms;
     char node_user[OPTIONS_USER_SIZE]; /* "": the supervisor's user */
 

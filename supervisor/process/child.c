@@ -45,11 +45,31 @@ void child_init(struct child *c, enum life_kind kind, const char *name, const st
 
 static void send_signal(struct child *c, int sig)
 {
-    /* Also kill op-node's own children. The group's number cannot have been reused: op-node is not reaped yet. */
-    if (sig == SIGKILL && c->kind == LIFE_KIND_NODE && c->pid > 0)
-        (void)kill(-c->pid, SIGKILL);
     if (c->pidfd >= 0)
         (void)pid_fd_send_signal(c->pidfd, sig);
+}
+
+static void advance_stop(struct child *c, enum guardian_stage stage)
+{
+    if (c->kind == LIFE_KIND_NODE)
+        guardian_ask(c->status_fd, stage, c->limits_ms[LIFE_TERMINATING]);
+    else
+        send_signal(c, stage == GUARDIAN_TERM ? SIGTERM : SIGKILL);
+    send_signal(c, SIGCONT);
+}
+
+/* A guardian needs at most this long to stop op-node. */
+static uint64_t longest_stop_ms(const struct child *c)
+{
+    return c->limits_ms[LIFE_TERMINATING] + 2 * (uint64_t)GUARDIAN_DUMP_MS;
+}
+
+void child_set_stop_timeout(struct child *c, uint64_t timeout_ms)
+{
+    c->limits_ms[LIFE_TERMINATING] = timeout_ms > 0 ? timeout_ms : 1;
+    c->limits_ms[LIFE_SPAWNING] = longest_stop_ms(c) + CHILD_SPAWN_MS;
+    if (c->pid != 0)
+        advance_stop(c, GUARDIAN_RUN);
 }
 
 /* ---- starting ---- */
@@ -70,12 +90,24 @@ static void on_log_ready(void *ctx, uint32_t events)
     }
 }
 
+/* Returns whether more may come. */
+static bool read_guardian(struct child *c)
+{
+    const bool was_waiting = c->report.is_waiting;
+    const bool is_open = guardian_read(c->status_fd, &c->report);
+    if (c->report.is_waiting && !was_waiting)
+        LOG_WARN("Waiting until the op-node of this conductor's previous run has stopped");
+    c->last_pid = c->report.pid;
+    c->failure = c->report.failure;
+    return is_open;
+}
+
 static void read_status(struct child *c)
 {
-    if (c->status_fd < 0)
+    if (c->status_fd < 0 || (c->kind == LIFE_KIND_NODE && read_guardian(c)))
         return;
-    /* The child writes the whole record or nothing. */
-    if (read(c->status_fd, &c->failure, sizeof c->failure) != (ssize_t)sizeof c->failure)
+    /* A worker writes the whole record or nothing. */
+    if (c->kind == LIFE_KIND_WORKER && read(c->status_fd, &c->failure, sizeof c->failure) != (ssize_t)sizeof c->failure)
         c->failure = (struct spawn_failure){0};
     loop_remove(c->loop, &c->status_source);
     fd_close(&c->status_fd);
@@ -86,13 +118,23 @@ static void on_status_ready(void *ctx, uint32_t events)
     struct child *c = ctx;
     (void)events;
     read_status(c);
-    if (c->failure.err == 0)
+    if (c->kind == LIFE_KIND_NODE ? c->report.has_started : c->failure.err == 0)
         child_event(c, clock_mono_ns(), LIFE_EV_EXEC_OK);
+}
+
+static int start_process(const struct child *c, const struct spawn_spec *spec, struct spawned *ret)
+{
+    const struct guardian_options guardian = {.stop_timeout_ms = c->limits_ms[LIFE_TERMINATING],
+                                              .node_key = c->node_key,
+                                              .wait_ms = c->incarnation == 1 ? longest_stop_ms(c) : 0,
+                                              .log_fd = c->log.fd};
+    return c->kind == LIFE_KIND_NODE ? guardian_start(spec, &guardian, ret) : spawn_process(spec, ret);
 }
 
 static int watch_process(struct child *c, const struct spawned *s)
 {
-    c->pid = c->last_pid = s->pid;
+    c->pid = s->pid;
+    c->last_pid = c->kind == LIFE_KIND_WORKER ? s->pid : 0;
     c->pidfd = s->pidfd;
     c->status_fd = s->status_fd;
     int rc = loop_add(c->loop, &c->pid_source, c->pidfd, EPOLLIN, on_exit_ready, c);
@@ -139,6 +181,8 @@ static void spawn(struct child *c, uint64_t now_ns)
     c->failure = (struct spawn_failure){0};
     c->final_code = 0;
     c->fault = NULL;
+    c->wants_dump = false;
+    c->report = (struct guardian_report){0};
     c->reason[0] = '\0';
     int rc = null_fd < 0 ? -errno : child_output_open(&c->log, c->out, &c->log_style, &log_fd);
     spec.fds[0] = null_fd;
@@ -146,7 +190,7 @@ static void spawn(struct child *c, uint64_t now_ns)
     if (rc == 0)
         rc = c->hooks->prepare(c->hooks->ctx, c, &spec, error, sizeof error);
     if (rc == 0)
-        rc = spawn_process(&spec, &spawned);
+        rc = start_process(c, &spec, &spawned);
     fd_close(&log_fd);
     fd_close(&null_fd);
     if (rc < 0) {
@@ -176,20 +220,20 @@ static void act(struct child *c, uint64_t now_ns, enum life_event event, enum li
         c->hooks->send_drain(c->hooks->ctx, c, c->deadline_ns);
         break;
     case LIFE_ACT_TERM:
-        send_signal(c, SIGTERM);
-        send_signal(c, SIGCONT);
+        advance_stop(c, GUARDIAN_TERM);
         break;
     case LIFE_ACT_QUIT:
-        LOG_WARN("Process did not stop in time: requesting a stack dump", LOG_S("process", c->name),
-                 LOG_I("process_id", c->pid));
-        send_signal(c, SIGQUIT);
+        LOG_WARN(event == LIFE_EV_HUNG ? "Process hangs: requesting a stack dump"
+                                       : "Process did not stop in time: requesting a stack dump",
+                 LOG_S("process", c->name), LOG_I("process_id", c->last_pid));
+        advance_stop(c, GUARDIAN_QUIT);
         break;
     case LIFE_ACT_KILL:
-        LOG_WARN("Killing process", LOG_S("process", c->name), LOG_I("process_id", c->pid),
+        LOG_WARN("Killing process", LOG_S("process", c->name), LOG_I("process_id", c->last_pid),
                  LOG_S("reason", c->fault != NULL           ? c->fault
                                  : event == LIFE_EV_TIMEOUT ? "it took too long"
                                                             : "it must stop at once"));
-        send_signal(c, SIGKILL);
+        advance_stop(c, GUARDIAN_KILL);
         break;
     case LIFE_ACT_DELAY:
         c->deadline_ns = now_ns + c->delay_ms * MS_NS;
@@ -226,6 +270,8 @@ static void release_process(struct child *c)
     loop_remove(c->loop, &c->pid_source);
     loop_remove(c->loop, &c->log_source);
     read_status(c);
+    loop_remove(c->loop, &c->status_source);
+    fd_close(&c->status_fd);
     fd_close(&c->pidfd);
     child_output_close(&c->log);
     c->pid = 0;
@@ -293,18 +339,24 @@ static void decide_after_exit(struct child *c, uint64_t now_ns)
 void child_check_exit(struct child *c, uint64_t now_ns)
 {
     siginfo_t info;
-    pid_t pid = c->pid;
-    if (c->pidfd < 0)
+    if (c->pidfd < 0 || pid_fd_collect(c->pidfd, 0, &info) < 0)
         return;
-    if (pid_fd_collect(c->pidfd, WNOWAIT, &info) < 0 || info.si_pid == 0)
+    if (info.si_pid == 0) {
+        /* SIGCHLD also reports that a child was suspended. Nothing else watches the guardian. */
+        if (c->kind == LIFE_KIND_NODE)
+            send_signal(c, SIGCONT);
         return;
-    /* Kill what is left of its group now: while op-node is a zombie, the number cannot be reused. */
-    if (c->kind == LIFE_KIND_NODE)
-        (void)kill(-pid, SIGKILL);
-    (void)pid_fd_collect(c->pidfd, 0, &info);
+    }
     c->exit_code = info.si_code == CLD_EXITED ? info.si_status : 0;
     c->exit_signal = info.si_code == CLD_EXITED ? 0 : info.si_status;
     release_process(c);
+    c->has_lost_guardian = c->kind == LIFE_KIND_NODE && c->exit_signal != 0;
+    if (c->report.has_ended) {
+        c->exit_code = c->report.exit_code;
+        c->exit_signal = c->report.exit_signal;
+    } else if (c->has_lost_guardian) {
+        c->fault = "its guardian process was killed";
+    }
     child_event(c, now_ns, LIFE_EV_EXITED);
     decide_after_exit(c, now_ns);
 }
@@ -340,8 +392,16 @@ void child_request_kill(struct child *c, const char *why)
         c->fault = why;
 }
 
+void child_request_dump(struct child *c, const char *why)
+{
+    c->wants_dump |= c->fault == NULL;
+    child_request_kill(c, why);
+}
+
 void child_tick(struct child *c, uint64_t now_ns)
 {
+    if (c->fault != NULL && c->wants_dump)
+        child_event(c, now_ns, LIFE_EV_HUNG);
     if (c->fault != NULL && c->state != LIFE_KILLING && lifecycle_is_alive(c->state))
         child_event(c, now_ns, LIFE_EV_FAULT);
     if (c->stop_asked) {
@@ -377,7 +437,7 @@ void child_fill_page(const struct child *c, struct page_child *ret)
 {
     *ret = (struct page_child){
         .state = (uint32_t)c->state,
-        .pid = (uint32_t)c->pid,
+        .pid = c->pid != 0 ? (uint32_t)c->last_pid : 0,
         .incarnation = c->incarnation,
         .restarts = c->incarnation > 0 ? c->incarnation - 1 : 0,
         .failures = c->failures,

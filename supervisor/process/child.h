@@ -6,6 +6,7 @@
 #include "shared/proto/proto.h"
 #include "supervisor/output/child_output.h"
 #include "supervisor/process/backoff.h"
+#include "supervisor/process/guardian.h"
 #include "supervisor/process/lifecycle.h"
 #include "supervisor/process/loop.h"
 #include "supervisor/process/spawn.h"
@@ -13,6 +14,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+/* The time from fork to exec. */
+#define CHILD_SPAWN_MS 5000
 #define CHILD_REASON_SIZE (LAST_LINE_BYTES + 512)
 
 struct child;
@@ -37,7 +40,8 @@ struct child {
     struct child_line_style log_style;
     uint64_t limits_ms[LIFE_STATE_COUNT]; /* how long each state may last; 0: no limit */
     uint64_t backoff_cap_ms;
-    bool is_optional; /* the conductor works without it: no failure is final, and nobody waits for its start */
+    uint64_t node_key; /* see guardian_options */
+    bool is_optional;  /* the conductor works without it: no failure is final, and nobody waits for its start */
     const struct child_hooks *hooks;
     struct loop *loop;
     struct output *out;
@@ -58,10 +62,13 @@ struct child {
     bool stop_asked;
     bool restart_asked; /* until it exits; that exit is not a crash */
     const char *fault;  /* why it must be killed; a literal; NULL: it is fine */
+    bool wants_dump;    /* before it is killed */
 
     /* ---- the process ---- */
-    pid_t pid;      /* 0: none */
-    pid_t last_pid; /* of the newest process, even after its exit; 0: it could not be started */
+    pid_t pid;      /* of the supervisor's child, which for op-node is the guardian; 0: none */
+    pid_t last_pid; /* of the newest worker or managed command, even after its exit; 0: it was not started */
+    struct guardian_report report;
+    bool has_lost_guardian; /* at the newest exit, so the processes of op-node are now children of the supervisor */
     int pidfd;
     int status_fd;
     struct spawn_failure failure;
@@ -84,6 +91,11 @@ void child_request_stop(struct child *c);
 void child_request_restart(struct child *c);
 /* Kills the process because it misbehaves. `why` must be a literal; only the first call counts. */
 void child_request_kill(struct child *c, const char *why);
+
+/* The same, but a running op-node first gets time to write a goroutine dump. */
+void child_request_dump(struct child *c, const char *why);
+/* Sets how long op-node may take to stop, also for the one that runs. */
+void child_set_stop_timeout(struct child *c, uint64_t timeout_ms);
 
 /* Feeds an event to the state table. For events that child.c cannot see, such as HELLO. */
 void child_event(struct child *c, uint64_t now_ns, enum life_event event);

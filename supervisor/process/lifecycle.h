@@ -11,6 +11,8 @@
  * REAPED       the process has exited; lasts only until RETRY, REST or GIVE_UP in the same turn
  * BACKOFF      waits before the next start
  * FAILED       will not be restarted
+ *
+ * For op-node, "the process" is the managed command with all its descendants (guardian.h).
  */
 #ifndef OC_SUPERVISOR_PROCESS_LIFECYCLE_H
 #define OC_SUPERVISOR_PROCESS_LIFECYCLE_H
@@ -28,6 +30,7 @@ enum life_event {
     LIFE_EV_HELLO,     /* a worker sent a valid HELLO */
     LIFE_EV_READY,     /* a worker sent READY, or op-node's RPC answered */
     LIFE_EV_FAULT,     /* child_request_kill was called */
+    LIFE_EV_HUNG,      /* child_request_dump was called */
     LIFE_EV_CHAN_END,  /* a worker closed its channel, so it is exiting */
     LIFE_EV_STOP,      /* stop gracefully */
     LIFE_EV_SKIP_WAIT, /* the operator asked to stop again: skip the wait */
@@ -46,7 +49,7 @@ enum life_action {
     LIFE_ACT_DRAIN,      /* send DRAIN */
     LIFE_ACT_TERM,       /* SIGTERM, SIGCONT */
     LIFE_ACT_QUIT,       /* SIGQUIT */
-    LIFE_ACT_KILL,       /* SIGKILL; op-node: its whole group */
+    LIFE_ACT_KILL,       /* SIGKILL */
     LIFE_ACT_DELAY,      /* set the deadline of BACKOFF */
 };
 

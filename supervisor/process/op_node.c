@@ -88,9 +88,7 @@ int op_node_prepare(struct op_node *n, struct spawn_spec *spec, char *error, siz
     n->finds_own_head = false;
     spec->envp = n->envp;
     spec->own_group = true;
-    /* Stops op-node if the supervisor dies. The signal reaches neither op-node's own children nor a program that
-     * changes its user; for those, the service manager must kill the control group. */
-    spec->death_signal = SIGTERM;
+    spec->death_signal = SIGTERM; /* in case the guardian is killed together with the supervisor */
     spec->user = n->user.is_own ? &n->user.user : NULL;
     spec->no_new_privs = true;
     return 0;

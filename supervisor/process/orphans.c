@@ -1,21 +1,16 @@
 /* Adopts, kills and reaps orphaned descendants. */
 #include "supervisor/process/orphans.h"
 
-#include "shared/base/fd.h"
 #include "shared/base/log.h"
+#include "supervisor/process/process_tree.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <signal.h>
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
-#include <unistd.h>
 
 #define REAP_BATCH 64
-#define CHILDREN_TEXT_BYTES 8192
 
 int orphans_adopt(void)
 {
@@ -45,30 +40,15 @@ void orphans_collect(orphans_is_own_fn is_own, void *ctx)
 
 unsigned orphans_kill(orphans_is_own_fn is_own, void *ctx)
 {
-    char path[64];
-    char text[CHILDREN_TEXT_BYTES];
+    struct pid_list children;
     unsigned count = 0;
-    snprintf(path, sizeof path, "/proc/self/task/%d/children", (int)getpid());
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
-    if (fd < 0)
-        return 0;
-    ssize_t n = read(fd, text, sizeof text - 1);
-    fd_close(&fd);
-    /* A blank follows each pid. Drop a last one without it: it was cut off and would name another process. */
-    while (n > 0 && text[n - 1] != ' ')
-        n--;
-    text[n > 0 ? n : 0] = '\0';
-    for (char *at = text;;) {
-        char *end;
-        long pid = strtol(at, &end, 10);
-
-        if (end == at || pid <= 0)
-            return count;
-        at = end;
-        if (is_own(ctx, (pid_t)pid))
+    process_tree_list_children(&children);
+    for (unsigned i = 0; i < children.count; i++) {
+        if (is_own(ctx, children.pids[i]))
             continue;
         /* The pid cannot have been reused: we have not reaped the process. */
-        (void)kill((pid_t)pid, SIGKILL);
+        (void)kill(children.pids[i], SIGKILL);
         count++;
     }
+    return count;
 }

@@ -1,5 +1,6 @@
-/* The supervisor is a subreaper: when op-node or one of its children dies, their children become the supervisor's.
- * These orphans are killed once op-node has ended, because they could still hold its ports or its database. */
+/* The supervisor is a subreaper. If op-node's guardian is killed, op-node and its descendants therefore become the
+ * supervisor's children. These orphans must be killed, because they could still hold op-node's ports or its database.
+ */
 #ifndef OC_SUPERVISOR_PROCESS_ORPHANS_H
 #define OC_SUPERVISOR_PROCESS_ORPHANS_H
 

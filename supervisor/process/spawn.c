@@ -8,7 +8,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <grp.h>
-#include <linux/close_range.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -29,51 +28,54 @@ static int parse_fd(const char *name)
 }
 
 /* To try each number instead could take minutes: a container may allow a billion fds. */
-static int mark_listed_fds(int first)
+static int close_listed_fds(int first)
 {
     _Alignas(struct dirent64) char entries[4096];
     ssize_t bytes;
-    const int dir = open("/proc/self/fd", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    int dir = open("/proc/self/fd", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (dir < 0)
         return -1;
     while ((bytes = getdents64(dir, entries, sizeof entries)) > 0) {
         for (ssize_t at = 0; at < bytes;) {
             const struct dirent64 *entry = (const void *)(entries + at);
             const int fd = parse_fd(entry->d_name);
-            if (fd >= first && fcntl(fd, F_SETFD, FD_CLOEXEC) < 0)
-                return -1;
+            if (fd >= first && fd != dir)
+                (void)close(fd);
             at += entry->d_reclen;
         }
     }
+    fd_close(&dir);
     return bytes < 0 ? -1 : 0;
-}
-
-/* Makes all fds from `first` on close-on-exec. The short way needs Linux 5.11. */
-static int mark_fds(unsigned first)
-{
-    return close_range(first, ~0U, CLOSE_RANGE_CLOEXEC) == 0 ? 0 : mark_listed_fds((int)first);
 }
 
 /* Copies all fds above the target numbers first. Otherwise a dup2 could overwrite the source of a later one, and a dup2
  * of an fd onto itself would leave close-on-exec set. */
-static int place_fds(const struct spawn_spec *spec, int *status_fd)
+int spawn_keep_only(const int *fds, unsigned count)
 {
-    int moved[SPAWN_FDS_MAX];
-    for (unsigned i = 0; i < spec->fd_count; i++) {
-        moved[i] = fcntl(spec->fds[i], F_DUPFD_CLOEXEC, SPAWN_FDS_MAX);
+    int moved[SPAWN_FDS_MAX + 1];
+    for (unsigned i = 0; i < count; i++) {
+        moved[i] = fcntl(fds[i], F_DUPFD_CLOEXEC, SPAWN_FDS_MAX + 1);
         if (moved[i] < 0)
             return -1;
     }
-    int status = fcntl(*status_fd, F_DUPFD_CLOEXEC, SPAWN_FDS_MAX);
-    if (status < 0)
-        return -1;
-    *status_fd = status;
-    for (unsigned i = 0; i < spec->fd_count; i++) {
+    for (unsigned i = 0; i < count; i++) {
         if (dup2(moved[i], (int)i) < 0)
             return -1;
     }
-    /* Leave the closing to exec: the status pipe is still needed. */
-    return mark_fds(spec->fd_count);
+    /* The short way needs Linux 5.9. */
+    return close_range(count, ~0U, 0) == 0 ? 0 : close_listed_fds((int)count);
+}
+
+/* The status pipe stays open until exec. */
+static int place_fds(const struct spawn_spec *spec, int *status_fd)
+{
+    int fds[SPAWN_FDS_MAX + 1];
+    memcpy(fds, spec->fds, sizeof spec->fds);
+    fds[spec->fd_count] = *status_fd;
+    if (spawn_keep_only(fds, spec->fd_count + 1) < 0)
+        return -1;
+    *status_fd = (int)spec->fd_count;
+    return fcntl(*status_fd, F_SETFD, FD_CLOEXEC);
 }
 
 static int become_user(const struct user *user)
@@ -103,8 +105,17 @@ static _Noreturn void fail_child(int status_fd, int step)
     _exit(n == (ssize_t)sizeof failure ? 127 : 126);
 }
 
-static _Noreturn void run_child(const struct spawn_spec *spec, int status_fd, pid_t parent)
+struct launch {
+    const struct spawn_spec *spec;
+    int status_fd;
+    pid_t parent;
+};
+
+static _Noreturn void run_child(void *ctx)
 {
+    const struct launch *launch = ctx;
+    const struct spawn_spec *spec = launch->spec;
+    int status_fd = launch->status_fd;
     if (spec->own_group && setpgid(0, 0) < 0)
         fail_child(status_fd, SPAWN_STEP_GROUP);
     if (spec->directory_fd != 0 && fchdir(spec->directory_fd) < 0)
@@ -124,7 +135,7 @@ static _Noreturn void run_child(const struct spawn_spec *spec, int status_fd, pi
         /* A change of user clears this setting. The parent may have died before it took effect. */
         if (prctl(PR_SET_PDEATHSIG, spec->death_signal, 0, 0, 0) < 0)
             fail_child(status_fd, SPAWN_STEP_PRCTL);
-        if (getppid() != parent)
+        if (getppid() != launch->parent)
             _exit(0);
     }
     reset_signals();
@@ -132,41 +143,44 @@ static _Noreturn void run_child(const struct spawn_spec *spec, int status_fd, pi
     fail_child(status_fd, SPAWN_STEP_EXEC);
 }
 
-/* ---- in the supervisor ---- */
+/* ---- in the parent ---- */
+
+int spawn_fork(void (*run)(void *ctx), void *ctx, struct spawned *ret)
+{
+    sigset_t all, old;
+    *ret = (struct spawned){.pid = 0, .pidfd = -1, .status_fd = -1};
+    sigfillset(&all);
+    (void)sigprocmask(SIG_SETMASK, &all, &old);
+    const pid_t pid = fork();
+    if (pid == 0)
+        run(ctx);
+    const int rc = pid < 0 ? -errno : 0;
+    (void)sigprocmask(SIG_SETMASK, &old, NULL);
+    if (rc < 0)
+        return rc;
+    /* The pid cannot have been reused: we have not reaped the child. */
+    const int pidfd = pid_fd_open(pid);
+    if (pidfd < 0) {
+        (void)kill(pid, SIGKILL);
+        return pidfd;
+    }
+    ret->pid = pid;
+    ret->pidfd = pidfd;
+    return 0;
+}
 
 int spawn_process(const struct spawn_spec *spec, struct spawned *ret)
 {
-    int status[2] = {-1, -1};
-    pid_t self = getpid();
-    sigset_t all, old;
-    pid_t pid;
+    int status[2];
     *ret = (struct spawned){.pid = 0, .pidfd = -1, .status_fd = -1};
     if (pipe2(status, O_CLOEXEC) < 0)
         return -errno;
-    sigfillset(&all);
-    (void)sigprocmask(SIG_SETMASK, &all, &old);
-    pid = fork();
-    if (pid == 0)
-        run_child(spec, status[1], self);
-    int rc = pid < 0 ? -errno : 0;
-    (void)sigprocmask(SIG_SETMASK, &old, NULL);
+    (void)fd_set_nonblocking(status[0]);
+    const int rc = spawn_fork(run_child, &(struct launch){spec, status[1], getpid()}, ret);
     fd_close(&status[1]);
     if (rc < 0)
-        goto out;
-    /* The pid cannot have been reused: we have not reaped the child. */
-    ret->pidfd = pid_fd_open(pid);
-    if (ret->pidfd < 0) {
-        rc = ret->pidfd;
-        ret->pidfd = -1;
-        (void)kill(pid, SIGKILL);
-        goto out;
-    }
-    (void)fd_set_nonblocking(status[0]);
-    ret->pid = pid;
+        fd_close(&status[0]);
     ret->status_fd = status[0];
-    return 0;
-out:
-    fd_close(&status[0]);
     return rc;
 }
 
@@ -181,6 +195,8 @@ const char *spawn_step_text(int step)
         return "cannot change to its user (that needs root, or CAP_SETUID and CAP_SETGID)";
     case SPAWN_STEP_PRCTL:
         return "cannot set its process attributes";
+    case SPAWN_STEP_GUARDIAN:
+        return "its guardian did not start it";
     default:
         return "cannot execute it";
     }

@@ -19,13 +19,20 @@ struct spawn_spec {
     int fds[SPAWN_FDS_MAX]; /* fds[i] becomes fd i; all others are closed */
     unsigned fd_count;
     bool own_group;          /* a new process group, so that its children can be killed with it */
-    int death_signal;        /* sent to it when the supervisor dies; 0: none */
+    int death_signal;        /* sent to it when its parent dies; 0: none */
     bool no_new_privs;       /* set PR_SET_NO_NEW_PRIVS */
     const struct user *user; /* NULL: the supervisor's user */
     int directory_fd; /* its working directory; 0: the supervisor's, or its user's home if it may not enter that */
 };
 
-enum spawn_step { SPAWN_STEP_FDS = 1, SPAWN_STEP_GROUP, SPAWN_STEP_USER, SPAWN_STEP_PRCTL, SPAWN_STEP_EXEC };
+enum spawn_step {
+    SPAWN_STEP_FDS = 1,
+    SPAWN_STEP_GROUP,
+    SPAWN_STEP_USER,
+    SPAWN_STEP_PRCTL,
+    SPAWN_STEP_EXEC,
+    SPAWN_STEP_GUARDIAN
+};
 
 /* What the child writes to its status pipe if it cannot exec. If exec succeeds, the pipe ends without data. */
 struct spawn_failure {
@@ -41,6 +48,12 @@ struct spawned {
 
 /* Does not wait for exec. Returns 0, or -errno if there is no process. The caller closes the fds in *ret. */
 int spawn_process(const struct spawn_spec *spec, struct spawned *ret);
+
+/* Forks a child that calls `run` with all signals blocked. `run` must not return. Sets ret->status_fd to -1, and
+ * returns like spawn_process. */
+int spawn_fork(void (*run)(void *ctx), void *ctx, struct spawned *ret);
+/* For such a child: fds[i] becomes fd i, and all others are closed. Returns 0, or -1 with errno. */
+int spawn_keep_only(const int *fds, unsigned count);
 
 /* An error message for a failed step, such as "cannot execute it". */
 const char *spawn_step_text(int step);

@@ -62,6 +62,7 @@ class Fault:
 
 
 QUIET = Fault("between the faults", lambda campaign: None, "-")
+PROOF = Fault("transfers after the fault", lambda campaign: None, "-", extra_ms=200)
 
 
 @dataclasses.dataclass
@@ -273,7 +274,31 @@ class Campaign:
         while self.operator.obeyed:  # the cluster recovers from every fault here by itself
             self.problems.append(f"the operator was told to run {self.operator.obeyed.pop()}")
         self.judge_handovers()
-        return quiet, self.conclude(fault, start, self.quiet_since_ms, note, end)
+        outcome = self.conclude(fault, start, self.quiet_since_ms, note, end)
+        self.prove_every_sequencer()
+        return quiet, outcome
+
+    def prove_every_sequencer(self):
+        """A node may say that it is ready, and yet be unable to commit. Problems count for the fault before."""
+        self.harmed, self.asked = set(), []
+        lead = self.leader()
+        for target in (*(n for n in self.c.nodes if n is not lead), lead):
+            try:
+                cl.wait_for(lambda: target.status()["ready_reason"] == "ready", 90, f"{target.name} to be ready")
+                since = wall_ms()
+                self.transfer(self.leader(), target)
+                cl.wait_for(lambda: any(e["t"] >= since for e in target.journal_events("acknowledged")), 20,
+                            f"{target.name} to commit a block")
+            except (TimeoutError, cl.RpcError) as e:
+                raise Violation(f"{target.name} cannot sequence after the fault: {e}") from e
+        self.wait_on_time()
+        self.judge_handovers()
+        from_ms, self.quiet_since_ms = self.quiet_since_ms, wall_ms()
+        verdict = self.check(from_ms, self.quiet_since_ms)
+        gap, missed = round(verdict["longest_gap_ms"]), verdict["missed_slots"]
+        late_ms, _ = self.canary.late_in(from_ms, self.quiet_since_ms)
+        (self.machine if self.is_explained(PROOF, gap, missed, late_ms) else self.problems).extend(
+            f"{PROOF.name}: {text}" for text in self.judge_cost(PROOF, gap, missed))
 
     def handovers(self, from_ms, to_ms):
         """Those in that time. The events say that a leader gave leadership away. An election is no handover."""

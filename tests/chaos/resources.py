@@ -18,6 +18,8 @@ def look_at(pid):
     try:
         proc = pathlib.Path(f"/proc/{pid}")
         name = os.path.basename(os.readlink(proc / "exe"))
+        if (proc / "comm").read_text() == "oc-guardian\n":  # a fork of the supervisor
+            name = "guardian"
         return name, int((proc / "statm").read_text().split()[1]) * PAGE_MB, len(os.listdir(proc / "fd"))
     except OSError:
         return None

@@ -80,11 +80,11 @@ static int on_node_restart(void *ctx)
     return 0;
 }
 
-static void on_node_kill(void *ctx, const char *why, bool finds_own_head)
+static void on_node_kill(void *ctx, const char *why, bool finds_own_head, bool wants_dump)
 {
     struct host *h = ctx;
     struct opnode *o = &h->opnode;
-    world_log(h->world, h, "kills op-node: %s", why);
+    world_log(h->world, h, "kills op-node%s: %s", wants_dump ? " after a dump" : "", why);
     if (h->refusal.caller != 0) /* any other kill needs a flaw that was there before */
         truth_note_flaw(h, FLAW_GONE);
     o->finds_own_head |= finds_own_head;

@@ -199,7 +199,8 @@ static bool has_noticed(const struct derivation *d, uint64_t now)
     int64_t delay_ms = d->s->mis.value[SW_l1_notice_ms];
     return (d->l1.n_changes != d->s->l1.n_changes && delay_ms >= 0 &&
             now >= d->l1_reorged_at_ms + (uint64_t)delay_ms) ||
-           (derivation_is_stuck(d) && now >= d->lost_at_ms + LOSS_NOTICED_MS);
+           (derivation_is_stuck(d) && d->s->mis.value[SW_loss_unnoticed] == 0 &&
+            now >= d->lost_at_ms + LOSS_NOTICED_MS);
 }
 
 /* The source has left what L1 lost. The unsafe head stays. */

@@ -59,6 +59,7 @@
     X(commit_old_block, "commit a rival of an older block instead of the next one, again and again")                   \
     X(stray_flashblocks, "publish flashblocks also while the sequencer is stopped")                                    \
     X(el_lost, "the execution client loses this many of the newest blocks, now; op-node notices after 5 s")            \
+    X(loss_unnoticed, "op-node notices el_lost only when it is reset, like a real follower without batches")           \
     X(el_hang, "the execution client answers nothing, and op-node cannot build or adopt blocks")                       \
     X(build_invalid, "build blocks that other nodes' execution clients find invalid")                                  \
     X(refuse_invalid, "0: this node's execution client finds those blocks valid (1)")

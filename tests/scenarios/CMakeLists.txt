@@ -54,6 +54,13 @@ oc_add_scenarios(runbooks majority_lost_for_good)
 oc_add_scenarios(two_clusters a_lost_majority_comes_back a_leader_loses_its_storage)
 oc_add_scenarios(clients kona_goes_on_after_a_failed_commit_managed base_leads_again_managed
                  large_block_by_the_engine_api_op_node engine_api_mistakes_are_found_at_start)
+oc_add_scenarios(readers readers_of_the_newest_payload largest_reads_without_tokens
+                 idle_connections_at_the_descriptor_limit_hard)
+# The readers keep a processor busy.
+set_tests_properties(scenarios.readers PROPERTIES LABELS quiet)
+oc_add_scenarios(hangs managed_op_nodes_hang_in_turn hung_op_nodes_that_are_spared doctor_names_a_hung_op_node)
+oc_add_scenarios(supervision unmanaged_op_node_is_reset_for_a_lost_block failed_health_check_is_repeated_soon
+                 l1_answers_with_many_small_values admin_socket_is_deleted restart_right_after_a_kill)
 
 add_test(NAME scenarios.scene COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/scene_test.py ${CMAKE_SOURCE_DIR}/build/release/bin)
 set_tests_properties(scenarios.scene PROPERTIES TIMEOUT 120 COST 10 ENVIRONMENT "PYTHONDONTWRITEBYTECODE=1")

@@ -46,6 +46,7 @@ options: {configMap: {name: {{ $name }}-options}}
 - healthcheck.safe-interval
 - healthcheck.unsafe-interval
 - log.level
+- node.hang-timeout
 - node.restart-delay-max
 - node.stop-timeout
 - raft.priority

@@ -1,23 +1,37 @@
-/* When the managed op-node is killed, so that it starts anew. Pure. */
+/* When op-node is restarted or reset, because it will not recover by itself. Pure. */
 #ifndef OC_SUPERVISOR_CONDUCTOR_DECIDE_REMEDY_H
 #define OC_SUPERVISOR_CONDUCTOR_DECIDE_REMEDY_H
 
 #include "supervisor/conductor/observe/facts.h"
 
-struct remedy {
-    const char *why;     /* a literal; NULL: op-node is left running */
-    bool finds_own_head; /* the next process must not wait for a block: see CLIENT_SYNC_OWN_HEAD_ARGUMENT */
+enum remedy_kind {
+    REMEDY_KILL,
+    REMEDY_DUMP,  /* kill it after it has written a goroutine dump */
+    REMEDY_RESET, /* for an op-node that is not managed: reset its derivation pipeline */
 };
 
-/* The last restart for a trouble. If that has not helped, the next one would not either. */
+struct remedy {
+    const char *why;     /* a literal; NULL: op-node is left alone */
+    bool finds_own_head; /* the next process must not wait for a block: see CLIENT_SYNC_OWN_HEAD_ARGUMENT */
+    enum remedy_kind kind;
+};
+
+/* The last remedy for a trouble. If that has not helped, another one right away would not either. */
 struct remedy_tried {
     enum client_trouble trouble;
     struct block_id block; /* see client_report */
     uint64_t at_ns;
 };
 
-/* For a trouble that only a restart ends. */
+/* The recent restarts of an op-node that hung. */
+struct hang_restarts {
+    unsigned count;
+    uint64_t last_ns;
+};
+
 struct remedy remedy_for_trouble(const struct facts *f, const struct remedy_tried *tried);
+struct remedy remedy_for_hang(const struct facts *f, const struct hang_restarts *restarts);
+struct hang_restarts remedy_count_hang(struct hang_restarts before, uint64_t now_ns);
 /* Whether op-node must be gone before it may hear that a commit has failed. */
 bool remedy_ends_refused(const struct facts *f);
 

@@ -96,6 +96,7 @@ struct op_node_news op_node_take_health(struct op_node *n, const struct msg_heal
         (n->is_managed && h->node_incarnation != n->incarnation))
         return news;
     news.is_taken = true;
+    n->has_answered |= h->node_reachable != 0;
     news.has_left_blocks = h->left_count > n->health.left_count;
     if (h->is_identified != 0 && chain_id_differs(&h->facts.chain, &n->health.facts.chain))
         n->block_time = (struct block_time){0};
@@ -128,7 +129,7 @@ struct op_node_news op_node_take_health(struct op_node *n, const struct msg_heal
 void op_node_take_process(struct op_node *n, bool is_up, uint32_t incarnation)
 {
     n->incarnation = incarnation;
-    n->is_checked = false;
+    n->is_checked = n->has_answered = false;
     n->high = n->el_high = (struct block_id){0};
     n->client_doubted_ns = 0;
     /* A new op-node does not sequence, but this counts only after op-node has confirmed it. */

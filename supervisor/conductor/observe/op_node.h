@@ -46,6 +46,7 @@ struct op_node {
     uint64_t verdict_ns;
     struct block_id high, el_high; /* the last heads of op-node and its execution client, to notice when they go back */
     bool was_unreachable;
+    bool has_answered;          /* this process has, so it is no longer starting */
     uint64_t client_doubted_ns; /* the execution client has lost its head, so no permit is given until then */
     uint64_t moved_ns;          /* when op-node's unsafe head last rose; 0: never */
     uint64_t l1_timestamp;      /* of the newest L1 head that it has reported */

@@ -5,6 +5,9 @@ void progress_take_page(struct progress *p, const struct page_consensus *page, u
     if (page->commits_failed_total > p->failed_commits)
         p->failed_ns = now_ns;
     p->failed_commits = page->commits_failed_total;
+    if (page->commits_total > p->own_commits)
+        p->own_commit_ns = now_ns;
+    p->own_commits = page->commits_total;
     if (page->future_blocks_total > p->future_blocks)
         p->future_ns = now_ns;
     p->future_blocks = page->future_blocks_total;

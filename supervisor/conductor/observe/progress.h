@@ -5,16 +5,17 @@
 #include "shared/shm/page_contents.h"
 
 struct progress {
-    struct block_id head;               /* of consensus */
-    uint64_t commits;                   /* that had succeeded here by then */
-    uint64_t moved_ns;                  /* when it last changed in any way; 0: there has been none */
-    uint64_t block_ns;                  /* when it last rose */
-    uint64_t interval_ns;               /* between the last two blocks, at most the progress deadline */
-    uint64_t importing_ns;              /* since then, there are eligible followers, and all have the head */
-    unsigned in_a_row;                  /* so often it has risen without being late, up to LIMIT_BLOCKS_IN_A_ROW */
-    uint64_t steady_ns;                 /* when it last rose at the end of a full row */
-    uint64_t failed_commits, failed_ns; /* commits that failed here, and when the last one did */
-    uint64_t future_blocks, future_ns;  /* commits rejected for their timestamp, and when the last one was */
+    struct block_id head;                /* of consensus */
+    uint64_t commits;                    /* that had succeeded here by then */
+    uint64_t moved_ns;                   /* when it last changed in any way; 0: there has been none */
+    uint64_t block_ns;                   /* when it last rose */
+    uint64_t interval_ns;                /* between the last two blocks, at most the progress deadline */
+    uint64_t importing_ns;               /* since then, there are eligible followers, and all have the head */
+    unsigned in_a_row;                   /* so often it has risen without being late, up to LIMIT_BLOCKS_IN_A_ROW */
+    uint64_t steady_ns;                  /* when it last rose at the end of a full row */
+    uint64_t failed_commits, failed_ns;  /* commits that failed here, and when the last one did */
+    uint64_t own_commits, own_commit_ns; /* commits that succeeded here, and when the last one did */
+    uint64_t future_blocks, future_ns;   /* commits rejected for their timestamp, and when the last one was */
     /* An old head should get younger. */
     uint64_t age_s;           /* the lowest so far; 0: it is not old */
     unsigned slow_blocks;     /* consecutive blocks that took over two block times, including the current one */

@@ -8,12 +8,17 @@
 #define RESET_AGAIN_L1_BLOCKS UINT64_C(2)
 #define RESET_DOUBLINGS_MAX 9
 
+void sequencer_reset_node(struct sequencer *q)
+{
+    struct msg_node_cmd cmd = bring_command(q, NODE_CMD_RESET, LIMIT_START_MS);
+    cmd.head = q->facts->node.health.unsafe_origin;
+    (void)sequencer_send(q, ROLE_HEALTHD, MSG_NODE_CMD, ++q->request_count, &cmd, -1);
+}
+
 void leave_on_time(struct sequencer *q)
 {
     const struct facts *f = q->facts;
     const struct msg_health *h = &f->node.health;
-    struct msg_node_cmd cmd = bring_command(q, NODE_CMD_RESET, LIMIT_START_MS);
-    cmd.head = h->unsafe_origin;
     if (!q->plan.course.must_reset) {
         q->reset_from_l1 = q->reset_from_l1_s = q->resets = 0;
         return;
@@ -25,7 +30,7 @@ void leave_on_time(struct sequencer *q)
     q->resets += q->resets < RESET_DOUBLINGS_MAX;
     LOG_INFO("Unsafe head conflicts with canonical L1; resetting op-node's derivation pipeline",
              LOG_U("number", h->unsafe_head.number), LOG_U("origin", h->unsafe_origin.number));
-    (void)sequencer_send(q, ROLE_HEALTHD, MSG_NODE_CMD, ++q->request_count, &cmd, -1);
+    sequencer_reset_node(q);
 }
 
 void leave_on_rewound(struct sequencer *q)

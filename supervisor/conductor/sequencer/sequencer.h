@@ -128,6 +128,8 @@ bool sequencer_grant_permit(struct sequencer *q);
 void sequencer_hand_over(struct sequencer *q, const struct handover *handover);
 /* While a handover waits for the end of the block, its target may change. */
 void sequencer_set_target(struct sequencer *q, const struct msg_transfer *target);
+/* Resets the derivation pipeline of op-node, without waiting for the result. */
+void sequencer_reset_node(struct sequencer *q);
 /* Asks healthd for a full check now. */
 void sequencer_ask_check(struct sequencer *q);
 

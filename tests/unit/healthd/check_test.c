@@ -203,7 +203,7 @@ static void test_an_execution_client_that_lost_blocks(void **state)
     struct check_el_head head = {0};
     (void)state;
     for (size_t i = 0; i < sizeof looks / sizeof looks[0]; i++)
-        if (check_lost_blocks(&head, looks[i].node, looks[i].el) != looks[i].is_lost)
+        if (check_lost_blocks(&head, looks[i].node, looks[i].el, 0) != looks[i].is_lost)
             fail_msg("%s", looks[i].what);
 }
 
@@ -211,10 +211,24 @@ static void test_one_block_counts_where_none_is_shown_early(void **state)
 {
     struct check_el_head head = {.is_exact = true};
     (void)state;
-    assert_false(check_lost_blocks(&head, 101, 100));
-    assert_false(check_lost_blocks(&head, 102, 101)); /* the two were asked at other times */
-    assert_true(check_lost_blocks(&head, 102, 101));
-    assert_false(check_lost_blocks(&head, 102, 102));
+    assert_false(check_lost_blocks(&head, 101, 100, 0));
+    assert_false(check_lost_blocks(&head, 102, 101, 0)); /* the two were asked at other times */
+    assert_true(check_lost_blocks(&head, 102, 101, 0));
+    assert_false(check_lost_blocks(&head, 102, 102, 0));
+}
+
+static void test_one_block_counts_when_both_heads_stand_still(void **state)
+{
+    const uint64_t second_ns = 1000000000;
+    struct check_el_head head = {0};
+    (void)state;
+    for (uint64_t s = 1; s <= 30; s++) /* each look falls between op-node's step and its client's */
+        assert_false(check_lost_blocks(&head, 101 + s, 100 + s, s * second_ns));
+    assert_false(check_lost_blocks(&head, 131, 130, 35 * second_ns));
+    assert_false(check_lost_blocks(&head, 131, 130, 37 * second_ns));
+    assert_true(check_lost_blocks(&head, 131, 130, 38 * second_ns));
+    assert_false(check_lost_blocks(&head, 131, 131, 39 * second_ns));
+    assert_false(check_lost_blocks(&head, 131, 131, 99 * second_ns));
 }
 
 /* At first everything fails. Repairing one thing after the other shows the order of the rules. */
@@ -329,6 +343,7 @@ int main(void)
         cmocka_unit_test(test_only_an_old_head),
         cmocka_unit_test(test_an_execution_client_that_lost_blocks),
         cmocka_unit_test(test_one_block_counts_where_none_is_shown_early),
+        cmocka_unit_test(test_one_block_counts_when_both_heads_stand_still),
         cmocka_unit_test(test_the_first_failing_rule_decides),
         cmocka_unit_test(test_no_head_yet),
         cmocka_unit_test(test_a_distrusted_clock),

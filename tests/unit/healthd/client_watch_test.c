@@ -194,6 +194,34 @@ static void test_who_may_take_long_for_a_status(void **state)
     }
 }
 
+static void test_only_silence_that_was_seen_counts(void **state)
+{
+    static const struct {
+        const char *what;
+        uint64_t begun_s, ended_s;
+        bool is_evidence;
+        uint64_t silent_s;
+    } checks[] = {
+        {"a check times out", 101, 103, true, 3},
+        {"a check is refused", 107, 107, true, 7},
+        {"healthd has no descriptor left", 108, 109, false, 7},
+        {"the machine is suspended during a check", 109, 400, true, 9},
+        {"and between two", 900, 902, true, 16},
+    };
+    struct client_watch w = {0};
+    struct client_report r = {0};
+    (void)state;
+    client_watch_take_answer(&w, 100000 * MS_NS, &r);
+    for (size_t i = 0; i < sizeof checks / sizeof checks[0]; i++) {
+        const struct silent_check check = {checks[i].begun_s * 1000 * MS_NS, 2000, checks[i].is_evidence};
+        client_watch_take_silence(&w, &check, checks[i].ended_s * 1000 * MS_NS, &r);
+        if (r.silent_ms != checks[i].silent_s * 1000)
+            fail_msg("%s: %u ms", checks[i].what, (unsigned)r.silent_ms);
+    }
+    client_watch_take_answer(&w, 903000 * MS_NS, &r);
+    assert_int_equal(r.silent_ms, 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -204,6 +232,7 @@ int main(void)
         cmocka_unit_test(test_an_unsafe_head_alone_is_no_head_to_start_on),
         cmocka_unit_test(test_a_gap_is_a_trouble_while_nothing_fills_it),
         cmocka_unit_test(test_what_a_status_does_to_a_trouble),
+        cmocka_unit_test(test_only_silence_that_was_seen_counts),
         cmocka_unit_test(test_who_may_take_long_for_a_status),
     };
     return cmocka_run_group_tests_name("client watch", tests, NULL, NULL);

@@ -6,6 +6,7 @@
 #include "tests/outbound_loop.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 
 #define TEXT_SIZE 256
 #define PASSWORD "hush.hush.hush"
@@ -44,9 +45,34 @@ static void the_path_of_a_socket_is_no_secret(void **state)
     assert_non_null(strstr(text, PATH));
 }
 
+static bool is_parsed(size_t count, size_t bytes_each)
+{
+    const size_t len = 1 + count * bytes_each;
+    char *text = memset(malloc(len), ' ', len);
+    text[0] = '[';
+    for (size_t i = 0; i < count; i++) {
+        text[1 + i * bytes_each] = '1';
+        text[(i + 1) * bytes_each] = i + 1 < count ? ',' : ']';
+    }
+    cJSON *tree = rpc_parse_body(&(struct outbound_reply){.body = text, .body_len = len});
+    const bool has_tree = tree != NULL;
+    cJSON_Delete(tree);
+    free(text);
+    return has_tree;
+}
+
+static void the_number_of_values_is_limited(void **state)
+{
+    const size_t answer_bytes = 4 << 20, hash_bytes = 69;
+    (void)state;
+    assert_true(is_parsed(answer_bytes / hash_bytes, hash_bytes));
+    assert_false(is_parsed(answer_bytes / 2, 2));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(an_error_repeats_no_secret_of_the_url),
+                                       cmocka_unit_test(the_number_of_values_is_limited),
                                        cmocka_unit_test(the_path_of_a_socket_is_no_secret)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -12,6 +12,7 @@
 #include <stdalign.h>
 #include <stdbool.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/uio.h>
 #include <unistd.h>
@@ -466,6 +467,26 @@ static void sending_to_the_dead_is_no_crash(void **state)
     close_fixture(&f);
 }
 
+static void a_lack_of_descriptors_fails_only_one_request(void **state)
+{
+    struct fixture f;
+    struct rlimit limit;
+    (void)state;
+    open_fixture(&f, ROLE_RPCD, ROLE_CONSENSUS, 4096);
+    send_msg(f.raw, MSG_PAYLOAD_RESULT, 1, 1);
+    assert_int_equal(getrlimit(RLIMIT_NOFILE, &limit), 0);
+    assert_int_equal(setrlimit(RLIMIT_NOFILE, &(struct rlimit){3, limit.rlim_max}), 0);
+    const int rc = chan_step(f.c, on_message, &f);
+    assert_int_equal(setrlimit(RLIMIT_NOFILE, &limit), 0);
+    assert_int_equal(rc, 0);
+    assert_int_equal(f.handled, 1);
+    assert_int_equal(f.last.fd, -1);
+    send_msg(f.raw, MSG_PAYLOAD_RESULT, 2, 1);
+    assert_int_equal(step(&f), 0);
+    assert_true(f.last.fd >= 0);
+    close_fixture(&f);
+}
+
 static void no_line(void *ctx, const char *line, size_t len)
 {
     (void)ctx;
@@ -488,6 +509,7 @@ int main(void)
         cmocka_unit_test(a_step_handles_one_batch),
         cmocka_unit_test(the_handler_can_end_the_channel),
         cmocka_unit_test(last_words_are_heard),
+        cmocka_unit_test(a_lack_of_descriptors_fails_only_one_request),
         cmocka_unit_test(sending_to_the_dead_is_no_crash),
     };
     log_set_sink(no_line, NULL);

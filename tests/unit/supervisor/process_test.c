@@ -19,6 +19,11 @@
     "trap '' TERM QUIT; setsid sleep 1000 & echo node helper 0 $! >>$J; echo node up 0 $$ >>$J; while :; do wait; "    \
     "done"
 
+/* Needs a second to stop, writes output meanwhile, and notes each SIGTERM. For a start script to run. */
+#define SLOW_NODE                                                                                                      \
+    "env J=$J sh -c 'trap \"echo node term 0 $$ >>$J; asked=1\" TERM; echo node up 0 $$ >>$J; "                        \
+    "while [ -z \"$asked\" ]; do sleep 0.05; done; sleep 1; echo bye; echo node stopped 0 $$ >>$J'"
+
 static int setup(void **state)
 {
     static struct rig rig;
@@ -229,9 +234,84 @@ static void nobody_outlives_a_killed_supervisor(void **state)
     assert_int_equal(rig_wait_exit(r, RIG_WAIT_MS), 128 + SIGKILL);
     rig_wait_for(r, "journal", "healthd orphaned"); /* it has a sequencer to stop; the kernel ends the others */
     rig_wait_for(r, "journal", "node term");
-    /* op-node's helper is the documented limit: only a service manager's control group catches it. */
-    (void)kill(rig_pid(r, "node helper"), SIGKILL);
     rig_check_nothing_left(r);
+}
+
+static void check_one_graceful_stop(struct rig *r)
+{
+    rig_wait_for(r, "journal", "node stopped");
+    const char *term = strstr(rig_read(r, "journal"), "node term");
+    assert_non_null(term);
+    assert_null(strstr(term + 1, "node term"));
+}
+
+static void op_node_behind_a_script_gets_one_sigterm_and_its_time(void **state)
+{
+    static const char *const scripts[] = {
+        SLOW_NODE "; exit $?",
+        "setsid " SLOW_NODE " & wait",
+        "trap : TERM; " SLOW_NODE,
+        "trap 'sleep 0.1; kill $!' TERM; " SLOW_NODE " & wait; wait",
+    };
+    for (size_t i = 0; i < sizeof scripts / sizeof scripts[0]; i++) {
+        (void)teardown(state);
+        (void)setup(state);
+        struct rig *r = *state;
+        rig_start(r, scripts[i], NULL, -1);
+        rig_wait_for(r, "journal", "node up");
+        stop(r, RIG_WAIT_MS);
+        assert_true(rig_position(r, "node stopped") < rig_position(r, "rpcd drain"));
+        check_one_graceful_stop(r);
+    }
+}
+
+static void a_new_supervisor_waits_for_the_op_node_of_a_killed_one(void **state)
+{
+    struct rig *r = *state;
+    rig_start(r, SLOW_NODE "; exit $?", NULL, -1);
+    rig_wait_for(r, "journal", "node up");
+    assert_int_equal(kill(r->pid, SIGKILL), 0);
+    assert_int_equal(rig_wait_exit(r, RIG_WAIT_MS), 128 + SIGKILL);
+    rig_start(r, "echo node next 0 $$ >>$J; exec sleep 1000", NULL, -1);
+    rig_wait_for(r, "journal", "node next");
+    assert_true(rig_position(r, "node stopped") < rig_position(r, "node next"));
+    check_one_graceful_stop(r);
+    stop(r, RIG_WAIT_MS);
+}
+
+static void the_stop_timeout_applies_without_the_supervisor(void **state)
+{
+    struct rig *r = *state;
+    rig_start(r, STUBBORN_NODE, "--node.stop-timeout=100ms", -1);
+    rig_wait_for(r, "journal", "node up");
+    const pid_t helper = rig_pid(r, "node helper");
+    assert_int_equal(kill(r->pid, SIGKILL), 0);
+    assert_int_equal(rig_wait_exit(r, RIG_WAIT_MS), 128 + SIGKILL);
+    for (int waited_ms = 0; waited_ms < RIG_WAIT_MS && kill(helper, 0) == 0; waited_ms += 10)
+        usleep(10000);
+    rig_check_nothing_left(r);
+}
+
+static void op_node_is_replaced_with_its_guardian(void **state)
+{
+    struct rig *r = *state;
+    rig_start(r, "echo guardian up 0 $PPID >>$J; " STUBBORN_NODE, "--node.stop-timeout=100ms", -1);
+    rig_wait_for(r, "journal", "node up");
+    assert_int_equal(kill(rig_pid(r, "guardian up"), SIGKILL), 0);
+    rig_wait_for(r, "log", "its guardian process was killed");
+    rig_wait_for(r, "log", "incarnation=2");
+    stop(r, RIG_WAIT_MS);
+}
+
+static void a_suspended_guardian_is_resumed(void **state)
+{
+    struct rig *r = *state;
+    rig_start(r, "echo guardian up 0 $PPID >>$J; " GOOD_NODE, NULL, -1);
+    rig_wait_for(r, "journal", "node up");
+    assert_int_equal(kill(rig_pid(r, "guardian up"), SIGSTOP), 0);
+    assert_int_equal(kill(rig_pid(r, "node up"), SIGKILL), 0);
+    rig_wait_for(r, "log", "incarnation=2");
+    stop(r, RIG_WAIT_MS);
 }
 
 static void a_missing_worker_is_named(void **state)
@@ -274,6 +354,11 @@ int main(void)
         T(a_second_signal_hastens),
         T(a_worker_that_ignores_drain_is_killed),
         T(nobody_outlives_a_killed_supervisor),
+        T(op_node_behind_a_script_gets_one_sigterm_and_its_time),
+        T(a_new_supervisor_waits_for_the_op_node_of_a_killed_one),
+        T(the_stop_timeout_applies_without_the_supervisor),
+        T(op_node_is_replaced_with_its_guardian),
+        T(a_suspended_guardian_is_resumed),
         T(a_missing_worker_is_named),
         T(a_missing_op_node_is_named_before_anything_starts),
     };

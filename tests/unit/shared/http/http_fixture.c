@@ -76,6 +76,12 @@ static void handle(void *ctx, struct http_request *req)
     }
 }
 
+static bool has_priority(void *ctx, struct http_request *req)
+{
+    (void)ctx;
+    return strcmp(http_request_query(req), "priority") == 0;
+}
+
 static void on_tls_failure(void *ctx, const char *peer, const char *reason)
 {
     (void)ctx;
@@ -116,6 +122,7 @@ static int start(SSL_CTX *tls, enum haste haste)
     o.handshake_timeout_ms = haste == HASTY_HANDSHAKES ? 1000 : NEVER_MS;
     o.max_handshakes = 3;
     o.handler = handle;
+    o.has_priority = has_priority;
     o.on_tls_failure = on_tls_failure;
     assert_int_equal(uv_loop_init(&http_fixture.loop), 0);
     http_fixture.server = http_server_new(&http_fixture.loop, &o);

@@ -313,7 +313,7 @@ static void test_readers_that_do_not_read(void **state)
         whole += helper_drain(fds[i]) >= BYTES;
         close(fds[i]);
     }
-    assert_true(whole <= 1); /* the first, as one answer always has room */
+    assert_true(whole <= 1); /* the budget has room for one */
 }
 
 static void test_disconnect_before_answer(void **state)
@@ -426,6 +426,34 @@ static void test_half_bodies_make_room(void **state)
         close(fds[i]);
 }
 
+/* Its body is the oldest, and its connection the one that has been idle longest. */
+static void test_request_with_priority_keeps_its_room(void **state)
+{
+    static char part[MAX_BODY - 1];
+    static const char format[] = "POST /echo%s HTTP/1.1\r\nHost: a\r\nContent-Length: %u\r\n\r\n";
+    char head[128];
+    int fds[20], first = helper_connect(http_fixture.port);
+    (void)state;
+    snprintf(head, sizeof head, format, "?priority", MAX_BODY);
+    helper_send_text(first, head);
+    helper_send(first, part, sizeof part);
+    snprintf(head, sizeof head, format, "", MAX_BODY);
+    usleep(200 * 1000); /* until it has arrived */
+    for (size_t i = 0; i < sizeof fds / sizeof fds[0]; i++) {
+        fds[i] = helper_connect(http_fixture.port);
+        helper_send_text(fds[i], head);
+        helper_send(fds[i], part, sizeof part);
+    }
+    usleep(200 * 1000);
+    helper_send_text(first, "x");
+    struct http_answer a = helper_read(first, 0);
+    assert_int_equal(a.status, 200);
+    helper_free(&a);
+    close(first);
+    for (size_t i = 0; i < sizeof fds / sizeof fds[0]; i++)
+        close(fds[i]);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -447,6 +475,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_connection_cap, http_fixture_setup, http_fixture_teardown),
         cmocka_unit_test_setup_teardown(test_dawdlers_make_room, http_fixture_setup, http_fixture_teardown),
         cmocka_unit_test_setup_teardown(test_regulars_stay, http_fixture_setup, http_fixture_teardown),
+        cmocka_unit_test_setup_teardown(test_request_with_priority_keeps_its_room, http_fixture_setup,
+                                        http_fixture_teardown),
         cmocka_unit_test_setup_teardown(test_half_bodies_make_room, http_fixture_setup, http_fixture_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

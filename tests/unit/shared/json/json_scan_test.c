@@ -142,12 +142,23 @@ static void test_strings(void **state)
     assert_true(len <= 16 && json[len - 1] == '"');
 }
 
+static void test_count_values(void **state)
+{
+    static const struct {
+        const char *text;
+        size_t count;
+    } rows[] = {{"1", 1}, {"[1,2,3]", 4}, {"{\"a\":[1],\"b\":2}", 4}, {"[\"[,,\\\",{\",1]", 3}, {"[\"\\\\\",1]", 3}};
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++)
+        assert_int_equal(json_count_values(rows[i].text, strlen(rows[i].text)), rows[i].count);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_skip_value),       cmocka_unit_test(test_every_byte_of_a_string_counts),
         cmocka_unit_test(test_depth_is_limited), cmocka_unit_test(test_utf8),
-        cmocka_unit_test(test_strings),
+        cmocka_unit_test(test_count_values),     cmocka_unit_test(test_strings),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

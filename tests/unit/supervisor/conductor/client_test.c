@@ -182,6 +182,86 @@ static void test_a_restart_that_has_not_helped_is_not_repeated_soon(void **state
     assert_non_null(remedy_for_trouble(&facts, &tried).why);
 }
 
+static void test_which_unmanaged_client_is_reset_for_a_gap(void **state)
+{
+    static const struct {
+        enum client_kind kind;
+        uint64_t replay_depth;
+        bool is_paused;
+        unsigned resets;
+    } rows[] = {{CLIENT_OP_NODE, 10, false, 1},
+                {CLIENT_OP_NODE, 10, true, 0},
+                {CLIENT_OP_NODE, 2, false, 0},
+                {CLIENT_KONA, 10, false, 0}};
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        (void)teardown(state);
+        f = fake_new("a", false);
+        follow_with(rows[i].kind);
+        if (rows[i].is_paused)
+            fake_admin(f, 1, ADMIN_PAUSE, "");
+        f->consensus.replay_depth = rows[i].replay_depth;
+        fake_publish(f);
+        f->more.client.trouble = TROUBLE_GAP;
+        fake_heads(f, 10, 10, NODE_NO);
+        fake_run_ms(f, 1000);
+        if (count_commands(NODE_CMD_RESET) != rows[i].resets)
+            fail_msg("row %zu", i);
+    }
+}
+
+/* ---- a client that hangs ---- */
+
+static void test_which_hang_gets_a_restart(void **state)
+{
+    enum twist { PLAIN, SHORT, DISABLED, UNMANAGED, STARTING, COMMITS, PAUSED, OVERRIDDEN, TWIST_COUNT };
+    for (enum twist twist = PLAIN; twist < TWIST_COUNT; twist++) {
+        (void)teardown(state);
+        f = fake_new("a", twist != UNMANAGED);
+        f->opts.node_hang_timeout_ms = twist == DISABLED ? 0 : 60000;
+        follow_with(CLIENT_OP_NODE);
+        if (twist == STARTING) {
+            conductor_on_node(f->c, f->now_ns, false, 1);
+            conductor_on_node(f->c, f->now_ns, true, 2);
+        }
+        if (twist == PAUSED)
+            fake_admin(f, 1, ADMIN_PAUSE, "");
+        if (twist == OVERRIDDEN)
+            fake_say(f, MSG_ADMIN, &(struct msg_admin){.verb = ADMIN_OVERRIDE, .flag = 1});
+        f->consensus.commits_total += twist == COMMITS;
+        fake_publish(f);
+        const struct msg_health silent = {.reason = HEALTH_NODE_UNREACHABLE,
+                                          .sequencer_active = NODE_DONT_KNOW,
+                                          .node_incarnation = twist == STARTING ? 2 : 1,
+                                          .is_full_check = 1,
+                                          .checked_mono_ns = f->now_ns,
+                                          .client.silent_ms = twist == SHORT ? 59999 : 60000};
+        fake_say(f, MSG_HEALTH, &silent);
+        fake_run_ms(f, 1000);
+        if (f->node_kills != (twist == PLAIN) || f->node_dumps != f->node_kills)
+            fail_msg("twist %d: %u kills, %u dumps", twist, f->node_kills, f->node_dumps);
+    }
+}
+
+static void test_restarts_for_hangs_back_off(void **state)
+{
+    static const uint64_t pauses_s[] = {0, 120, 240, 300, 300};
+    static struct facts facts;
+    struct hang_restarts restarts = {0};
+    (void)state;
+    f->opts.node_hang_timeout_ms = 60000;
+    facts_init(&facts, &f->opts, f->now_ns);
+    facts.node.is_managed = facts.node.has_answered = true;
+    facts.node.health.client.silent_ms = 60000;
+    for (size_t i = 0; i < sizeof pauses_s / sizeof pauses_s[0]; i++) {
+        uint64_t waited_s = 0;
+        for (; waited_s < 1000 && remedy_for_hang(&facts, &restarts).why == NULL; waited_s++)
+            facts.now_ns += 1000 * MS_NS;
+        assert_int_equal(waited_s, pauses_s[i]);
+        restarts = remedy_count_hang(restarts, facts.now_ns);
+    }
+    assert_int_equal(remedy_count_hang(restarts, facts.now_ns + 3600000 * MS_NS).count, 1);
+}
+
 static void test_a_wedged_client_cannot_lead(void **state)
 {
     (void)state;
@@ -336,6 +416,9 @@ int main(void)
         T(test_who_is_ended_before_a_refusal),
         T(test_which_trouble_gets_a_restart),
         T(test_a_restart_that_has_not_helped_is_not_repeated_soon),
+        T(test_which_unmanaged_client_is_reset_for_a_gap),
+        T(test_which_hang_gets_a_restart),
+        T(test_restarts_for_hangs_back_off),
         T(test_a_wedged_client_cannot_lead),
         T(test_who_is_stopped_at_a_gap),
         T(test_a_leader_on_doomed_blocks_is_stopped_and_led_back),

@@ -57,11 +57,12 @@ static int on_node_restart(void *ctx)
     return 0;
 }
 
-static void on_node_kill(void *ctx, const char *why, bool finds_own_head)
+static void on_node_kill(void *ctx, const char *why, bool finds_own_head, bool wants_dump)
 {
     struct fake_node *f = ctx;
     assert_non_null(why);
     f->node_kills++;
+    f->node_dumps += wants_dump;
     f->finds_own_head = finds_own_head;
 }
 

@@ -43,7 +43,8 @@ struct fake_node {
     struct msg_self_record record; /* the newest record for the peers */
     uint64_t derived_l1;           /* how far op-node has read L1 */
     struct msg_health more;        /* what fake_heads reports besides the heads */
-    unsigned records, publishes, stop_finished, node_starts, node_stops, node_restarts, node_kills, worker_restarts;
+    unsigned records, publishes, stop_finished, node_starts, node_stops, node_restarts, node_kills, node_dumps,
+        worker_restarts;
     bool finds_own_head; /* of the last kill */
     struct page_supervisor page;
     /* consensus's page */

@@ -368,6 +368,17 @@ static void test_a_leader_whose_rpcd_keeps_ending(void **state)
     assert_int_equal(fake_take(f, MSG_NODE_CMD).body.node_cmd.verb, NODE_CMD_STOP);
 }
 
+static void test_a_leader_whose_rpcd_cannot_reach_consensus(void **state)
+{
+    (void)state;
+    lead_beside(READY_OK);
+    conductor_set_rpcd_cut_off(f->c, f->now_ns, true);
+    assert_int_equal(f->record.reason, READY_NO_RPC);
+    assert_int_equal(fake_take(f, MSG_NODE_CMD).body.node_cmd.verb, NODE_CMD_STOP);
+    conductor_set_rpcd_cut_off(f->c, f->now_ns, false);
+    assert_int_not_equal(f->record.reason, READY_NO_RPC);
+}
+
 /* A peer's record was delayed, and no other one follows: its clock and ours are still the same. */
 static void test_one_late_record_is_no_wrong_clock(void **state)
 {
@@ -414,6 +425,7 @@ int main(void)
         T(test_a_window_of_large_payloads),
         cmocka_unit_test(test_the_life_of_rpcd),
         T(test_a_leader_whose_rpcd_keeps_ending),
+        T(test_a_leader_whose_rpcd_cannot_reach_consensus),
         cmocka_unit_test(test_a_shorter_interval_voids_no_check),
         T(test_one_late_record_is_no_wrong_clock),
         T(test_priority_needs_a_ready_node_at_the_head),

@@ -105,6 +105,7 @@ static const struct value_case value_cases[] = {
     {"failover.max-deadline", "1m", NULL, NULL},
     {"node.command", "/usr/bin/op-node", NULL, NULL},
     {"node.stop-timeout", "3s", "3", NULL},
+    {"node.hang-timeout", "90s", "90", NULL},
     {"node.restart-delay-max", "250ms", "250", NULL},
     {"node.user", "nobody", NULL, "--node.command op-node"},
     {"healthcheck.interval", "2", "two", NULL},

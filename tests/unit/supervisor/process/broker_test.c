@@ -1,5 +1,6 @@
-/* What rpcd is given, and in which order. */
+/* What rpcd is given, in which order, and when its channel to consensus is replaced. */
 #include "shared/base/fd.h"
+#include "shared/base/time_limits.h"
 #include "supervisor/process/channel_broker.h"
 #include "tests/unit/testing.h"
 
@@ -33,7 +34,8 @@ static void stop(struct worker *w)
 
 struct seen {
     bool is_connected;
-    unsigned pages; /* of consensus */
+    uint64_t serial; /* of the newest channel */
+    unsigned pages;  /* of consensus */
 };
 
 static int on_message(void *ctx, struct chan_msg *msg)
@@ -41,6 +43,8 @@ static int on_message(void *ctx, struct chan_msg *msg)
     struct seen *seen = ctx;
     const struct msg_page *page = msg->body;
     seen->is_connected |= msg->type == MSG_PEER_UP;
+    if (msg->type == MSG_PEER_UP)
+        seen->serial = ((const struct msg_peer *)msg->body)->serial;
     if (msg->type == MSG_PAGE && page->owner_role == ROLE_CONSENSUS) {
         assert_true(seen->is_connected);
         seen->pages++;
@@ -76,8 +80,48 @@ static void rpcd_reaches_consensus_before_it_tells_of_a_leader(void **state)
     }
 }
 
+/* Returns the serial of a channel that both workers have got at that time; 0: none. */
+static uint64_t tick(struct broker *b, struct worker *consensus, struct worker *rpcd, uint64_t now_ms)
+{
+    struct seen by_consensus = {0}, by_rpcd = {0};
+    (void)broker_tick(b, now_ms * MS_NS);
+    assert_int_equal(chan_step(consensus->end, on_message, &by_consensus), 0);
+    assert_int_equal(chan_step(rpcd->end, on_message, &by_rpcd), 0);
+    assert_int_equal(by_consensus.serial, by_rpcd.serial);
+    return by_rpcd.serial;
+}
+
+static void a_channel_that_ends_or_stays_silent_is_replaced(void **state)
+{
+    struct worker consensus, rpcd;
+    struct broker b = {.consensus = &consensus.link, .rpcd = &rpcd.link};
+    (void)state;
+    start(&consensus, ROLE_CONSENSUS, -1);
+    start(&rpcd, ROLE_RPCD, -1);
+    consensus.child.state = rpcd.child.state = LIFE_RUNNING;
+    const uint64_t first = tick(&b, &consensus, &rpcd, 1000);
+    broker_on_peer_state(&b, &(struct msg_peer_state){first, true}, 1001 * MS_NS);
+    assert_int_equal(tick(&b, &consensus, &rpcd, 9000), 0);
+
+    broker_on_peer_state(&b, &(struct msg_peer_state){first, false}, 10000 * MS_NS);
+    const uint64_t second = tick(&b, &consensus, &rpcd, 10000);
+    assert_true(second > first);
+    broker_on_peer_state(&b, &(struct msg_peer_state){first, false}, 10001 * MS_NS); /* old news */
+    assert_int_equal(tick(&b, &consensus, &rpcd, 10500), 0);
+    assert_false(broker_is_rpcd_cut_off(&b, 10500 * MS_NS));
+    assert_true(broker_is_rpcd_cut_off(&b, 11500 * MS_NS));
+
+    const uint64_t third = tick(&b, &consensus, &rpcd, 15000);
+    assert_true(third > second && broker_is_rpcd_cut_off(&b, 15000 * MS_NS));
+    broker_on_peer_state(&b, &(struct msg_peer_state){third, true}, 15001 * MS_NS);
+    assert_false(broker_is_rpcd_cut_off(&b, 15001 * MS_NS));
+    stop(&consensus);
+    stop(&rpcd);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(rpcd_reaches_consensus_before_it_tells_of_a_leader)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(rpcd_reaches_consensus_before_it_tells_of_a_leader),
+                                       cmocka_unit_test(a_channel_that_ends_or_stays_silent_is_replaced)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
