@@ -274,7 +274,9 @@ static void take_full(struct monitor *m, const struct round_facts *f, uint64_t n
 /* Only a full check is evidence of silence, because it makes several kinds of calls. A status may be waiting for L1. */
 static void take_contact(struct monitor *m, enum round_kind kind, const struct round_facts *f, uint64_t now_ns)
 {
-    const struct silent_check check = {m->round_begun_ns, m->round_timeout_ms,
+    const bool asks_boost = m->config->boost_enabled || m->config->boost_next_enabled;
+    const uint64_t longest_ms = limit_longer(m->round_timeout_ms, asks_boost ? m->config->boost_timeout_ms : 0);
+    const struct silent_check check = {m->round_begun_ns, longest_ms,
                                        .is_evidence = f->node_gone + f->node_late == ROUND_NODE_CALLS};
     if (f->node_answered)
         client_watch_take_answer(&m->client, now_ns, &m->page.last.client);

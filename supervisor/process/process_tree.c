@@ -17,7 +17,11 @@
 static void add_children(pid_t parent, struct pid_list *list)
 {
     char path[64], text[PID_LIST_MAX * 8];
-    snprintf(path, sizeof path, "/proc/%d/task/%d/children", (int)parent, (int)parent);
+    if (parent ==
+        getpid()) /* this finds nothing if /proc belongs to another namespace, where pids mean other processes */
+        snprintf(path, sizeof path, "/proc/self/task/%d/children", (int)parent);
+    else
+        snprintf(path, sizeof path, "/proc/%d/task/%d/children", (int)parent, (int)parent);
     int fd = open(path, O_RDONLY | O_CLOEXEC);
     ssize_t n = fd >= 0 ? read(fd, text, sizeof text - 1) : 0;
     fd_close(&fd);

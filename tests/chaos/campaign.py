@@ -3,6 +3,7 @@ two blocks, and compares it with what this fault may cost.
 
 Two rules hold for all faults. While a majority and one able node exist, no block is later than Fault.bound_ms. And no handover
 goes to a node that is no better (rules.py). All the while, an operator runs any destructive command that the product names."""
+import collections
 import dataclasses
 import itertools
 import math
@@ -24,6 +25,7 @@ import slow_disk
 
 NOISE_MS = 50
 ELECTION_MS = 300  # the default of --raft.heartbeat-timeout
+SAME_EVENTS_MAX = 8  # a node records only some of the further ones
 EVENTS_MAX = 500  # of one node during one fault
 WORKERS = ("consensus", "healthd", "rpcd")
 STABLE_S = 12  # the supervisor forgets a crash when the process has run for so long since
@@ -101,6 +103,7 @@ class Campaign:
         self.slow_disks = {n: slow_disk.SlowDisk(n) for n in cluster.nodes}
         self.harmed = set()  # the names of the nodes that the fault under way has hit
         self.asked = []  # its transfers, as (source, target)
+        self.asked_count = collections.Counter()  # the same for the whole run
         self.judged_ms = 0  # handovers are judged up to here
         self.handover_count = 0
         self.operator = obedient.ObedientOperator(cluster)
@@ -126,6 +129,7 @@ class Campaign:
     def transfer(self, source, target):
         """An operator's transfer. Returns the next sequencer."""
         self.asked.append((source.name, target.name))
+        self.asked_count[source.name, target.name] += 1
         source.call("conductor_transferLeaderToServer", target.name, target.consensus_addr)
         return self.c.wait_sequencer(20, not_this=source)
 
@@ -322,7 +326,8 @@ class Campaign:
         from_ms, self.judged_ms = self.judged_ms, wall_ms()
         found = list(self.handovers(from_ms, self.judged_ms))
         self.handover_count += len(found)
-        unseen = set(self.asked) - {(h.source, h.target) for h in found}
+        recorded = {pair for pair in self.asked if self.asked_count[pair] <= SAME_EVENTS_MAX}
+        unseen = recorded - {(h.source, h.target) for h in found}
         self.expect(not unseen, f"the events lack these transfers: {unseen}")
         blocks_ms = [e["t"] for e in self.c.journal_events("acknowledged")] if found else []
         late_ms = 2 * self.c.block_time_ms + ELECTION_MS

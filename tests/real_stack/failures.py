@@ -16,6 +16,7 @@ FIRST_BLOCK_MAX_S = 20
 TAKEOVER_MAX_S = 15  # from a leader that catches up: its heir has to be fed first
 
 CONDUCTOR_HANG_S = 8
+HANG_TIMEOUT_S = 60  # the default of --node.hang-timeout
 BEYOND_GOSSIP_S = 66  # gossip drops blocks after 60 s, and the Raft state keeps 64
 POST_MAX_BYTES = 5 << 20  # op-node's limit for a request
 LARGE_COUNT, LARGE_BYTES, LARGE_TRIES = 25, 120_000, 3
@@ -94,6 +95,22 @@ def hang(stack, outcome, what):
         judge(stack, outcome, FAILOVER_MAX_S if what == "con" else HANG_MAX_S)
 
 
+def hang_in_turn(stack, outcome):
+    """Nobody thaws them."""
+    begin(stack, outcome)
+    frozen = []
+    for _ in SEQUENCERS:
+        leader = need("another sequencer", lambda: [n for n in stack.active() if n not in frozen], HANG_MAX_S)[0]
+        if not goes_on(outcome, [leader]):
+            return
+        stack.processes.freeze("node", leader)
+        frozen.append(leader)
+    judge(stack, outcome, HANG_TIMEOUT_S + RESTART_MAX_S)
+    for n in frozen if not stack.settings.is_kona() else ():
+        outcome.require("SIGQUIT: quit" in stack.processes.log_path("node", n).read_text(errors="replace"),
+                        f"the log of seq-{n} has no goroutine dump")
+
+
 def transfers(stack, outcome):
     """Each node hands over once."""
     begin(stack, outcome)
@@ -139,16 +156,20 @@ def follower_away(stack, outcome, seconds):
     follower_returns(stack, outcome, n)
 
 
-def follower_loses_blocks(stack, outcome, parts=MACHINE):
+def follower_loses_blocks(stack, outcome, parts=MACHINE, blocks=4):
     """By an older copy of its client's data, because op-reth ignores debug_setHead."""
     n = (begin(stack, outcome)[0] + 1) % len(SEQUENCERS)
-    stack.processes.kill("batcher")
+    if stack.settings.follow and not stack.settings.managed and parts != MACHINE:
+        stack.processes.start("batcher")  # in this mode, op-node ignores a reset, and notices the loss at the next safe block
+    else:
+        stack.processes.kill("batcher")
+    until(lambda last=head(n): head(n) > last, FAILOVER_MAX_S, 0.02)
     stack.processes.freeze("el", n)
     stack.run("cp", "-a", f"data/el-{n}", "data/copy")
     stack.processes.thaw("el", n)
-    if not goes_on(outcome, [n], 4):
-        return
+    need("more blocks", lambda last=head(n): head(n) >= last + blocks, outcome.patience_s, 0.02)
     stack.power_off([n], parts)
+    time.sleep(2)
     shutil.rmtree(stack.dir / f"data/el-{n}")
     (stack.dir / "data/copy").rename(stack.dir / f"data/el-{n}")
     follower_returns(stack, outcome, n)

@@ -34,12 +34,17 @@ FAULT_PLAYS = {
                             (f"for {failures.CONDUCTOR_HANG_S} s" if what == "con" else "until the chain goes on"),
                             fits=has_part(what))
        for what, text in PARTS.items() if what != "machine"},
+    "hang_in_turn": Play(failures.hang_in_turn, "the consensus clients of three leaders hang until they are restarted",
+                         fits=lambda settings: settings.managed),
     "follower_loses_blocks": Play(failures.follower_loses_blocks,
                                   "a follower's client returns with older data; then that node must lead"),
     "client_loses_blocks": Play(partial(failures.follower_loses_blocks, parts=["el"]),
                                 "the same while its op-node keeps running; needs --set engine_rpc=0",
                                 {"batcher": 0, "el_peers": 0},
-                                fits=lambda settings: settings.managed and not settings.engine_rpc),
+                                fits=lambda settings: not settings.engine_rpc),
+    "client_loses_last_block": Play(partial(failures.follower_loses_blocks, parts=["el"], blocks=1),
+                                    "the same with a single block", {"batcher": 0, "el_peers": 0},
+                                    fits=lambda settings: not settings.engine_rpc),
     "follower_away": Play(partial(failures.follower_away, seconds=5),
                           "a follower's machine is down for 5 s; then that node must lead"),
     "follower_away_long": Play(partial(failures.follower_away, seconds=failures.BEYOND_GOSSIP_S),
@@ -109,7 +114,7 @@ ON_OWN_STACK = {*RUNBOOK_PLAYS, *TRANSACTION_PLAYS}
 
 # One of each kind. The reorg is last: L1 is deep enough by then, and kona-node may stop for good.
 QUICK = [name for name, play in FAULT_PLAYS.items()
-         if not play.settings and name not in ("follower_away", "restart_nodes")] + ["reorg_4"]
+         if not play.settings and name not in ("follower_away", "restart_nodes", "hang_in_turn")] + ["reorg_4"]
 GROUPS = {"all": FAULT_PLAYS, "operate": OPERATE_PLAYS, "runbooks": RUNBOOK_PLAYS, "transactions": TRANSACTION_PLAYS,
           "quick": {name: PLAYS[name]._replace(settings={}) for name in QUICK}}
 

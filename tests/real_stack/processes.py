@@ -18,6 +18,10 @@ def proc(pid, name):
         return ""
 
 
+def children(pid):
+    return list(map(int, proc(pid, f"task/{pid}/children").split()))
+
+
 def is_running(pid):
     fields = proc(pid, "stat").rpartition(")")[2].split()
     return bool(fields) and fields[0] not in "ZX"
@@ -42,13 +46,16 @@ class Processes:
         return self.commands.dir / f"log/{name}-{n}.log"
 
     def pids(self, what, n=0):
-        """A conductor comes with its workers, but without its op-node."""
+        """A conductor comes with its workers, but without its op-node and that one's guardian."""
         process = self.started.get(self.owner(what, n))
         if process is None or process.poll() is not None:
             return []
-        family = [process.pid, *map(int, proc(process.pid, f"task/{process.pid}/children").split())]
+        family = [process.pid, *children(process.pid)]
         if self.owner(what, n)[0] != "con":
             return family
+        guardians = [pid for pid in family if proc(pid, "comm").strip() == "oc-guardian"]
+        # Earlier releases start op-node without a guardian.
+        family = [pid for pid in family if pid not in guardians] + [pid for g in guardians for pid in children(g)]
         return [pid for pid in family if (proc(pid, "comm").strip() == self.commands.s.node) == (what == "node")]
 
     def start(self, what, n=0, *extra):

@@ -70,7 +70,8 @@ def with_package_users(directory):
 def check_users(supervisor):
     """The workers, op-node and the supervisor must each have a user of their own, and only the last may get capabilities."""
     users = {pathlib.Path(f"/proc/{supervisor}/status").read_text().split("Uid:\t")[1].split()[0]}
-    children = cl.descendants(supervisor)
+    # The guardian is a fork of the supervisor, and needs its rights to start and stop op-node.
+    children = [pid for pid in cl.descendants(supervisor) if pathlib.Path(f"/proc/{pid}/comm").read_text() != "oc-guardian\n"]
     for pid in children:
         status = dict(line.split(":\t", 1) for line in pathlib.Path(f"/proc/{pid}/status").read_text().splitlines())
         users.add(status["Uid"].split()[0])
