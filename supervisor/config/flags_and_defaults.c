@@ -138,7 +138,7 @@ const struct flag flag_table[] = {
      "Limit up to which slow blocks extend that deadline. It still doubles for each further attempt at the same "
      "block.", FIELD_THAT(RELOADS | MATCHES, max_deadline_ms)},
     {"healthcheck.interval", FLAG_SECONDS, GROUP_HEALTH, NEED_UNLESS_WITNESS, "SECONDS", "",
-     "Time between health checks, such as 2 (seconds) or 500ms.", FIELD_THAT(RELOADS | MATCHES, health_interval_ms)},
+     "Time between health checks, such as 2 (seconds) or 500ms. A failed check is repeated within 5 s.", FIELD_THAT(RELOADS | MATCHES, health_interval_ms)},
     {"healthcheck.unsafe-interval", FLAG_SECONDS, GROUP_HEALTH, NEED_UNLESS_WITNESS, "SECONDS", "",
      "The node is unhealthy if its unsafe head is older than this.", FIELD_THAT(RELOADS | MATCHES, unsafe_interval_ms)},
     {"healthcheck.safe-enabled", FLAG_BOOL, GROUP_HEALTH, NEED_NO, NULL, "false",

@@ -180,16 +180,12 @@ static void advance_stop(struct guardian *g, uint64_t now_ns)
     g->stage = g->wanted;
     if (is_new)
         g->stage_end_ns = now_ns + (g->stage == GUARDIAN_TERM ? g->options.stop_timeout_ms : GUARDIAN_DUMP_MS) * MS_NS;
-    if (g->stage == GUARDIAN_TERM) {
+    if (g->stage == GUARDIAN_KILL) {
+        process_tree_kill(&g->tree);
+    } else if (g->stage != GUARDIAN_RUN) {
         if (is_new)
-            process_tree_begin_stop(&g->tree, now_ns);
-        process_tree_signal(&g->tree, 0);
+            process_tree_begin_stop(&g->tree, g->stage == GUARDIAN_TERM ? SIGTERM : SIGQUIT, now_ns);
         process_tree_continue_stop(&g->tree, now_ns);
-    } else if (g->stage == GUARDIAN_QUIT) {
-        process_tree_signal(&g->tree, is_new ? SIGQUIT : 0);
-        process_tree_signal(&g->tree, SIGCONT);
-    } else if (g->stage == GUARDIAN_KILL) {
-        process_tree_signal(&g->tree, SIGKILL);
     }
 }
 
@@ -226,7 +222,7 @@ static _Noreturn void run_guardian(void *ctx)
             break;
         advance_stop(g, now_ns);
     }
-    process_tree_signal(&g->tree, SIGKILL); /* for systems without subreapers, where only the group is known */
+    process_tree_kill(&g->tree); /* for systems without subreapers, where only the group is known */
     _exit(0);
 }
 

@@ -9,9 +9,11 @@
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
-/* The time that the root has to pass SIGTERM on. */
+#define LINK_SIZE 32
+/* The time that the root has to pass its signal on, and the reader of a pipe to pass its input on. */
 #define FORWARD_NS (500 * MS_NS)
 
 static void add_children(pid_t parent, struct pid_list *list)
@@ -43,43 +45,28 @@ void process_tree_list_children(struct pid_list *ret)
     add_children(getpid(), ret);
 }
 
+/* Reads a link in /proc/PID, such as "fd/0". The text is empty if that is not allowed. */
+static bool read_link(pid_t pid, const char *name, char ret[LINK_SIZE])
+{
+    char path[64];
+    snprintf(path, sizeof path, "/proc/%d/%s", (int)pid, name);
+    const ssize_t n = readlink(path, ret, LINK_SIZE - 1);
+    ret[n > 0 ? n : 0] = '\0';
+    return n > 0;
+}
+
+static bool may_inspect(pid_t pid)
+{
+    char program[LINK_SIZE];
+    return read_link(pid, "exe", program);
+}
+
 static void list_descendants(struct pid_list *ret)
 {
     process_tree_list_children(ret);
     for (unsigned i = 0; i < ret->count; i++)
-        add_children(ret->pids[i], ret);
-}
-
-void process_tree_signal(struct process_tree *t, int sig)
-{
-    struct pid_list all;
-    if (t->has_group && kill(-t->root, sig) < 0 && errno == ESRCH && !t->has_root)
-        t->has_group = false;
-    list_descendants(&all);
-    for (unsigned i = 0; i < all.count; i++)
-        if (!t->has_group || getpgid(all.pids[i]) != t->root)
-            (void)kill(all.pids[i], sig);
-}
-
-/* A suspended process could not act on SIGTERM. */
-static void terminate(pid_t pid)
-{
-    (void)kill(pid, SIGTERM);
-    (void)kill(pid, SIGCONT);
-}
-
-/* A second SIGTERM cuts op-node's graceful stop short. A start script may pass its own on, or not, and we cannot know
- * which. So the other processes are suspended while the root gets its signal. If it is passed on, it stays pending and
- * merges with ours. */
-void process_tree_begin_stop(struct process_tree *t, uint64_t now_ns)
-{
-    list_descendants(&t->due);
-    for (unsigned i = 0; i < t->due.count; i++)
-        if (t->due.pids[i] != t->root)
-            (void)kill(t->due.pids[i], SIGSTOP);
-    t->resume_ns = now_ns + FORWARD_NS;
-    if (t->has_root)
-        terminate(t->root);
+        if (may_inspect(ret->pids[i]))
+            add_children(ret->pids[i], ret);
 }
 
 static bool is_listed(const struct pid_list *list, pid_t pid)
@@ -90,21 +77,86 @@ static bool is_listed(const struct pid_list *list, pid_t pid)
     return false;
 }
 
+static bool is_written_by(const char *pipe, const struct pid_list *all)
+{
+    char output[LINK_SIZE];
+    for (unsigned i = 0; i < all->count; i++)
+        if ((read_link(all->pids[i], "fd/1", output) && strcmp(pipe, output) == 0) ||
+            (read_link(all->pids[i], "fd/2", output) && strcmp(pipe, output) == 0))
+            return true;
+    return false;
+}
+
+/* With `op-node | tee`, tee must outlive op-node, which would otherwise die of SIGPIPE in the middle of its stop. It
+ * then needs a moment for the last lines. */
+static bool is_still_reading(struct process_tree *t, pid_t pid, const struct pid_list *all, uint64_t now_ns)
+{
+    char input[LINK_SIZE];
+    if (!read_link(pid, "fd/0", input) || strncmp(input, "pipe:", strlen("pipe:")) != 0)
+        return false;
+    if (is_written_by(input, all))
+        t->written_ns = now_ns;
+    return now_ns < t->written_ns + FORWARD_NS;
+}
+
+static void signal_group(struct process_tree *t, int signal)
+{
+    if (t->has_group && kill(-t->root, signal) < 0 && errno == ESRCH && !t->has_root)
+        t->has_group = false;
+}
+
+static void tell(struct process_tree *t, pid_t pid)
+{
+    if (t->told.count == PID_LIST_MAX || is_listed(&t->told, pid))
+        return;
+    t->told.pids[t->told.count++] = pid;
+    (void)kill(pid, t->signal);
+    (void)kill(pid, SIGCONT); /* a suspended process could not act on the signal */
+}
+
+/* A second SIGTERM cuts op-node's graceful stop short. A start script may pass its own on, or not, and we cannot know
+ * which. So the other processes are suspended while the root gets its signal. If that is passed on, it stays pending
+ * and merges with ours. */
+void process_tree_begin_stop(struct process_tree *t, int signal, uint64_t now_ns)
+{
+    t->signal = signal;
+    t->told.count = 0;
+    t->resume_ns = now_ns + FORWARD_NS;
+    list_descendants(&t->known);
+    for (unsigned i = 0; i < t->known.count; i++)
+        if (t->known.pids[i] != t->root && !is_still_reading(t, t->known.pids[i], &t->known, now_ns))
+            (void)kill(t->known.pids[i], SIGSTOP);
+    if (t->has_root)
+        tell(t, t->root);
+}
+
 void process_tree_continue_stop(struct process_tree *t, uint64_t now_ns)
 {
-    struct pid_list children;
+    struct pid_list children, all;
+    signal_group(t, 0);
     if (t->has_root && now_ns < t->resume_ns)
         return;
-    for (unsigned i = 0; t->resume_ns != 0 && i < t->due.count; i++)
-        if (t->due.pids[i] != t->root)
-            terminate(t->due.pids[i]);
-    t->resume_ns = 0;
-    /* A process that was started later may be cleaning up for its parent. It is told only when that parent is gone. */
-    process_tree_list_children(&children);
-    for (unsigned i = 0; i < children.count && t->due.count < PID_LIST_MAX; i++) {
-        if (is_listed(&t->due, children.pids[i]))
-            continue;
-        t->due.pids[t->due.count++] = children.pids[i];
-        terminate(children.pids[i]);
+    /* bash ignores SIGQUIT. If its children are hidden, only the group leads to op-node. */
+    if (t->resume_ns != 0 && t->signal == SIGQUIT && t->has_root && !may_inspect(t->root)) {
+        signal_group(t, SIGQUIT);
+        signal_group(t, SIGCONT);
     }
+    t->resume_ns = 0;
+    process_tree_list_children(&children);
+    list_descendants(&all);
+    /* A process that was started later may be cleaning up for its parent. It is told only when that parent is gone. */
+    for (unsigned i = 0; i < all.count; i++) {
+        const pid_t pid = all.pids[i];
+        if ((is_listed(&t->known, pid) || is_listed(&children, pid)) && !is_still_reading(t, pid, &all, now_ns))
+            tell(t, pid);
+    }
+}
+
+void process_tree_kill(struct process_tree *t)
+{
+    struct pid_list all;
+    signal_group(t, SIGKILL);
+    list_descendants(&all);
+    for (unsigned i = 0; i < all.count; i++)
+        (void)kill(all.pids[i], SIGKILL);
 }

@@ -1,7 +1,7 @@
 /* Finds and signals the descendants of this process, which must be a subreaper (orphans.h).
  *
- * With ProtectProc=invisible, only its direct children are visible. The others are found when their parents have
- * exited, because they then become its children. */
+ * The children of another user's process are hidden, unless this process has CAP_SYS_PTRACE. They are found when their
+ * parent has exited, because they then become children of this process. */
 #ifndef OC_SUPERVISOR_PROCESS_PROCESS_TREE_H
 #define OC_SUPERVISOR_PROCESS_PROCESS_TREE_H
 
@@ -19,17 +19,21 @@ struct pid_list {
 void process_tree_list_children(struct pid_list *ret);
 
 struct process_tree {
-    pid_t root;          /* the process that was started, and the number of its group */
-    bool has_root;       /* it has not been reaped */
-    bool has_group;      /* the group has members, so its number cannot belong to another one */
-    struct pid_list due; /* the processes that have got SIGTERM, or get it at resume_ns */
-    uint64_t resume_ns;  /* 0: none is suspended */
+    pid_t root;     /* the process that was started, and the number of its group */
+    bool has_root;  /* it has not been reaped */
+    bool has_group; /* the group has members, so its number cannot belong to another one */
+    /* The stop that is under way: */
+    int signal;
+    struct pid_list known; /* all processes at its beginning */
+    struct pid_list told;  /* those that have got the signal */
+    uint64_t written_ns;   /* when a pipe between two of them last had a writer */
+    uint64_t resume_ns;    /* until then, the known processes are suspended; 0: they are not */
 };
 
-/* Sends `sig` to every process once. Signal 0 only notices whether the group is gone. */
-void process_tree_signal(struct process_tree *t, int sig);
-/* Together, these deliver one SIGTERM to every process. Call the second one often, until the tree is gone. */
-void process_tree_begin_stop(struct process_tree *t, uint64_t now_ns);
+/* Together, these deliver the signal once to every process. Call the second one often, until the tree is gone. */
+void process_tree_begin_stop(struct process_tree *t, int signal, uint64_t now_ns);
 void process_tree_continue_stop(struct process_tree *t, uint64_t now_ns);
+/* Sends SIGKILL to every process that can be found now. */
+void process_tree_kill(struct process_tree *t);
 
 #endif

@@ -220,6 +220,17 @@ def admin_socket_is_deleted(s):
 
 # ---- restarts ----
 
+@scenario(block_time_ms=1000)
+def rpcd_dies_every_few_seconds(s):
+    """The leader's rpcd is killed every 4 s. Its restart backoff does not grow, so no block is missed."""
+    lead, since = s.c.wait_sequencer(), wall_ms()
+    for _ in range(9):
+        lead.kill_child("rpcd")
+        time.sleep(4)
+    assert s.c.check_journals("--between", since, wall_ms())["missed_slots"] == 0
+    assert not s.c.journal_events("commit_failed", since)
+
+
 @scenario(flags=["--raft.heartbeat-timeout=1s"])
 def restart_right_after_a_kill(s):
     """A conductor is killed and started again at once, also while its op-node needs 3 s to stop. It always comes up."""

@@ -251,6 +251,7 @@ static void op_node_behind_a_script_gets_one_sigterm_and_its_time(void **state)
         SLOW_NODE "; exit $?",
         "setsid " SLOW_NODE " & wait",
         "trap : TERM; " SLOW_NODE,
+        SLOW_NODE " 2>&1 | cat | cat",
         "trap 'sleep 0.1; kill $!' TERM; " SLOW_NODE " & wait; wait",
     };
     for (size_t i = 0; i < sizeof scripts / sizeof scripts[0]; i++) {
