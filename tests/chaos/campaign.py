@@ -3,7 +3,6 @@ two blocks, and compares it with what this fault may cost.
 
 Two rules hold for all faults. While a majority and one able node exist, no block is later than Fault.bound_ms. And no handover
 goes to a node that is no better (rules.py). All the while, an operator runs any destructive command that the product names."""
-import collections
 import dataclasses
 import itertools
 import math
@@ -28,6 +27,7 @@ ELECTION_MS = 300  # the default of --raft.heartbeat-timeout
 SAME_EVENTS_MAX = 8  # a node records only some of the further ones
 EVENTS_MAX = 500  # of one node during one fault
 WORKERS = ("consensus", "healthd", "rpcd")
+RETRANSMIT_S = 30
 STABLE_S = 12  # the supervisor forgets a crash when the process has run for so long since
 # No log may contain these: reports of sanitizers, and an error without a text.
 MARKS = ("AddressSanitizer", "LeakSanitizer", "ThreadSanitizer", "runtime error:", "UndefinedBehavior", "unknown error")
@@ -103,7 +103,7 @@ class Campaign:
         self.slow_disks = {n: slow_disk.SlowDisk(n) for n in cluster.nodes}
         self.harmed = set()  # the names of the nodes that the fault under way has hit
         self.asked = []  # its transfers, as (source, target)
-        self.asked_count = collections.Counter()  # the same for the whole run
+        self.thinned = set()  # transfers that were repeated so often that the events lack some
         self.judged_ms = 0  # handovers are judged up to here
         self.handover_count = 0
         self.operator = obedient.ObedientOperator(cluster)
@@ -129,7 +129,6 @@ class Campaign:
     def transfer(self, source, target):
         """An operator's transfer. Returns the next sequencer."""
         self.asked.append((source.name, target.name))
-        self.asked_count[source.name, target.name] += 1
         source.call("conductor_transferLeaderToServer", target.name, target.consensus_addr)
         return self.c.wait_sequencer(20, not_this=source)
 
@@ -279,30 +278,41 @@ class Campaign:
             self.problems.append(f"the operator was told to run {self.operator.obeyed.pop()}")
         self.judge_handovers()
         outcome = self.conclude(fault, start, self.quiet_since_ms, note, end)
-        self.prove_every_sequencer()
+        self.prove_every_sequencer(fault)
         return quiet, outcome
 
-    def prove_every_sequencer(self):
+    def see_commit_on(self, target):
+        cl.wait_for(lambda: target.status()["ready_reason"] == "ready", 90, f"{target.name} to be ready")
+        since = wall_ms()
+        self.transfer(self.leader(), target)
+        cl.wait_for(lambda: any(e["t"] >= since for e in target.journal_events("acknowledged")), 20,
+                    f"{target.name} to commit a block")
+
+    def prove_every_sequencer(self, fault):
         """A node may say that it is ready, and yet be unable to commit. Problems count for the fault before."""
         self.harmed, self.asked = set(), []
-        lead = self.leader()
-        for target in (*(n for n in self.c.nodes if n is not lead), lead):
+        lead, proof = self.leader(), PROOF
+        # TCP may still wait to send again what was lost during the fault, and a transfer then times out.
+        retry_until = time.monotonic() + (RETRANSMIT_S if fault.group == "network" else 0)
+        targets = [*(n for n in self.c.nodes if n is not lead), lead]
+        while targets:
             try:
-                cl.wait_for(lambda: target.status()["ready_reason"] == "ready", 90, f"{target.name} to be ready")
-                since = wall_ms()
-                self.transfer(self.leader(), target)
-                cl.wait_for(lambda: any(e["t"] >= since for e in target.journal_events("acknowledged")), 20,
-                            f"{target.name} to commit a block")
+                self.see_commit_on(targets[0])
+                del targets[0]
             except (TimeoutError, cl.RpcError) as e:
-                raise Violation(f"{target.name} cannot sequence after the fault: {e}") from e
+                if time.monotonic() >= retry_until:
+                    raise Violation(f"{targets[0].name} cannot sequence after the fault: {e}") from e
+                self.asked.pop()
+                proof = dataclasses.replace(PROOF, extra_ms=None, no_missed=False)
+                self.c.wait_blocks(2, 20)
         self.wait_on_time()
         self.judge_handovers()
         from_ms, self.quiet_since_ms = self.quiet_since_ms, wall_ms()
         verdict = self.check(from_ms, self.quiet_since_ms)
         gap, missed = round(verdict["longest_gap_ms"]), verdict["missed_slots"]
         late_ms, _ = self.canary.late_in(from_ms, self.quiet_since_ms)
-        (self.machine if self.is_explained(PROOF, gap, missed, late_ms) else self.problems).extend(
-            f"{PROOF.name}: {text}" for text in self.judge_cost(PROOF, gap, missed))
+        (self.machine if self.is_explained(proof, gap, missed, late_ms) else self.problems).extend(
+            f"{PROOF.name}: {text}" for text in self.judge_cost(proof, gap, missed))
 
     def handovers(self, from_ms, to_ms):
         """Those in that time. The events say that a leader gave leadership away. An election is no handover."""
@@ -320,14 +330,15 @@ class Campaign:
                 if target not in names:  # consensus has chosen it
                     starts = self.c.journal_events("sequencer_started", at_ms)
                     target = starts[0]["node"] if starts else n.name
+                if e["repeats"] >= SAME_EVENTS_MAX:
+                    self.thinned.add((n.name, target))
                 yield rules.Handover(at_ms, n.name, target)
 
     def judge_handovers(self):
         from_ms, self.judged_ms = self.judged_ms, wall_ms()
         found = list(self.handovers(from_ms, self.judged_ms))
         self.handover_count += len(found)
-        recorded = {pair for pair in self.asked if self.asked_count[pair] <= SAME_EVENTS_MAX}
-        unseen = recorded - {(h.source, h.target) for h in found}
+        unseen = set(self.asked) - self.thinned - {(h.source, h.target) for h in found}
         self.expect(not unseen, f"the events lack these transfers: {unseen}")
         blocks_ms = [e["t"] for e in self.c.journal_events("acknowledged")] if found else []
         late_ms = 2 * self.c.block_time_ms + ELECTION_MS

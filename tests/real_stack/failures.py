@@ -160,7 +160,8 @@ def follower_loses_blocks(stack, outcome, parts=MACHINE, blocks=4):
     """By an older copy of its client's data, because op-reth ignores debug_setHead."""
     n = (begin(stack, outcome)[0] + 1) % len(SEQUENCERS)
     if stack.settings.follow and not stack.settings.managed and parts != MACHINE:
-        stack.processes.start("batcher")  # in this mode, op-node ignores a reset, and notices the loss at the next safe block
+        # In this mode, op-node ignores a reset, and notices the loss at the next safe block.
+        stack.processes.start("batcher")
     else:
         stack.processes.kill("batcher")
     until(lambda last=head(n): head(n) > last, FAILOVER_MAX_S, 0.02)

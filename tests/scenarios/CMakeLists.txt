@@ -55,7 +55,7 @@ oc_add_scenarios(two_clusters a_lost_majority_comes_back a_leader_loses_its_stor
 oc_add_scenarios(clients kona_goes_on_after_a_failed_commit_managed base_leads_again_managed
                  large_block_by_the_engine_api_op_node engine_api_mistakes_are_found_at_start)
 oc_add_scenarios(readers readers_of_the_newest_payload largest_reads_without_tokens
-                 idle_connections_at_the_descriptor_limit_hard)
+                 idle_connections_at_the_descriptor_limit)
 # The readers keep a processor busy.
 set_tests_properties(scenarios.readers PROPERTIES LABELS quiet)
 oc_add_scenarios(hangs managed_op_nodes_hang_in_turn hung_op_nodes_that_are_spared doctor_names_a_hung_op_node)

@@ -2,13 +2,12 @@
 import contextlib
 import http.server
 import json
-import resource
 import signal
 import socket
 import threading
 import time
 
-from scene import OutsideNode, cl, scenario, variants, wall_ms
+from scene import OutsideNode, cl, scenario, wall_ms
 import flood
 
 HANG_TIMEOUT = ["--node.hang-timeout=3s"]
@@ -85,13 +84,12 @@ def readers_that_never_read(s):
                 clients.run(0.1)
 
 
-@variants(soft=dict(form=False, block_time_ms=500), hard=dict(form=False, block_time_ms=500))
+@scenario(form=False, block_time_ms=500)
 def idle_connections_at_the_descriptor_limit(s):
-    """The limit of open files is 1,024, and a client leaks 1,100 connections. Commits and reads still work."""
+    """The hard limit of open files is 1,024, and a client leaks 1,100 connections. Commits and reads still work."""
     flood.allow_many_descriptors()
-    hard = 1024 if s.name.endswith("hard") else resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     for n in s.c.nodes:
-        n.enter = ["prlimit", f"--nofile=1024:{hard}"]
+        n.enter = ["prlimit", "--nofile=512:1024"]
     s.begin()
     with no_commit_fails(s) as lead, contextlib.ExitStack() as sockets:
         for _ in range(1100):
