@@ -105,6 +105,8 @@ static void remember_consensus(struct runtime *rt, const struct worker_channel *
 static void worker_changed(struct runtime *rt, struct child *c, struct worker_channel *channel,
                            enum lifecycle_state old, uint64_t now_ns)
 {
+    if (old == LIFE_RUNNING && channel->role == ROLE_RPCD && c->fault != NULL)
+        conductor_note_rpcd_hang(rt->conductor, now_ns);
     if (old == LIFE_RUNNING)
         conductor_on_worker(rt->conductor, now_ns, channel->role, false);
     if (old == LIFE_RUNNING && channel->role == ROLE_RPCD)

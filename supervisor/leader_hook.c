@@ -17,6 +17,9 @@
 
 #define LOG_READ_BUDGET_BYTES 4096 /* per turn of the loop */
 #define FACT_SIZE (SERVER_ID_SIZE + 32)
+/* The kernel tells only our child that the supervisor was killed. The hook's other processes would go on, and could
+ * overtake the hook of the next conductor. So this outer shell kills the whole group. */
+#define OUTER_SCRIPT "trap 'kill -s KILL 0' TERM; /bin/sh -c \"$0\" & wait $!"
 #define FAILED "The leader-change hook failed"
 
 int leader_hook_init(struct leader_hook *h, const struct options *opts, char *const envp[], struct loop *loop,
@@ -58,7 +61,7 @@ static void on_log_ready(void *ctx, uint32_t events)
 /* Of our environment, which may hold secrets, the command gets only PATH. */
 static int spawn_shell(struct leader_hook *h, int null_fd, int log_fd, int directory_fd)
 {
-    char facts[5][FACT_SIZE], path[PATH_MAX] = "", shell[] = "/bin/sh", option[] = "-c";
+    char facts[5][FACT_SIZE], path[PATH_MAX] = "", shell[] = "/bin/sh", option[] = "-c", outer[] = OUTER_SCRIPT;
     char command[sizeof h->opts->leader_hook];
     memcpy(command, h->opts->leader_hook, sizeof command);
     snprintf(facts[0], FACT_SIZE, "CONDUCTOR_NODE=%s", h->opts->server_id);
@@ -69,12 +72,12 @@ static int spawn_shell(struct leader_hook *h, int null_fd, int log_fd, int direc
     bool has_path = h->search_path != NULL && snprintf(path, sizeof path, "PATH=%s", h->search_path) < (int)sizeof path;
     const struct spawn_spec spec = {
         .path = shell,
-        .argv = (char *const[]){shell, option, command, NULL},
+        .argv = (char *const[]){shell, option, outer, command, NULL},
         .envp = (char *const[]){facts[0], facts[1], facts[2], facts[3], facts[4], has_path ? path : NULL, NULL},
         .fds = {null_fd, log_fd, log_fd},
         .fd_count = 3,
         .own_group = true,
-        .death_signal = SIGKILL,
+        .death_signal = SIGTERM,
         .no_new_privs = true,
         .user = h->user.is_own ? &h->user.user : NULL,
         .directory_fd = directory_fd,

@@ -12,6 +12,7 @@
 #include <string.h>
 
 #define PROBE_TIMEOUT_MS 1000
+#define PATIENT_TIMEOUT_MS 30000
 /* The execution client counts as gone after this many failed checks in a row. */
 #define EL_SILENT_CHECKS 2
 
@@ -25,7 +26,8 @@ struct monitor {
     struct node_facts facts;
     struct client_watch client;
     struct empty_blocks empty;
-    struct rpc_call *pool_call; /* outside the rounds, so that no verdict waits for it */
+    struct rpc_call *pool_call;    /* outside the rounds, so that no verdict waits for it */
+    struct rpc_call *patient_call; /* likewise */
 
     struct round *round; /* NULL: none is in progress */
     struct round *pulse; /* beside `round` */
@@ -111,6 +113,7 @@ void monitor_free(struct monitor *m)
     round_cancel(m->round);
     round_cancel(m->pulse);
     rpc_cancel(m->pool_call);
+    rpc_cancel(m->patient_call);
     free(m);
 }
 
@@ -271,6 +274,14 @@ static void take_full(struct monitor *m, const struct round_facts *f, uint64_t n
         m->page.checks_failed_total[v.reason]++;
 }
 
+static void on_patient_answer(void *ctx, const struct rpc_answer *a)
+{
+    struct monitor *m = ctx;
+    m->patient_call = NULL;
+    if (a->http_status != 0)
+        client_watch_take_answer(&m->client, clock_mono_ns(), &m->page.last.client);
+}
+
 /* Only a full check is evidence of silence, because it makes several kinds of calls. A status may be waiting for L1. */
 static void take_contact(struct monitor *m, enum round_kind kind, const struct round_facts *f, uint64_t now_ns)
 {
@@ -282,6 +293,10 @@ static void take_contact(struct monitor *m, enum round_kind kind, const struct r
         client_watch_take_answer(&m->client, now_ns, &m->page.last.client);
     else if (kind == ROUND_FULL)
         client_watch_take_silence(&m->client, &check, now_ns, &m->page.last.client);
+    /* An overloaded op-node may answer every call, but only after the check has timed out. */
+    if (!f->node_answered && f->node_late > 0 && m->patient_call == NULL)
+        m->patient_call = rpc_start(m->outbound, m->config->node_rpc, "optimism_version", "[]", PATIENT_TIMEOUT_MS,
+                                    on_patient_answer, m);
 }
 
 /* Only a full check can lift what a full check has found, and some operators set an interval of minutes. */

@@ -38,8 +38,8 @@ static void check_quorum(struct doctor_report *r, const struct conductor_status 
 static void check_failover_targets(struct doctor_report *r, const struct conductor_status *s)
 {
     unsigned ready = 0;
-    FOR_EACH_MEMBER (m, s)
-        ready += m->is_voter && m->is_current && expected_ready(s, m);
+    FOR_EACH_MEMBER (m, s) /* a hang has a finding of its own */
+        ready += m->is_voter && m->is_current && (expected_ready(s, m) || member_op_node_hangs(m));
     if (s->voters > 1 && ready < 2)
         doctor_add(r, ready == 0 ? DOCTOR_ERROR : DOCTOR_WARNING, FINDING_NO_FAILOVER_TARGET,
                    "run conductorctl doctor NAME for the members that are not ready",
@@ -87,13 +87,15 @@ static void check_progress(struct doctor_report *r, const struct conductor_statu
     char fix[DOCTOR_FIX_SIZE] = "conductorctl timeline shows failed starts and commits, and op-node's log shows why";
     if (!expected_block_is_overdue(s) || expected_no_blocks(s) || doctor_find_outage(r) != NULL)
         return;
-    if (!s->is_leader)
+    if (member_op_node_hangs(leader))
+        snprintf(fix, sizeof fix, "restart the op-node of %.128s", leader->id);
+    else if (!s->is_leader)
         snprintf(fix, sizeof fix, "conductorctl doctor %.128s says what the leader waits for%s", leader->id,
                  (leader->failing & HEALTH_BIT(HEALTH_SAFE_LAG)) != 0 ? ". Its safe head lags, so check op-batcher"
                                                                       : "");
     doctor_add(r, DOCTOR_ERROR, FINDING_CHAIN_STALLED, fix,
-               "the chain is stalled: %s leads, but no block was committed for %" PRIu64 " s", leader->id,
-               s->head_unchanged_ms / 1000);
+               "the chain is stalled: %s leads, but no block was committed for %" PRIu64 " s%s", leader->id,
+               s->head_unchanged_ms / 1000, member_op_node_hangs(leader) ? ", because its op-node hangs" : "");
 }
 
 /* A leader replicates the missing entries again. Without a leader, they may be the reason why there is none. */

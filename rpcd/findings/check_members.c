@@ -51,14 +51,16 @@ static void check_clock(struct doctor_report *r, const struct conductor_status *
 static void check_readiness(struct doctor_report *r, const struct conductor_status *s, const struct member_status *m)
 {
     char fix[DOCTOR_FIX_SIZE];
-    if (m->is_self || expected_ready(s, m))
-        return;
-    if (member_op_node_hangs(m)) {
+    if (!m->is_self && member_op_node_hangs(m)) {
         snprintf(fix, sizeof fix, "restart that op-node. conductorctl doctor %.128s says how", m->id);
-        doctor_add(r, DOCTOR_WARNING, FINDING_MEMBER_NOT_READY, fix, "%s is not ready to take over: its op-node hangs",
+        doctor_add(r, m->is_leader ? DOCTOR_ERROR : DOCTOR_WARNING,
+                   m->is_leader ? FINDING_OP_NODE_UNREACHABLE : FINDING_MEMBER_NOT_READY, fix,
+                   m->is_leader ? "%s leads, but its op-node hangs" : "%s is not ready to take over: its op-node hangs",
                    m->id);
         return;
     }
+    if (m->is_self || expected_ready(s, m))
+        return;
     if (m->readiness != READY_PAUSED)
         snprintf(fix, sizeof fix, "conductorctl doctor %.128s says why", m->id);
     else if (s->halt.kind == HALT_NONE)

@@ -75,14 +75,13 @@ static void check_health_with_old_head(struct doctor_report *r, const struct con
 
 static void report_hang(struct doctor_report *r, const struct conductor_status *s)
 {
-    doctor_add(
-        r, DOCTOR_ERROR, FINDING_OP_NODE_UNREACHABLE,
-        s->op_node != NULL
-            ? "restart it with conductorctl node restart. Unless it is paused, the conductor does that itself "
-              "after --node.hang-timeout"
-            : "restart op-node. SIGQUIT ends it with a goroutine dump. If it runs on another machine, check that "
-              "machine and the network first",
-        "%s", s->health_text);
+    static const char if_managed[] =
+        "restart it with conductorctl node restart. An active conductor also does that after "
+        "--node.hang-timeout, unless that is 0 or op-node has never answered";
+    static const char if_unmanaged[] = "restart op-node. SIGQUIT ends it with a goroutine dump. If it runs on another "
+                                       "machine, check that machine and the network first";
+    doctor_add(r, DOCTOR_ERROR, FINDING_OP_NODE_UNREACHABLE, s->op_node != NULL ? if_managed : if_unmanaged, "%s",
+               s->health_text);
 }
 
 static void check_health(struct doctor_report *r, const struct conductor_status *s)
@@ -97,6 +96,12 @@ static void check_health(struct doctor_report *r, const struct conductor_status 
                    "check that op-node and the execution client are running, and that --node.rpc, --execution.rpc and "
                    "--supervisor.rpc are correct",
                    "an endpoint does not answer (%s): %s", s->health_name, s->health_text);
+    else if (s->health == HEALTH_EL_GONE || s->health == HEALTH_EL_LOST)
+        doctor_add(r, DOCTOR_ERROR, FINDING_UNHEALTHY,
+                   s->health == HEALTH_EL_GONE
+                       ? "start or restart the execution client"
+                       : "wait a minute while the conductor repairs this: see 'Lost blocks' in docs/clients.md",
+                   "this node is not healthy (%s): %s", s->health_name, s->health_text);
     else if (is_old && (expected_no_blocks(s) || expected_catch_up(s, s->self)))
         check_health_with_old_head(r, s);
     else

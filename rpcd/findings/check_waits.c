@@ -70,7 +70,7 @@ static void check_wait(struct doctor_report *r, const struct conductor_status *s
 {
     const struct remedy *remedy = &remedies[s->wait];
     char facts[DOCTOR_TEXT_SIZE] = "";
-    if (remedy->id == FINDING_NONE)
+    if (remedy->id == FINDING_NONE || member_op_node_hangs(s->self))
         return;
     if (s->wait == WAIT_BETTER_VOTER && expected_no_blocks(s))
         return; /* "halted" or "drained" says why */

@@ -23,6 +23,7 @@ struct reader {
     struct reader *next;
     struct rpc_call *call;
     struct msg_payload_get request;
+    uint64_t deadline_ns;
     /* The outcome of its round: */
     struct http_buffer *json; /* NULL: `rc` says why there is none */
     int rc;
@@ -154,14 +155,16 @@ static bool is_same_request(const struct msg_payload_get *a, const struct msg_pa
     return a->is_discarded == b->is_discarded && block_id_equal(&a->block, &b->block);
 }
 
-/* Moves all readers with that request from the waiting ones to the round. */
-static void gather_round(struct payload_readers *all, const struct msg_payload_get *request)
+/* Moves all readers with that request from the waiting ones to the round. Returns the latest of their deadlines. */
+static uint64_t gather_round(struct payload_readers *all, const struct msg_payload_get *request)
 {
     struct reader **round_end = &all->round, **link = &all->waiting;
+    uint64_t deadline_ns = 0;
     while (*link != NULL) {
         struct reader *r = *link;
         if (is_same_request(&r->request, request)) {
             *link = r->next;
+            deadline_ns = r->deadline_ns;
             *round_end = r;
             round_end = &r->next;
         } else {
@@ -170,6 +173,7 @@ static void gather_round(struct payload_readers *all, const struct msg_payload_g
     }
     *round_end = NULL;
     all->waiting_end = link;
+    return deadline_ns;
 }
 
 static void start_round(struct payload_readers *all)
@@ -177,12 +181,13 @@ static void start_round(struct payload_readers *all)
     if (all->round != NULL || all->waiting == NULL)
         return;
     struct msg_payload_get request = all->waiting->request;
-    gather_round(all, &request);
+    const uint64_t deadline_ns = gather_round(all, &request);
     uv_timer_stop(&all->expiry);
     if (all->json != NULL)
         request.known = all->version;
-    const int rc = channels_request(all->app->channels, ROLE_CONSENSUS, MSG_PAYLOAD_GET, &request, -1,
-                                    clock_mono_ns() + TIMEOUT_MS * MS_NS, on_result, all);
+    const int rc = clock_mono_ns() < deadline_ns ? channels_request(all->app->channels, ROLE_CONSENSUS, MSG_PAYLOAD_GET,
+                                                                    &request, -1, deadline_ns, on_result, all)
+                                                 : OC_EDEADLINE;
     if (rc < 0)
         finish_round(all, rc, NULL);
 }
@@ -195,7 +200,7 @@ static void add_reader(struct rpc_call *call, const struct msg_payload_get *requ
         rpc_reply_error(call, JSONRPC_SERVER, "out of memory");
         return;
     }
-    *r = (struct reader){.call = call, .request = *request};
+    *r = (struct reader){.call = call, .request = *request, .deadline_ns = clock_mono_ns() + TIMEOUT_MS * MS_NS};
     *all->waiting_end = r;
     all->waiting_end = &r->next;
     start_round(all);

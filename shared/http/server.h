@@ -41,7 +41,7 @@ struct http_server_options {
     uint32_t write_queue_bytes;    /* while a client has more unsent answers, its next request waits */
     uint32_t read_ahead_bytes;     /* pipelined bytes kept while a request is being answered */
     uint32_t handshake_timeout_ms; /* from the first byte of TLS to the end of its handshake */
-    uint32_t max_handshakes;       /* beyond this, each new one replaces the oldest */
+    uint32_t max_handshakes;       /* beyond this, each new one replaces the oldest of the busiest address */
     bool keep_alive;               /* false: one request for each connection */
     http_handler_fn handler;
     /* Asked once for each request, when its head and up to HTTP_PEEK_BYTES of its body have arrived. May be NULL. */

@@ -1,6 +1,9 @@
 /* The handshakes of TLS. One takes a millisecond, or ten with a large RSA key, and anybody can ask for it. So they are
- * computed in another thread, one step at a time, and together get only a part of one core. */
+ * computed in another thread, one step at a time, and together get only a part of one core. Client addresses take
+ * turns, so that readers who connect for each call do not keep op-node from connecting. */
 #include "shared/http/server_internal.h"
+
+#include "shared/base/crc32c.h"
 
 #include <netinet/in.h>
 #include <stdlib.h>
@@ -37,27 +40,33 @@ void http_handshake_fail(struct http_conn *c, const char *reason)
     http_conn_close(c);
 }
 
-/* The connection whose handshake began first, or NULL. */
-static struct http_conn *find_oldest(const struct http_server *s, bool needs_step, uint32_t *ret_count)
+/* If there is no room for another handshake, returns the oldest one of the source that has most. */
+static struct http_conn *find_victim(const struct http_server *s)
 {
-    struct http_conn *oldest = NULL;
-    *ret_count = 0;
-    for (struct http_conn *c = s->conns; c != NULL; c = c->next) {
-        if (c->state != CONN_HANDSHAKE || (needs_step && c->step == NULL))
-            continue;
-        ++*ret_count;
-        if (oldest == NULL || c->state_since_ms <= oldest->state_since_ms)
-            oldest = c;
+    uint32_t total = 0, counts[HTTP_SOURCE_COUNT] = {0};
+    struct http_conn *victim = NULL;
+    for (const struct http_conn *c = s->conns; c != NULL; c = c->next) {
+        total += c->state == CONN_HANDSHAKE;
+        counts[c->source] += c->state == CONN_HANDSHAKE;
     }
-    return oldest;
+    for (struct http_conn *c = s->conns; c != NULL && total >= s->options.max_handshakes; c = c->next) {
+        if (c->state != CONN_HANDSHAKE)
+            continue;
+        if (victim == NULL || counts[c->source] > counts[victim->source] ||
+            (counts[c->source] == counts[victim->source] && c->state_since_ms <= victim->state_since_ms))
+            victim = c;
+    }
+    return victim;
 }
 
 void http_handshake_begin(struct http_conn *c)
 {
-    uint32_t count;
-    struct http_conn *oldest = find_oldest(c->server, false, &count);
-    if (oldest != NULL && count >= c->server->options.max_handshakes)
-        http_handshake_fail(oldest, "too many handshakes at once");
+    char peer[INET6_ADDRSTRLEN];
+    struct http_conn *victim = find_victim(c->server);
+    if (victim != NULL)
+        http_handshake_fail(victim, "too many handshakes at once");
+    http_conn_peer(c, peer, sizeof peer);
+    c->source = crc32c(0, peer, strlen(peer)) % HTTP_SOURCE_COUNT;
     c->state = CONN_HANDSHAKE;
     c->state_since_ms = uv_now(c->server->loop);
     c->tls = tls_stream_open(c->server->tls, false);
@@ -120,13 +129,23 @@ static void on_pause_over(uv_timer_t *timer)
     start_next_step(timer->data);
 }
 
-/* The oldest goes first, so that a handshake which has begun is finished before others begin. */
+/* Within a source, a handshake that has begun is finished first, and then the newest begins. Under overload, the oldest
+ * would be closed before it is finished, and hardly any would succeed. */
+static bool goes_before(const struct http_handshakes *h, const struct http_conn *a, const struct http_conn *b)
+{
+    if (a->source != b->source)
+        return h->last_step[a->source] < h->last_step[b->source];
+    return a->has_had_step != b->has_had_step ? a->has_had_step : a->state_since_ms > b->state_since_ms;
+}
+
 static void start_next_step(struct http_server *s)
 {
     struct http_handshakes *h = &s->handshakes;
     const uint64_t now_ms = uv_now(s->loop);
-    uint32_t count;
-    struct http_conn *c = h->is_computing ? NULL : find_oldest(s, true, &count);
+    struct http_conn *c = NULL;
+    for (struct http_conn *other = s->conns; other != NULL && !h->is_computing; other = other->next)
+        if (other->step != NULL && (c == NULL || goes_before(h, other, c)))
+            c = other;
     if (c == NULL)
         return;
     if (now_ms - h->period_start_ms >= PERIOD_MS) {
@@ -137,7 +156,8 @@ static void start_next_step(struct http_server *s)
         uv_timer_start(&h->pause, on_pause_over, h->period_start_ms + PERIOD_MS - now_ms, 0);
         return;
     }
-    h->is_computing = c->step->is_started = true;
+    h->last_step[c->source] = ++h->steps;
+    h->is_computing = c->step->is_started = c->has_had_step = true;
     (void)uv_queue_work(s->loop, &c->step->work, compute, on_computed); /* fails only without a function */
 }
 

@@ -38,10 +38,12 @@ struct http_read_group {
 };
 
 /* See server_handshake.c. */
+#define HTTP_SOURCE_COUNT 251 /* clients are grouped by a hash of their address */
 struct http_handshakes {
     uv_timer_t pause;
     bool is_computing;
     uint64_t period_start_ms, period_busy_ns;
+    uint64_t steps, last_step[HTTP_SOURCE_COUNT]; /* how many were started, in all and at the latest of each source */
 };
 
 struct http_server {
@@ -121,7 +123,9 @@ struct http_conn {
     bool has_begun; /* its first byte has told TLS from plain */
     bool is_shut;   /* its sending side */
     enum http_peer_place place;
-    struct tls_stream *tls;                   /* NULL: plain, or `step` has it */
+    struct tls_stream *tls; /* NULL: plain, or `step` has it */
+    unsigned source;        /* see HTTP_SOURCE_COUNT */
+    bool has_had_step;
     struct http_handshake_step *step;         /* waits for its turn, or is computed */
     struct http_output *output, *output_last; /* the parts of long answers that were not sliced yet */
     size_t output_bytes;

@@ -216,6 +216,11 @@ void conductor_on_worker(struct conductor *c, uint64_t now_ns, enum proc_role ro
     run(c);
 }
 
+void conductor_note_rpcd_hang(struct conductor *c, uint64_t now_ns)
+{
+    rpcd_health_note_hang(&c->facts.rpcd, now_ns);
+}
+
 void conductor_set_rpcd_cut_off(struct conductor *c, uint64_t now_ns, bool is_cut_off)
 {
     if (is_cut_off == c->facts.rpcd.is_cut_off)

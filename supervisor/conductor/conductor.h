@@ -52,6 +52,9 @@ int conductor_on_message(struct conductor *c, uint64_t now_ns, struct chan_msg *
 /* A worker entered its running phase (messages may be sent to it) or left it. */
 void conductor_on_worker(struct conductor *c, uint64_t now_ns, enum proc_role role, bool up);
 
+/* Call it before conductor_on_worker if rpcd leaves its running phase because it had to be killed. */
+void conductor_note_rpcd_hang(struct conductor *c, uint64_t now_ns);
+
 /* Sets whether rpcd runs without a channel to consensus, so that op-node cannot commit. Only a change has an effect. */
 void conductor_set_rpcd_cut_off(struct conductor *c, uint64_t now_ns, bool is_cut_off);
 

@@ -126,7 +126,7 @@ static int start_process(const struct child *c, const struct spawn_spec *spec, s
 {
     const struct guardian_options guardian = {.stop_timeout_ms = c->limits_ms[LIFE_TERMINATING],
                                               .node_key = c->node_key,
-                                              .wait_ms = c->incarnation == 1 ? longest_stop_ms(c) : 0,
+                                              .wait_ms = c->backoff.was_ever_ready ? 0 : longest_stop_ms(c),
                                               .log_fd = c->log.fd};
     return c->kind == LIFE_KIND_NODE ? guardian_start(spec, &guardian, ret) : spawn_process(spec, ret);
 }

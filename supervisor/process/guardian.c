@@ -22,6 +22,7 @@
 #define PROCESS_NAME "oc-guardian"
 /* The kernel does not report that a process was adopted, so a stop looks for such processes this often. */
 #define LOOK_MS 20
+#define ARGUMENTS_MAX_BYTES (128 << 10)
 
 /* The guardian's descriptors. The first three are the command's. */
 enum { FD_CONTROL = 3, FD_LOG, FD_COUNT };
@@ -105,7 +106,6 @@ static int detach(struct guardian *g)
     const int kept[FD_COUNT] = {g->spec.fds[0], g->spec.fds[1], g->spec.fds[2], g->control_fd, g->options.log_fd};
     sigset_t exits;
     (void)prctl(PR_SET_NAME, PROCESS_NAME, 0, 0, 0);
-    (void)strncpy(program_invocation_name, PROCESS_NAME, strlen(program_invocation_name));
     (void)prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0); /* the supervisor has warned if this system lacks it */
     if (setpgid(0, 0) < 0 || spawn_keep_only(kept, FD_COUNT) < 0)
         return -errno;
@@ -116,6 +116,15 @@ static int detach(struct guardian *g)
     sigaddset(&exits, SIGCHLD);
     g->signal_fd = signalfd(-1, &exits, SFD_NONBLOCK | SFD_CLOEXEC);
     return g->signal_fd < 0 ? -errno : 0;
+}
+
+/* `pkill -f op-conductor` would match the arguments too. They are needed until the command has been started. */
+static void erase_arguments(void)
+{
+    /* The kernel puts the environment right behind them, at the top of the address space. */
+    const uintptr_t begin = (uintptr_t)program_invocation_name, end = (uintptr_t)environ[0];
+    if (end > begin + sizeof PROCESS_NAME && end - begin <= ARGUMENTS_MAX_BYTES)
+        (void)strncpy(program_invocation_name, PROCESS_NAME, end - begin);
 }
 
 static void start_command(struct guardian *g)
@@ -204,6 +213,7 @@ static _Noreturn void run_guardian(void *ctx)
         fail(g, rc);
     await_earlier_guardian(g);
     start_command(g);
+    erase_arguments();
     for (;;) {
         struct pollfd fds[] = {{.fd = g->has_supervisor ? FD_CONTROL : FD_LOG, .events = POLLIN},
                                {.fd = g->signal_fd, .events = POLLIN},

@@ -40,14 +40,14 @@ void orphans_collect(orphans_is_own_fn is_own, void *ctx)
 
 unsigned orphans_kill(orphans_is_own_fn is_own, void *ctx)
 {
-    struct pid_list children;
+    struct process_list children;
     unsigned count = 0;
     process_tree_list_children(&children);
     for (unsigned i = 0; i < children.count; i++) {
-        if (is_own(ctx, children.pids[i]))
+        if (is_own(ctx, children.processes[i].pid))
             continue;
         /* The pid cannot have been reused: we have not reaped the process. */
-        (void)kill(children.pids[i], SIGKILL);
+        (void)kill(children.processes[i].pid, SIGKILL);
         count++;
     }
     return count;

@@ -1,29 +1,27 @@
 #include "supervisor/process/process_tree.h"
 
-#include "shared/base/clock.h"
 #include "shared/base/fd.h"
 #include "shared/base/time_limits.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
-#define LINK_SIZE 32
-/* The time that the root has to pass its signal on, and the reader of a pipe to pass its input on. */
+/* The time that a process has to pass its signal on, and the reader of a pipe to pass its input on. */
 #define FORWARD_NS (500 * MS_NS)
 
-static void add_children(pid_t parent, struct pid_list *list)
+/* ---- finding processes ---- */
+
+static void add_children_of_thread(const char *tasks, long thread, pid_t parent, struct process_list *list)
 {
-    char path[64], text[PID_LIST_MAX * 8];
-    if (parent ==
-        getpid()) /* this finds nothing if /proc belongs to another namespace, where pids mean other processes */
-        snprintf(path, sizeof path, "/proc/self/task/%d/children", (int)parent);
-    else
-        snprintf(path, sizeof path, "/proc/%d/task/%d/children", (int)parent, (int)parent);
+    char path[96], text[PROCESS_LIST_MAX * 8];
+    snprintf(path, sizeof path, "%s/%ld/children", tasks, thread);
     int fd = open(path, O_RDONLY | O_CLOEXEC);
     ssize_t n = fd >= 0 ? read(fd, text, sizeof text - 1) : 0;
     fd_close(&fd);
@@ -31,73 +29,107 @@ static void add_children(pid_t parent, struct pid_list *list)
     while (n > 0 && text[n - 1] != ' ')
         n--;
     text[n > 0 ? n : 0] = '\0';
-    for (char *at = text; list->count < PID_LIST_MAX;) {
+    for (char *at = text; list->count < PROCESS_LIST_MAX;) {
         const long pid = strtol(at, &at, 10);
         if (pid <= 0)
             return;
-        list->pids[list->count++] = (pid_t)pid;
+        list->processes[list->count++] = (struct tree_process){.pid = (pid_t)pid, .parent = parent};
     }
 }
 
-void process_tree_list_children(struct pid_list *ret)
+static void add_children(pid_t parent, struct process_list *list)
 {
-    ret->count = 0;
-    add_children(getpid(), ret);
+    char tasks[32];
+    snprintf(tasks, sizeof tasks, "/proc/%d/task", (int)parent);
+    DIR *threads = opendir(tasks);
+    if (threads == NULL)
+        return;
+    for (const struct dirent *thread; (thread = readdir(threads)) != NULL;)
+        if (thread->d_name[0] != '.')
+            add_children_of_thread(tasks, strtol(thread->d_name, NULL, 10), parent, list);
+    (void)closedir(threads);
 }
 
-/* Reads a link in /proc/PID, such as "fd/0". The text is empty if that is not allowed. */
-static bool read_link(pid_t pid, const char *name, char ret[LINK_SIZE])
+/* This finds nothing if /proc belongs to another namespace, where pids mean other processes. */
+void process_tree_list_children(struct process_list *ret)
+{
+    ret->count = 0;
+    add_children_of_thread("/proc/self/task", getpid(), getpid(), ret);
+}
+
+/* Follows a link in /proc/PID, such as "fd/0". */
+static bool inspect(pid_t pid, const char *name, struct stat *ret)
 {
     char path[64];
     snprintf(path, sizeof path, "/proc/%d/%s", (int)pid, name);
-    const ssize_t n = readlink(path, ret, LINK_SIZE - 1);
-    ret[n > 0 ? n : 0] = '\0';
-    return n > 0;
+    return stat(path, ret) == 0;
 }
 
 static bool may_inspect(pid_t pid)
 {
-    char program[LINK_SIZE];
-    return read_link(pid, "exe", program);
+    return inspect(pid, "exe", &(struct stat){0});
 }
 
-static void list_descendants(struct pid_list *ret)
+static void list_descendants(struct process_list *ret)
 {
     process_tree_list_children(ret);
     for (unsigned i = 0; i < ret->count; i++)
-        if (may_inspect(ret->pids[i]))
-            add_children(ret->pids[i], ret);
+        if (may_inspect(ret->processes[i].pid))
+            add_children(ret->processes[i].pid, ret);
 }
 
-static bool is_listed(const struct pid_list *list, pid_t pid)
+static struct tree_process *find(struct process_list *list, pid_t pid)
 {
     for (unsigned i = 0; i < list->count; i++)
-        if (list->pids[i] == pid)
-            return true;
-    return false;
+        if (list->processes[i].pid == pid)
+            return &list->processes[i];
+    return NULL;
 }
 
-static bool is_written_by(const char *pipe, const struct pid_list *all)
+/* ---- what a process is doing ---- */
+
+static bool writes_to(pid_t pid, const char *fd_name, const struct stat *pipe)
 {
-    char output[LINK_SIZE];
-    for (unsigned i = 0; i < all->count; i++)
-        if ((read_link(all->pids[i], "fd/1", output) && strcmp(pipe, output) == 0) ||
-            (read_link(all->pids[i], "fd/2", output) && strcmp(pipe, output) == 0))
-            return true;
-    return false;
+    struct stat output;
+    return inspect(pid, fd_name, &output) && output.st_dev == pipe->st_dev && output.st_ino == pipe->st_ino;
 }
 
 /* With `op-node | tee`, tee must outlive op-node, which would otherwise die of SIGPIPE in the middle of its stop. It
  * then needs a moment for the last lines. */
-static bool is_still_reading(struct process_tree *t, pid_t pid, const struct pid_list *all, uint64_t now_ns)
+static bool is_still_reading(struct process_tree *t, pid_t pid, const struct process_list *all, uint64_t now_ns)
 {
-    char input[LINK_SIZE];
-    if (!read_link(pid, "fd/0", input) || strncmp(input, "pipe:", strlen("pipe:")) != 0)
+    struct stat input;
+    if (!inspect(pid, "fd/0", &input) || !S_ISFIFO(input.st_mode))
         return false;
-    if (is_written_by(input, all))
-        t->written_ns = now_ns;
+    for (const struct tree_process *p = all->processes; p < all->processes + all->count; p++)
+        if (writes_to(p->pid, "fd/1", &input) || writes_to(p->pid, "fd/2", &input))
+            t->written_ns = now_ns;
     return now_ns < t->written_ns + FORWARD_NS;
 }
+
+static bool was_resumed(pid_t pid)
+{
+    char path[32], text[128] = "";
+    snprintf(path, sizeof path, "/proc/%d/stat", (int)pid);
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    (void)!read(fd, text, sizeof text - 1);
+    fd_close(&fd);
+    const char *name_end = strrchr(text, ')');
+    return name_end != NULL && (name_end[2] == 'R' || name_end[2] == 'S');
+}
+
+/* A script that starts a program after its signal is running a trap, which will stop op-node when it is ready to. And
+ * `timeout` passes the signal on with a SIGCONT, so it is no longer pending. */
+static bool is_handled_by_parent(struct process_tree *t, const struct tree_process *child,
+                                 const struct process_list *all)
+{
+    for (const struct tree_process *p = all->processes; p < all->processes + all->count; p++)
+        if (p->parent == child->parent && find(&t->known, p->pid) == NULL)
+            return true;
+    return was_resumed(child->pid);
+}
+
+/* ---- signals ---- */
 
 static void signal_group(struct process_tree *t, int signal)
 {
@@ -105,58 +137,87 @@ static void signal_group(struct process_tree *t, int signal)
         t->has_group = false;
 }
 
-static void tell(struct process_tree *t, pid_t pid)
+static void resume(struct tree_process *p)
 {
-    if (t->told.count == PID_LIST_MAX || is_listed(&t->told, pid))
-        return;
-    t->told.pids[t->told.count++] = pid;
-    (void)kill(pid, t->signal);
-    (void)kill(pid, SIGCONT); /* a suspended process could not act on the signal */
+    (void)kill(p->pid, SIGCONT);
+    p->state = PROCESS_RUNNING;
+}
+
+static void tell(const struct process_tree *t, struct tree_process *p, uint64_t now_ns)
+{
+    (void)kill(p->pid, t->signal);
+    resume(p);
+    p->state = PROCESS_TOLD;
+    p->told_ns = now_ns;
 }
 
 /* A second SIGTERM cuts op-node's graceful stop short. A start script may pass its own on, or not, and we cannot know
- * which. So the other processes are suspended while the root gets its signal. If that is passed on, it stays pending
- * and merges with ours. */
+ * which. So the signal goes down the tree level by level, and a process is suspended until its turn. A signal that its
+ * parent passes on then stays pending, and merges with ours. */
 void process_tree_begin_stop(struct process_tree *t, int signal, uint64_t now_ns)
 {
     t->signal = signal;
-    t->told.count = 0;
-    t->resume_ns = now_ns + FORWARD_NS;
     list_descendants(&t->known);
-    for (unsigned i = 0; i < t->known.count; i++)
-        if (t->known.pids[i] != t->root && !is_still_reading(t, t->known.pids[i], &t->known, now_ns))
-            (void)kill(t->known.pids[i], SIGSTOP);
-    if (t->has_root)
-        tell(t, t->root);
+    if (t->has_root && find(&t->known, t->root) == NULL && t->known.count < PROCESS_LIST_MAX) /* /proc is missing */
+        t->known.processes[t->known.count++] = (struct tree_process){.pid = t->root};
+    for (struct tree_process *p = t->known.processes; p < t->known.processes + t->known.count; p++) {
+        if (p->pid == t->root || is_still_reading(t, p->pid, &t->known, now_ns))
+            continue;
+        (void)kill(p->pid, SIGSTOP);
+        p->state = PROCESS_SUSPENDED;
+    }
+    struct tree_process *root = t->has_root ? find(&t->known, t->root) : NULL;
+    if (root != NULL)
+        tell(t, root, now_ns);
+    /* bash ignores SIGQUIT. If its children are hidden, only the group leads to op-node. */
+    t->group_ns = signal == SIGQUIT && root != NULL && !may_inspect(t->root) ? now_ns + FORWARD_NS : 0;
+}
+
+static void advance(struct process_tree *t, const struct tree_process *now, const struct process_list *all,
+                    uint64_t now_ns)
+{
+    const bool is_adopted = now->parent == getpid();
+    struct tree_process *p = find(&t->known, now->pid);
+    if (p == NULL && is_adopted && t->known.count < PROCESS_LIST_MAX)
+        *(p = &t->known.processes[t->known.count++]) = *now;
+    if (p == NULL || p->state == PROCESS_TOLD)
+        return;
+    if (is_adopted) {
+        if (p->state == PROCESS_SUSPENDED || !is_still_reading(t, p->pid, all, now_ns))
+            tell(t, p, now_ns);
+        return;
+    }
+    const struct tree_process *parent = find(&t->known, now->parent);
+    if (p->state != PROCESS_SUSPENDED || (parent != NULL && parent->state == PROCESS_SUSPENDED))
+        return;
+    const bool is_parent_told = parent != NULL && parent->state == PROCESS_TOLD;
+    if (is_parent_told && now_ns < parent->told_ns + FORWARD_NS)
+        return;
+    if (is_parent_told && !is_handled_by_parent(t, now, all))
+        tell(t, p, now_ns);
+    else
+        resume(p);
 }
 
 void process_tree_continue_stop(struct process_tree *t, uint64_t now_ns)
 {
-    struct pid_list children, all;
+    struct process_list all;
     signal_group(t, 0);
-    if (t->has_root && now_ns < t->resume_ns)
-        return;
-    /* bash ignores SIGQUIT. If its children are hidden, only the group leads to op-node. */
-    if (t->resume_ns != 0 && t->signal == SIGQUIT && t->has_root && !may_inspect(t->root)) {
-        signal_group(t, SIGQUIT);
+    if (t->has_root && t->group_ns != 0 && now_ns >= t->group_ns) {
+        t->group_ns = 0;
+        signal_group(t, t->signal);
         signal_group(t, SIGCONT);
     }
-    t->resume_ns = 0;
-    process_tree_list_children(&children);
     list_descendants(&all);
-    /* A process that was started later may be cleaning up for its parent. It is told only when that parent is gone. */
-    for (unsigned i = 0; i < all.count; i++) {
-        const pid_t pid = all.pids[i];
-        if ((is_listed(&t->known, pid) || is_listed(&children, pid)) && !is_still_reading(t, pid, &all, now_ns))
-            tell(t, pid);
-    }
+    for (unsigned i = 0; i < all.count; i++)
+        advance(t, &all.processes[i], &all, now_ns);
 }
 
 void process_tree_kill(struct process_tree *t)
 {
-    struct pid_list all;
+    struct process_list all;
     signal_group(t, SIGKILL);
     list_descendants(&all);
     for (unsigned i = 0; i < all.count; i++)
-        (void)kill(all.pids[i], SIGKILL);
+        (void)kill(all.processes[i].pid, SIGKILL);
 }

@@ -9,14 +9,24 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-#define PID_LIST_MAX 1024
+#define PROCESS_LIST_MAX 1024
 
-struct pid_list {
-    unsigned count;
-    pid_t pids[PID_LIST_MAX];
+struct tree_process {
+    pid_t pid, parent;
+    enum {
+        PROCESS_RUNNING,   /* it gets the signal when its parent has exited */
+        PROCESS_SUSPENDED, /* it gets the signal unless its parent turns out to handle the stop */
+        PROCESS_TOLD,
+    } state;
+    uint64_t told_ns;
 };
 
-void process_tree_list_children(struct pid_list *ret);
+struct process_list {
+    unsigned count;
+    struct tree_process processes[PROCESS_LIST_MAX]; /* parents come before their children */
+};
+
+void process_tree_list_children(struct process_list *ret);
 
 struct process_tree {
     pid_t root;     /* the process that was started, and the number of its group */
@@ -24,10 +34,9 @@ struct process_tree {
     bool has_group; /* the group has members, so its number cannot belong to another one */
     /* The stop that is under way: */
     int signal;
-    struct pid_list known; /* all processes at its beginning */
-    struct pid_list told;  /* those that have got the signal */
-    uint64_t written_ns;   /* when a pipe between two of them last had a writer */
-    uint64_t resume_ns;    /* until then, the known processes are suspended; 0: they are not */
+    struct process_list known; /* the processes at its beginning, and those that were adopted since */
+    uint64_t group_ns;         /* when the whole group gets the signal; 0: never */
+    uint64_t written_ns;       /* when a pipe between two processes last had a writer */
 };
 
 /* Together, these deliver the signal once to every process. Call the second one often, until the tree is gone. */

@@ -1,4 +1,5 @@
 """Watches memory, descriptors, zombies and disk use of all nodes between the faults."""
+import contextlib
 import os
 import pathlib
 import time
@@ -10,6 +11,7 @@ RSS_MAX_MB = 600
 # Four segments and three snapshots of 64 MiB, and one more of each while it replaces an old one.
 RAFT_MAX_MB = 640
 FDS_GROWTH_MAX = 24
+POOL_MAX = 32
 PAGE_MB = os.sysconf("SC_PAGE_SIZE") / (1 << 20)
 
 
@@ -23,6 +25,17 @@ def look_at(pid):
         return name, int((proc / "statm").read_text().split()[1]) * PAGE_MB, len(os.listdir(proc / "fd"))
     except OSError:
         return None
+
+
+def pooled_connections(pid, node):
+    """How many connections rpcd holds to the node's clients, up to its limit. They stay open after a flood."""
+    links = set()
+    for path in pathlib.Path(f"/proc/{pid}/fd").iterdir():
+        with contextlib.suppress(OSError):
+            links.add(os.readlink(path))
+    rows = [line.split() for line in pathlib.Path(f"/proc/{pid}/net/tcp").read_text().splitlines()[1:]]
+    ports = [int(row[2].split(":")[1], 16) for row in rows if f"socket:[{row[9]}]" in links]
+    return sum(min(ports.count(port), POOL_MAX) for port in (node.node_port, node.el_port))
 
 
 def disk_mb(directory):
@@ -64,6 +77,8 @@ class Watch:
                 if not seen:
                     continue
                 name, mb, fds = seen
+                if name == "op-conductor-rpcd":
+                    fds -= pooled_connections(pid, n)
                 for tops in (self.highest, self.end, *([self.rest] if baseline else [])):
                     top = tops.setdefault(name, [0, 0])
                     top[0], top[1] = max(top[0], mb), max(top[1], fds)

@@ -59,6 +59,7 @@ oc_add_scenarios(readers readers_of_the_newest_payload largest_reads_without_tok
 # The readers keep a processor busy.
 set_tests_properties(scenarios.readers PROPERTIES LABELS quiet)
 oc_add_scenarios(hangs managed_op_nodes_hang_in_turn hung_op_nodes_that_are_spared doctor_names_a_hung_op_node)
+oc_add_scenarios(slow_answers slow_op_node_is_not_restarted rpcd_hangs_every_few_seconds)
 oc_add_scenarios(supervision unmanaged_op_node_is_reset_for_a_lost_block failed_health_check_is_repeated_soon
                  l1_answers_with_many_small_values admin_socket_is_deleted restart_right_after_a_kill)
 

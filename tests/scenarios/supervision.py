@@ -164,9 +164,20 @@ def hung_op_nodes_that_are_spared(s):
     s.wait_restarted(paused, pids[paused])
 
 
+@scenario(flags=["--node.hang-timeout=6s"])
+def slow_op_node_is_not_restarted(s):
+    """An op-node answers every call, but only after the health check has timed out. It is not restarted."""
+    node = s.others(s.c.wait_sequencer())[0]
+    pid = node.child_pid("op-node")
+    s.switch(node, rpc_delay_ms=2300)
+    time.sleep(15)
+    assert node.status()["health_reason"] == "node_unreachable" and node.child_pid("op-node") == pid
+
+
 @scenario(form=False, kinds=UNMANAGED, sim=["--l1-block-time-ms=2000"])
 def doctor_names_a_hung_op_node(s):
-    """An unmanaged op-node is frozen for 35 s. doctor says that it hangs, and blames neither L1 nor its lag."""
+    """An unmanaged op-node is frozen for 35 s. doctor says that it hangs, and blames neither L1 nor its lag. The
+    same holds when all hang."""
     begin_unmanaged(s)
     lead = s.c.wait_sequencer()
     node = s.others(lead)[0]
@@ -176,8 +187,14 @@ def doctor_names_a_hung_op_node(s):
         found = problems(asked)
         assert [f["code"] for f in found] == [code], found
         assert "op-node hangs" in found[0]["text"] and found[0]["fix"].startswith("restart"), found
-    node.op_node.send_signal(signal.SIGCONT)
-    s.wait_ready(node)
+    for n in s.others(node):
+        n.op_node.send_signal(signal.SIGSTOP)
+    for n in s.c.nodes:
+        cl.wait_for(lambda: len(found := problems(n)) == 4 and all("hangs" in f["text"] for f in found), 40,
+                    f"doctor on {n.name} to blame three hangs for the stall, and nothing else", 0.5)
+    for n in s.c.nodes:
+        n.op_node.send_signal(signal.SIGCONT)
+    s.wait_ready(*s.c.nodes, timeout=40)
 
 
 # ---- results that go out of date ----
@@ -227,6 +244,18 @@ def rpcd_dies_every_few_seconds(s):
         time.sleep(4)
     assert s.c.check_journals("--between", since, wall_ms())["missed_slots"] == 0
     assert not s.c.journal_events("commit_failed", since)
+
+
+@scenario(block_time_ms=1000)
+def rpcd_hangs_every_few_seconds(s):
+    """The leader's rpcd hangs twice, 5 s apart. Another voter takes over."""
+    lead = s.c.wait_sequencer()
+    lead.kill_child("rpcd", signal.SIGSTOP)
+    time.sleep(5)
+    if s.c.wait_sequencer() is lead:
+        lead.kill_child("rpcd", signal.SIGSTOP)
+    s.c.wait_sequencer(10, not_this=lead)
+    s.wait_ready(lead)
 
 
 @scenario(flags=["--raft.heartbeat-timeout=1s"])

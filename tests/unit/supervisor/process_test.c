@@ -252,7 +252,10 @@ static void op_node_behind_a_script_gets_one_sigterm_and_its_time(void **state)
         "setsid " SLOW_NODE " & wait",
         "trap : TERM; " SLOW_NODE,
         SLOW_NODE " 2>&1 | cat | cat",
-        "trap 'sleep 0.1; kill $!' TERM; " SLOW_NODE " & wait; wait",
+        "trap 'kill $!' TERM; " SLOW_NODE " & wait; wait",
+        "trap 'sleep 1; kill $!' TERM; " SLOW_NODE " & wait; wait",
+        "(trap 'kill $!' TERM; " SLOW_NODE " & wait; wait); exit $?",
+        "mkfifo $J.pipe; cat <$J.pipe & exec " SLOW_NODE " >$J.pipe",
     };
     for (size_t i = 0; i < sizeof scripts / sizeof scripts[0]; i++) {
         (void)teardown(state);

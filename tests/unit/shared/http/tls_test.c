@@ -12,6 +12,7 @@
 #include "tests/unit/consensus/tls/make_certificate.h"
 #include "tests/unit/rpcd/http_helper.h"
 
+#include <netinet/in.h>
 #include <openssl/pem.h>
 #include <openssl/ssl.h>
 #include <stdio.h>
@@ -236,6 +237,29 @@ static void test_handshakes_have_a_cap(void **state)
     hang_up(ssl);
 }
 
+static void test_a_crowd_of_handshakes_displaces_its_own(void **state)
+{
+    struct sockaddr_in address = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK + 1)};
+    int crowd[10], lone = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    char byte;
+    (void)state;
+    assert_int_equal(bind(lone, (struct sockaddr *)&address, sizeof address), 0);
+    address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+    address.sin_port = htons(http_fixture.port);
+    assert_int_equal(connect(lone, (struct sockaddr *)&address, sizeof address), 0);
+    helper_send(lone, half_greeting, sizeof half_greeting);
+    for (size_t i = 0; i < 10; i++) {
+        usleep(20000);
+        crowd[i] = helper_connect(http_fixture.port);
+        helper_send(crowd[i], half_greeting, sizeof half_greeting);
+    }
+    wait_failures(8);
+    assert_int_equal(recv(lone, &byte, 1, MSG_DONTWAIT), -1);
+    for (size_t i = 0; i < 10; i++)
+        close(crowd[i]);
+    close(lone);
+}
+
 /* The teardown fails if something is left. */
 static void test_close_during_handshakes(void **state)
 {
@@ -327,6 +351,7 @@ int main(void)
         SERVED(test_damaged_record_ends_the_connection),
         HASTY(handshakes, test_handshakes_have_a_deadline),
         SERVED(test_handshakes_have_a_cap),
+        SERVED(test_a_crowd_of_handshakes_displaces_its_own),
         SERVED(test_close_during_handshakes),
         cmocka_unit_test(test_who_is_on_this_machine),
         cmocka_unit_test(test_unusable_files),
