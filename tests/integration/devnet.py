@@ -76,7 +76,7 @@ def live(bin_dir):
             assert "runs in" in t.command("run", code=1)
             assert "devnet kill sequencer-2" in t.command("stop", "sequencer-2", code=2)  # it would stop all
             pids = t.pids()
-            assert len(pids) == 18, f"three nodes of six processes were expected, not {len(pids)}"
+            assert len(pids) == 21, f"three nodes of seven processes were expected, not {len(pids)}"
             t.process.send_signal(signal.SIGINT)
             t.read_until("the chain is sound", 40)
             assert t.process.wait(10) == 0
