@@ -36,7 +36,7 @@ foreach(case access_list held_level replay engine_api unreadable scheduled)
   add_custom_target(integration.fork_${case} DEPENDS op-conductor op-conductor-consensus op-conductor-healthd
                     op-conductor-rpcd op-conductor-relay conductorctl op-node-sim) # for tests/mutants
 endforeach()
-foreach(case probes hook priority)
+foreach(case probes hook hook_after_kill priority)
   oc_add_integration_test(${case} surroundings ${checked} ${case})
 endforeach()
 file(GLOB operating CONFIGURE_DEPENDS operate_*.py)

@@ -63,6 +63,19 @@ def hook(bin_dir):
         assert re.search("hook failed.*exit_code=3", old.log_text())
 
 
+def hook_after_kill(bin_dir):
+    """The processes of a hook end with a killed conductor, so that they cannot overtake its next hook."""
+    with running_cluster(bin_dir, payload_bytes=1000, flags=["--hook.leader-change=sleep 25 & echo child=$!; wait"]) as c:
+        node = c.wait_sequencer()
+        child = int(cl.wait_for(lambda: re.search(r"\[hook\].*child=(\d+)", node.log_text()), 10, "the hook")[1])
+        assert cl.is_running(child)
+        node.process.kill()
+        cl.wait_for(lambda: not cl.is_running(child), 5, "the hook's child to end")
+        node.process.wait()
+        node.start()
+        node.ctl("wait-ready")
+
+
 def priority(bin_dir):
     """Long timeouts give a head start that is enough on a busy machine."""
     with running_cluster(bin_dir, payload_bytes=1000, flags=["--raft.heartbeat-timeout=1s"]) as c:
@@ -88,4 +101,5 @@ def priority(bin_dir):
 
 
 if __name__ == "__main__":
-    sys.exit(run_cases({"probes": probes, "hook": hook, "priority": priority}, sys.argv))
+    sys.exit(run_cases({"probes": probes, "hook": hook, "hook_after_kill": hook_after_kill, "priority": priority},
+                       sys.argv))

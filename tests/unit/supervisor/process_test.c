@@ -14,10 +14,10 @@
 #define GOOD_NODE                                                                                                      \
     "trap 'echo node term 0 $$ >>$J; exit 0' TERM; sleep 1000 & echo node helper 0 $! >>$J; echo node up 0 $$ >>$J; "  \
     "while :; do wait; done"
-/* Ignores SIGTERM and SIGQUIT, and has a helper in a session of its own. */
+/* Ignores SIGTERM and SIGQUIT, and has a helper in a session of its own. It outlives that helper, but not for ever, in
+ * case a broken guardian leaves it behind. */
 #define STUBBORN_NODE                                                                                                  \
-    "trap '' TERM QUIT; setsid sleep 1000 & echo node helper 0 $! >>$J; echo node up 0 $$ >>$J; while :; do wait; "    \
-    "done"
+    "trap '' TERM QUIT; setsid sleep 1000 & echo node helper 0 $! >>$J; echo node up 0 $$ >>$J; wait; exec sleep 300"
 
 /* Needs a second to stop, writes output meanwhile, and notes each SIGTERM. For a start script to run. */
 #define SLOW_NODE                                                                                                      \
