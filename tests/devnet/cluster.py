@@ -279,6 +279,10 @@ class Node:
                                        f"{out.stdout}{out.stderr}"
         return text
 
+    def rewinds(self):
+        """Returns the rewinds among this node's events, oldest first."""
+        return [e for e in map(json.loads, self.ctl("events", "--json").splitlines()) if e["subject"] == "rewound"]
+
     def status(self, timeout=5.0):
         return self.call("conductor_status", timeout=timeout)
 

@@ -1,6 +1,5 @@
 #!/usr/bin/env python3
 """What operators see of L1 endpoints and of a reorg, and that they see no key in a URL: l1_endpoints.py BIN_DIR"""
-import json
 import pathlib
 import shutil
 import sys
@@ -13,10 +12,6 @@ KEY = "5ec2e7" * 4
 
 def endpoints(node):
     return [(m["record"] or {}).get("l1_endpoint", {}).get("state") for m in node.status()["servers"]]
-
-
-def rewinds(node):
-    return [e for e in map(json.loads, node.ctl("events", "--json").splitlines()) if e["subject"] == "rewound"]
 
 
 def start(c):
@@ -43,7 +38,7 @@ def check_endpoints(c):
 def check_evidence(c):
     replaced = c.reorg_l1(2)
     for n in c.nodes:
-        event = cl.wait_for(lambda n=n: rewinds(n), 30, f"{n.name} to tell of the rewind")[0]
+        event = cl.wait_for(n.rewinds, 30, f"{n.name} to tell of the rewind")[0]
         evidence = event["evidence"]
         assert evidence["kind"] in ("l1_hash", "new_origin", "went_back"), event
         assert evidence["lost"]["number"] == replaced and evidence["voters"] == 3, event
@@ -65,7 +60,7 @@ def main():
         check_endpoints(c)
         check_evidence(c)
         check_secrecy(c)
-        print(c.nodes[0].ctl("status"), rewinds(c.nodes[0])[0]["what"], sep="")
+        print(c.nodes[0].ctl("status"), c.nodes[0].rewinds()[0]["what"], sep="")
     shutil.rmtree(directory)
 
 

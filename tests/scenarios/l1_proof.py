@@ -28,14 +28,23 @@ def reorg(s, depth, then=lambda: None, within_s=20):
     assert replaced(s)[0] == first_dead, f"{replaced(s)[0]} was replaced, but the first dead block is {first_dead}"
 
 
+def attesting_voters(node):
+    """Returns the names of the attesting voters in the node's first rewind event."""
+    return cl.wait_for(node.rewinds, 10, f"{node.name} to record the rewind")[0]["evidence"]["witnesses"]
+
+
 @with_and_without_l1(sim=UNBATCHED)
 def deep_reorg_and_a_dead_leader(s):
     """A reorg takes more blocks than the window has, and the leader's machine dies."""
     s.wait_moving(100, 60)
     lead = s.c.wait_sequencer()
     reorg(s, 16, lead.kill_tree)
-    witnesses = ", ".join(n.name for n in s.others(lead))
-    assert witnesses in s.c.leader().ctl("events"), "the events do not name the witnesses"
+    # The dead leader can be an attesting voter: its op-node may report the reorg in the moment before the kill, and a
+    # report remains evidence for 5 s. So any quorum is correct, but both survivors must name the same one.
+    named = [attesting_voters(n) for n in s.others(lead)]
+    assert named[0] == named[1], f"the survivors name different attesting voters: {named}"
+    assert len(set(named[0]) & {n.name for n in s.c.nodes}) == len(named[0]) >= 2, f"{named[0]} is not a quorum"
+    assert ", ".join(named[0]) in s.c.leader().ctl("events"), "the events do not name the attesting voters"
 
 
 @with_and_without_l1(sim=FOLLOW)
