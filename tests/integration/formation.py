@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Forms a cluster of three as the guide of the Go op-conductor says, and checks the state of all nodes after each
 step."""
+import shutil
 import sys
 import tempfile
 
@@ -66,6 +67,7 @@ def guide(bin_dir):
         except BaseException:
             show_logs(c)
             raise
+    shutil.rmtree(directory)
 
 
 def guide_steps(c):
