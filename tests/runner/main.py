@@ -11,6 +11,7 @@ import subprocess
 import sys
 import tempfile
 
+import skips
 from jobs import Build, Job, Tests, report, supervised, wait_first, write
 
 PROCESSORS = len(os.sched_getaffinity(0))
@@ -23,6 +24,8 @@ QUIET = (*SELECTIONS["run"], "-L", "^quiet$")
 LIVE = (*SELECTIONS["check"], "-L", "^live$")
 NOT_LIVE = (*SELECTIONS["check"], "-LE", "^live$")
 NOT_QUIET = ("-LE", "^(check|quiet)$")
+# ctest would cut the output of a passed test after 1 KiB, and with it a line that reports a skip.
+OUTPUT_MAX_BYTES = 16 << 20
 # The compiler is faster if malloc grows the heap in large steps and uses huge pages.
 COMPILER_TUNABLES = "glibc.malloc.hugetlb=1:glibc.malloc.top_pad=16777216"
 
@@ -58,17 +61,34 @@ def list_tests(selection, regex):
     return re.findall(r"^ +Test +#\d+: (\S+)", listing.stdout, re.M)
 
 
+def check_skips(junit_path):
+    """Prints each skip. Returns False if the variable CI is set and a skip is not on the list of allowed ones."""
+    allowed = skips.allowed()
+    passed = True
+    for skip in skips.find(junit_path):
+        report(f"skipped in {skip.test}: {skip.text}")
+        if skip in allowed:
+            write(f"   This skip is allowed. {allowed[skip]}")
+        elif os.environ.get("CI"):
+            write(f"   FAILED: CI must run this. Provide what the test needs, or list the skip in {skips.ALLOWED_FILE}.")
+            passed = False
+    return passed
+
+
 def run_ctest(title, selection, regex, slots, background=None):
     """Returns whether all selected tests passed. Exits at once if the job `background` fails meanwhile."""
     count = len(list_tests(selection, regex))
     if count == 0:
         return True
     with tempfile.TemporaryDirectory(prefix="op-conductor-progress-") as progress_dir:
+        junit_path = pathlib.Path(progress_dir, "junit.xml")
         tests = Tests(title, count, progress_dir, *CTEST, *selection, "-R", regex, "-j", str(slots),
-                      "--output-on-failure", "--no-tests=error", "--no-label-summary")
+                      "--output-on-failure", "--no-tests=error", "--no-label-summary", "--output-junit", junit_path,
+                      "--test-output-size-passed", str(OUTPUT_MAX_BYTES))
         if background and wait_first(background, tests) is background:
             require(background)
-        return tests.wait()
+        passed = tests.wait()
+        return junit_path.exists() and check_skips(junit_path) and passed
 
 
 def run_tests(regex):

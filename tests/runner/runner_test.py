@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """Tests tests/run, tests/check and .ci/run on a miniature CMake project."""
+import os
 import pathlib
 import shutil
 import signal
@@ -9,7 +10,7 @@ import unittest
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 COPIED = (".ci/run", "CMakePresets.json", "tests/run", "tests/check", "tests/in-background", "tests/runner/main.py",
-          "tests/runner/jobs.py")
+          "tests/runner/jobs.py", "tests/runner/skips.py", "tests/allowed_skips.toml")
 # Each test records that it ran, and then runs NAME.sh if that file exists.
 PROJECT = """cmake_minimum_required(VERSION 3.25)
 project(miniature NONE)
@@ -19,6 +20,7 @@ foreach(name plain labelled quiet lint quiet_lint)
   add_test(NAME ${name} COMMAND sh -c "echo ${name} >> ran && test ! -e ${name}.sh || sh ${name}.sh"
            WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
 endforeach()
+set_tests_properties(plain lint PROPERTIES SKIP_RETURN_CODE 77)
 set_tests_properties(labelled PROPERTIES LABELS unchecked)
 set_tests_properties(quiet PROPERTIES LABELS quiet)
 set_tests_properties(lint PROPERTIES LABELS check)
@@ -44,7 +46,7 @@ class RunnerTest(unittest.TestCase):
     def expect(self, code, names, command, *arguments):
         ran = self.write("ran", "")
         done = subprocess.run([self.root / command, *arguments], stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
-                              text=True, timeout=120)
+                              text=True, timeout=120, env={**os.environ, "CI": ""})
         self.assertEqual((done.returncode, sorted(ran.read_text().split())), (code, sorted(names)), done.stdout)
         return done.stdout
 
@@ -62,6 +64,23 @@ class RunnerTest(unittest.TestCase):
             script = self.write(f"{name}.sh", "echo the reason; exit 1")
             self.assertIn("the reason", self.expect(1, TESTS + CHECKS, ".ci/run"))
             script.unlink()
+
+    def test_a_skip_fails_only_in_ci(self):
+        scripts = {"echo skipped: no browser; exit 77": "no browser",
+                   "exit 77": "the test gave no reason",
+                   "seq 2000; echo skipped: one part; seq 2000": "one part",
+                   "echo '[  SKIPPED ] one_case'; echo '[  SKIPPED ] 1 test(s), listed below:'": "one_case"}
+        for script, text in scripts.items():
+            self.write("plain.sh", script)
+            self.assertIn(f"skipped in plain: {text}\n", self.expect(0, ["plain"], "tests/run", "plain"))
+            self.assertIn(f"skipped in plain: {text}\n   FAILED", self.expect(1, TESTS + CHECKS, ".ci/run"))
+
+    def test_ci_accepts_only_the_listed_skip(self):
+        self.write("tests/allowed_skips.toml", '[[skip]]\ntest = "lint"\ntext = "no tool"\nreason = "It is rare."')
+        self.write("lint.sh", "echo skipped: no tool; exit 77")
+        self.assertIn("It is rare.", self.expect(0, TESTS + CHECKS, ".ci/run"))
+        self.write("lint.sh", "echo skipped: no root; exit 77")
+        self.expect(1, TESTS + CHECKS, ".ci/run")
 
     def test_failed_build(self):
         self.write("build/asan/broken", "")
