@@ -16,6 +16,7 @@ oc_conductor_sim_like(follow 4)
 oc_conductor_sim_like(elsync 9)
 oc_conductor_sim_like(kona 9)
 oc_conductor_sim_like(base 10)
+add_test(NAME unit.conductor_sim.expected_failures COMMAND $<TARGET_FILE:conductor_sim> --expected-failures)
 # Any change to the product or the simulator changes what a seed does. These scenarios are run by name, so that their
 # coverage does not depend on what the seeds above happen to choose.
 function(oc_conductor_sim_scenario name scenario seeds)

@@ -4,23 +4,15 @@
 
 #include <string.h>
 
-static const struct expected_failure {
-    const char *client; /* the value of --like */
-    uint64_t seed;
-    const char *message;
-} EXPECTED[] = {
-    {"kona", 63, "after the last fault: the head is good"},
-    {"base", 38, "op-node builds blocks that are refused"},
-    {"base", 148, "an op-node holds on to a refused block"},
-    {"base", 154, "an op-node holds on to a refused block"},
-    {"base", 162, "an op-node holds on to a refused block"},
-    {"base", 211, "an op-node holds on to a refused block"},
-    {NULL, 0, NULL},
+const struct expected_failure EXPECTED_FAILURES[] = {
+    {"kona", 63, "after the last fault: the head is good"},  {"base", 38, "op-node builds blocks that are refused"},
+    {"base", 148, "an op-node holds on to a refused block"}, {"base", 154, "an op-node holds on to a refused block"},
+    {"base", 211, "an op-node holds on to a refused block"}, {NULL, 0, NULL},
 };
 
 const char *expected_failures_find(const char *client, uint64_t seed)
 {
-    for (const struct expected_failure *e = EXPECTED; e->client != NULL; e++)
+    for (const struct expected_failure *e = EXPECTED_FAILURES; e->client != NULL; e++)
         if (e->seed == seed && strcmp(e->client, client) == 0)
             return e->message;
     return NULL;

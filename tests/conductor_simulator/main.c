@@ -5,6 +5,7 @@
  *   build/sim/tests/conductor_sim --seeds 100000 --from 1 --jobs 2 --keep-going
  */
 #include "shared/base/log.h"
+#include "tests/conductor_simulator/expected_failures.h"
 #include "tests/conductor_simulator/run_seeds.h"
 #include "tests/conductor_simulator/scenarios.h"
 #include "tests/conductor_simulator/stubs.h"
@@ -17,6 +18,8 @@
 static const char USAGE[] =
     "usage: conductor_sim [--seeds N] [--from M] [--jobs N] [--keep-going] [--like KIND] [--stable-l1] [--verbose]\n"
     "                     [--scenario NAME]\n"
+    "       conductor_sim --expected-failures\n"
+    "  --expected-failures  runs the seeds in expected_failures.c, and checks that each fails as listed\n"
     "  --jobs        runs so many processes\n"
     "  --keep-going  goes on after a failure, and lists the failed seeds by message\n"
     "  --like        the kind of all clients: " HABITS_NAMES ". op-node, the default, mixes in follow\n"
@@ -60,15 +63,31 @@ static bool parse(int argc, char **argv, struct run_options *o)
     return o->like != NULL && o->jobs >= 1 && o->jobs <= JOBS_MAX;
 }
 
+static int run_expected_failures(void)
+{
+    int exit_code = 0;
+    for (const struct expected_failure *e = EXPECTED_FAILURES; e->client != NULL; e++) {
+        const struct run_options options = {.seeds = 1, .from = e->seed, .jobs = 1, .like = habits_find(e->client)};
+        if (options.like == NULL) {
+            fprintf(stderr, "expected_failures.c lists the unknown client '%s'\n", e->client);
+            return 2;
+        }
+        if (run_seeds(&options) != 0)
+            exit_code = 1;
+    }
+    return exit_code;
+}
+
 int main(int argc, char **argv)
 {
     struct run_options options = {.seeds = 100, .from = 1, .jobs = 1, .like = habits_find("op-node")};
-    if (!parse(argc, argv, &options)) {
+    const bool only_expected_failures = argc == 2 && strcmp(argv[1], "--expected-failures") == 0;
+    if (!only_expected_failures && !parse(argc, argv, &options)) {
         fputs(USAGE, stderr);
         return 2;
     }
     stubs_tune_memory();
     log_set_sink(print_line, NULL);
     log_set_level(options.verbose ? LOG_DEBUG : LOG_LEVEL_COUNT);
-    return run_seeds(&options);
+    return only_expected_failures ? run_expected_failures() : run_seeds(&options);
 }

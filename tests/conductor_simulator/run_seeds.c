@@ -177,7 +177,7 @@ static uint64_t print_failures(const struct group *groups)
 
 static uint64_t run_jobs(const struct run_options *options, struct board *board)
 {
-    static struct group groups[GROUPS_MAX];
+    struct group groups[GROUPS_MAX] = {0};
     int status;
     for (uint64_t i = 0; i < options->jobs; i++)
         start_job(options, board, &board->jobs[i]);
