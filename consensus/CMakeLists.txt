@@ -2,7 +2,8 @@ include(raft/libraft_check.cmake)
 
 # One library for each layer, so that tests and simulators can take the rooms they need.
 # Raft, the unsafe head and the disk: no sockets, no loop.
-file(GLOB OC_CONSENSUS_CORE_SOURCES CONFIGURE_DEPENDS entries/*.c raft/*.c head/*.c recovery/*.c disk/*.c)
+file(GLOB OC_CONSENSUS_CORE_SOURCES CONFIGURE_DEPENDS entries/*.c raft/*.c head/*.c recovery/*.c disk/*.c
+     disk/retention/*.c)
 list(FILTER OC_CONSENSUS_CORE_SOURCES EXCLUDE REGEX "/libraft_probe\\.c$")
 add_library(oc_consensus_core STATIC ${OC_CONSENSUS_CORE_SOURCES})
 target_link_libraries(oc_consensus_core PUBLIC oc_shared PRIVATE PkgConfig::RAFT Threads::Threads)

@@ -1,6 +1,7 @@
 /* Starts the worker, runs its loop, and ends it. */
 #include "consensus/node.h"
 
+#include "consensus/disk/keeper.h"
 #include "consensus/disk/was_member_file.h"
 #include "consensus/dispatch_messages.h"
 #include "consensus/entries/identity.h"
@@ -172,6 +173,7 @@ static int open_storage(struct node *n)
     const struct storage_options options = {.dir = n->config.storage_dir,
                                             .name = n->config.common.server_id,
                                             .is_too_new = state_is_too_new,
+                                            .start_retention = keeper_start,
                                             .peek = state_peek_block};
     int rc = storage_open(&options, &n->storage, text);
     if (rc != 0)

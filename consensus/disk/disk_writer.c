@@ -4,7 +4,6 @@
  * the leader has made obsolete. After the first error nothing more is written, except that a failed snapshot of the own
  * state leaves the log usable. */
 #include "consensus/disk/disk_thread.h"
-#include "consensus/disk/keeper.h"
 #include "consensus/disk/snapshot_file.h"
 #include "consensus/disk/storage_internal.h"
 #include "shared/base/clock.h"
@@ -238,7 +237,7 @@ static void run_snapshot(struct disk *d, struct job *j)
         return;
     d->piece_ns = clock_mono_ns();
     int rc = snapshot_file_write(d->dir_fd, j->snapshot, install ? NULL : pause_snapshot, d);
-    while (keeper_make_room(d->segments->keeper, rc))
+    while (hooks_free_space(&d->segments->retention, rc))
         rc = snapshot_file_write(d->dir_fd, j->snapshot, install ? NULL : pause_snapshot, d);
     /* A snapshot lets old log files go, so it may take the space of the spare segment. */
     if (rc == -ENOSPC && segments_release_spare(d->segments, j->snapshot->data_len + SNAPSHOT_EXTRA_BYTES))
@@ -321,8 +320,7 @@ static void *thread_main(void *arg)
 
 static void disk_free(struct disk *d)
 {
-    keeper_stop(d->segments->keeper);
-    d->segments->keeper = NULL;
+    hooks_stop(&d->segments->retention);
     fd_close(&d->event_fd);
     pthread_cond_destroy(&d->wake);
     pthread_mutex_destroy(&d->mutex);
@@ -346,10 +344,10 @@ int disk_start(struct storage *s)
     d->event_fd = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
     int rc = d->event_fd < 0 ? -errno : snapshot_file_newest(d->dir_fd, &newest, &d->snapshot_bytes);
     d->bytes = segments_bytes(d->segments) + d->snapshot_bytes;
-    if (rc == 0 && s->peek != NULL)
-        rc = keeper_start(d->segments, s->peek, d->event_fd, &d->segments->keeper);
+    if (rc == 0 && s->start_retention != NULL)
+        rc = s->start_retention(s, d->event_fd, &d->segments->retention);
     if (s->identity.version >= IDENTITY_VERSION_KEPT)
-        keeper_turn_on(d->segments->keeper);
+        hooks_enable(&d->segments->retention);
     if (rc == 0)
         rc = disk_start_thread(&d->thread, thread_main, d);
     if (rc != 0) {
@@ -502,5 +500,5 @@ uint64_t storage_disk_bytes(const struct storage *s)
     pthread_mutex_lock(&d->mutex);
     uint64_t n = d->bytes;
     pthread_mutex_unlock(&d->mutex);
-    return n + keeper_bytes(d->segments->keeper);
+    return n + hooks_disk_bytes(&d->segments->retention);
 }

@@ -1,6 +1,5 @@
 /* What the disk thread and the loop ask of the keeper. */
 #include "consensus/disk/keeper_internal.h"
-#include "consensus/disk/kept_records.h"
 #include "consensus/disk/storage_internal.h"
 #include "shared/base/err.h"
 #include "shared/base/fd.h"
@@ -56,40 +55,15 @@ static void keeper_free(struct keeper *k)
     free(k);
 }
 
-int keeper_start(const struct segments *log, storage_peek_fn peek, int wake_fd, struct keeper **ret_keeper)
-{
-    struct keeper *k = malloc(sizeof *k);
-    if (k == NULL)
-        return -ENOMEM;
-    *k = (struct keeper){.dir_fd = log->dir_fd,
-                         .wake_fd = wake_fd,
-                         .salt = log->salt,
-                         .segment_bytes = log->segment_bytes,
-                         .peek = peek,
-                         .free_bytes = disk_file_free_bytes(log->dir_fd),
-                         .old_fd = -1};
-    pthread_mutex_init(&k->mutex, NULL);
-    disk_init_condition(&k->wake);
-    int rc = list_files(k, log);
-    if (rc == 0)
-        rc = disk_start_thread(&k->thread, keeper_run, k);
-    if (rc == 0)
-        *ret_keeper = k;
-    else
-        keeper_free(k);
-    return rc;
-}
-
 static void unlock_and_wake(struct keeper *k)
 {
     pthread_mutex_unlock(&k->mutex);
     pthread_cond_signal(&k->wake);
 }
 
-void keeper_stop(struct keeper *k)
+static void keeper_stop(void *ctx)
 {
-    if (k == NULL)
-        return;
+    struct keeper *k = ctx;
     pthread_mutex_lock(&k->mutex);
     k->is_stopping = true;
     unlock_and_wake(k);
@@ -97,15 +71,16 @@ void keeper_stop(struct keeper *k)
     keeper_free(k);
 }
 
-void keeper_turn_on(struct keeper *k)
+static void keeper_turn_on(void *ctx)
 {
-    if (k != NULL)
-        k->is_on = true;
+    struct keeper *k = ctx;
+    k->is_on = true;
 }
 
-bool keeper_is_on(const struct keeper *k)
+static bool keeper_is_on(void *ctx)
 {
-    return k != NULL && k->is_on;
+    struct keeper *k = ctx;
+    return k->is_on;
 }
 
 /* ---- with the mutex held ---- */
@@ -139,10 +114,11 @@ void keeper_forget_file(struct keeper *k, struct kept_file *f, char ret_name[NUM
 
 /* ---- the disk thread's side ---- */
 
-void keeper_note_entry(struct keeper *k, uint64_t first, uint64_t offset, uint64_t index, struct entry *e)
+static void keeper_note_entry(void *ctx, uint64_t first, uint64_t offset, uint64_t index, struct entry *e)
 {
+    struct keeper *k = ctx;
     struct block_id block;
-    if (k == NULL || entry_type(e) != ENTRY_COMMAND || !k->peek(entry_payload(e), entry_len(e), &block))
+    if (entry_type(e) != ENTRY_COMMAND || !k->peek(entry_payload(e), entry_len(e), &block))
         return;
     pthread_mutex_lock(&k->mutex);
     struct kept_file *f = kept_index_log_file(&k->index, first);
@@ -156,10 +132,9 @@ void keeper_note_entry(struct keeper *k, uint64_t first, uint64_t offset, uint64
     pthread_mutex_unlock(&k->mutex);
 }
 
-void keeper_note_cut(struct keeper *k, uint64_t first, uint64_t offset)
+static void keeper_note_cut(void *ctx, uint64_t first, uint64_t offset)
 {
-    if (k == NULL)
-        return;
+    struct keeper *k = ctx;
     pthread_mutex_lock(&k->mutex);
     struct kept_file *f = kept_index_log_file(&k->index, first);
     if (f != NULL && offset == 0) {
@@ -172,10 +147,11 @@ void keeper_note_cut(struct keeper *k, uint64_t first, uint64_t offset)
     pthread_mutex_unlock(&k->mutex);
 }
 
-bool keeper_take_file(struct keeper *k, uint64_t first, uint64_t bytes)
+static bool keeper_take_file(void *ctx, uint64_t first, uint64_t bytes)
 {
+    struct keeper *k = ctx;
     char from[NUMBERED_NAME_SIZE], to[NUMBERED_NAME_SIZE];
-    if (!keeper_is_on(k))
+    if (!k->is_on)
         return false;
     pthread_mutex_lock(&k->mutex);
     struct kept_file *f = kept_index_log_file(&k->index, first);
@@ -197,10 +173,11 @@ bool keeper_take_file(struct keeper *k, uint64_t first, uint64_t bytes)
     return true;
 }
 
-bool keeper_make_room(struct keeper *k, int rc)
+static bool keeper_make_room(void *ctx, int rc)
 {
+    struct keeper *k = ctx;
     char name[NUMBERED_NAME_SIZE];
-    if (k == NULL || (rc != -ENOSPC && rc != -EDQUOT))
+    if (rc != -ENOSPC && rc != -EDQUOT)
         return false;
     pthread_mutex_lock(&k->mutex);
     struct kept_file *f = kept_index_cheapest(&k->index, &k->rule);
@@ -213,10 +190,9 @@ bool keeper_make_room(struct keeper *k, int rc)
     return has_file;
 }
 
-uint64_t keeper_bytes(struct keeper *k)
+static uint64_t keeper_bytes(void *ctx)
 {
-    if (k == NULL)
-        return 0;
+    struct keeper *k = ctx;
     pthread_mutex_lock(&k->mutex);
     uint64_t bytes = kept_index_bytes(&k->index);
     pthread_mutex_unlock(&k->mutex);
@@ -225,9 +201,47 @@ uint64_t keeper_bytes(struct keeper *k)
 
 /* ---- the loop's side ---- */
 
+static struct retention_hooks make_hooks(struct keeper *k)
+{
+    return (struct retention_hooks){.ctx = k,
+                                    .stop = keeper_stop,
+                                    .enable = keeper_turn_on,
+                                    .is_enabled = keeper_is_on,
+                                    .note_append = keeper_note_entry,
+                                    .note_truncation = keeper_note_cut,
+                                    .retain_segment = keeper_take_file,
+                                    .free_space = keeper_make_room,
+                                    .disk_bytes = keeper_bytes};
+}
+
+int keeper_start(const struct storage *s, int wake_fd, struct retention_hooks *ret_hooks)
+{
+    const struct segments *log = &s->segments;
+    struct keeper *k = malloc(sizeof *k);
+    if (k == NULL)
+        return -ENOMEM;
+    *k = (struct keeper){.dir_fd = log->dir_fd,
+                         .wake_fd = wake_fd,
+                         .salt = log->salt,
+                         .segment_bytes = log->segment_bytes,
+                         .peek = s->peek,
+                         .free_bytes = disk_file_free_bytes(log->dir_fd),
+                         .old_fd = -1};
+    pthread_mutex_init(&k->mutex, NULL);
+    disk_init_condition(&k->wake);
+    int rc = list_files(k, log);
+    if (rc == 0)
+        rc = disk_start_thread(&k->thread, keeper_run, k);
+    if (rc == 0)
+        *ret_hooks = make_hooks(k);
+    else
+        keeper_free(k);
+    return rc;
+}
+
 void storage_set_keep_rule(struct storage *s, const struct keep_rule *rule)
 {
-    struct keeper *k = s->segments.keeper;
+    struct keeper *k = s->segments.retention.ctx;
     pthread_mutex_lock(&k->mutex);
     k->rule = *rule;
     k->has_rule = true;
@@ -241,7 +255,7 @@ void storage_set_keep_rule(struct storage *s, const struct keep_rule *rule)
 
 struct kept_state storage_take_kept_state(struct storage *s)
 {
-    struct keeper *k = s->segments.keeper;
+    struct keeper *k = s->segments.retention.ctx;
     pthread_mutex_lock(&k->mutex);
     const struct kept_state state = {.changes = k->changes,
                                      .lost_number = k->lost_number,
@@ -261,7 +275,7 @@ struct kept_state storage_take_kept_state(struct storage *s)
 
 bool storage_has_block(struct storage *s, const struct block_id *block)
 {
-    struct keeper *k = s->segments.keeper;
+    struct keeper *k = s->segments.retention.ctx;
     pthread_mutex_lock(&k->mutex);
     bool has = kept_index_has(&k->index, block);
     pthread_mutex_unlock(&k->mutex);
@@ -270,7 +284,7 @@ bool storage_has_block(struct storage *s, const struct block_id *block)
 
 int storage_read_block(struct storage *s, const struct block_id *block)
 {
-    struct keeper *k = s->segments.keeper;
+    struct keeper *k = s->segments.retention.ctx;
     pthread_mutex_lock(&k->mutex);
     bool has_room = k->read_count < KEEPER_READS_MAX;
     if (has_room)
@@ -281,7 +295,7 @@ int storage_read_block(struct storage *s, const struct block_id *block)
 
 bool storage_take_block(struct storage *s, struct storage_block *ret)
 {
-    struct keeper *k = s->segments.keeper;
+    struct keeper *k = s->segments.retention.ctx;
     pthread_mutex_lock(&k->mutex);
     if (k->reads_done == 0) {
         pthread_mutex_unlock(&k->mutex);
@@ -297,7 +311,7 @@ bool storage_take_block(struct storage *s, struct storage_block *ret)
 
 int storage_keep_block(struct storage *s, struct entry *e)
 {
-    struct keeper *k = s->segments.keeper;
+    struct keeper *k = s->segments.retention.ctx;
     if (!k->is_on)
         return OC_EVERSION;
     pthread_mutex_lock(&k->mutex);

@@ -3,31 +3,52 @@
  * after a start, reads them, and deletes files, so that neither the loop nor the log waits for that. No error here
  * stops anything: the block is then not kept.
  *
- * The loop's side is in storage.h. The disk thread calls the functions below, which all accept NULL. */
+ * The log reaches the keeper through retention_hooks.h. The loop calls the functions below after storage_start. None
+ * waits for the disk, and storage_fd becomes readable when they have a result. */
 #ifndef OC_CONSENSUS_DISK_KEEPER_H
 #define OC_CONSENSUS_DISK_KEEPER_H
 
-#include "consensus/disk/segment.h"
 #include "consensus/disk/storage.h"
 
-/* Takes the log as recovery has left it. wake_fd is an eventfd of the loop. Returns 0 or -errno. */
-int keeper_start(const struct segments *log, storage_peek_fn peek, int wake_fd, struct keeper **ret_keeper);
-/* Stores the blocks that are queued, and ends the thread. */
-void keeper_stop(struct keeper *k);
+/* The value for storage_options.start_retention. */
+int keeper_start(const struct storage *s, int wake_fd, struct retention_hooks *ret_hooks);
 
-/* From now on, the files that the log lets go are kept. */
-void keeper_turn_on(struct keeper *k);
-bool keeper_is_on(const struct keeper *k);
+/* Which blocks to keep, by their numbers. Files go as a whole, so some more stay. */
+struct keep_rule {
+    uint64_t from, head;
+    uint64_t floor;     /* the blocks from this one on stay whatever the limit is, unless the disk is full */
+    uint64_t max_bytes; /* of the files that the log has let go */
+    struct quarantine quarantines[QUARANTINES_MAX]; /* these stay too, but are evicted first */
+};
+/* Nothing is deleted before the first call. */
+void storage_set_keep_rule(struct storage *s, const struct keep_rule *rule);
 
-/* The log's file `first` has this entry at this offset now. */
-void keeper_note_entry(struct keeper *k, uint64_t first, uint64_t offset, uint64_t index, struct entry *e);
-/* That file ends at this offset now; 0: it is deleted. */
-void keeper_note_cut(struct keeper *k, uint64_t first, uint64_t offset);
-/* Renames that file, if it has or may have blocks. Returns whether it is out of the log. The caller syncs the
- * directory. */
-bool keeper_take_file(struct keeper *k, uint64_t first, uint64_t bytes);
-/* If rc says that the disk is full, deletes the kept file whose loss costs least. Returns whether to try again. */
-bool keeper_make_room(struct keeper *k, int rc);
-uint64_t keeper_bytes(struct keeper *k);
+struct kept_state {
+    uint64_t changes;          /* rises when blocks come or go */
+    uint64_t lost_number;      /* the highest block that has gone since the last call; 0: none */
+    uint64_t capped_number;    /* the highest that has gone for lack of room, since the start */
+    uint64_t damaged_total;    /* reads that have failed */
+    uint64_t block_bytes;      /* of all blocks on disk */
+    uint64_t file_bytes;       /* of the files that count for the limit */
+    uint64_t quarantine_bytes; /* of those among them that stay only for quarantined blocks */
+    uint64_t limit_bytes;      /* by the rule, or by the free space if that allows less */
+    uint64_t step_bytes;       /* how much goes at a time */
+    bool is_loading;           /* after a start: not all blocks are found yet */
+    bool is_writing;           /* storage_keep_block is at work */
+};
+struct kept_state storage_take_kept_state(struct storage *s);
+
+/* Damage shows when the block is read, or when the background verification reaches it. */
+bool storage_has_block(struct storage *s, const struct block_id *block);
+/* Begins to read a block. storage_take_block gets the answers in order. OC_EFULL: too many are asked for. */
+int storage_read_block(struct storage *s, const struct block_id *block);
+struct storage_block {
+    struct block_id block;
+    struct entry *entry; /* the receiver owns the reference; NULL: the block cannot be read */
+};
+bool storage_take_block(struct storage *s, struct storage_block *ret_block);
+/* Begins to store a block that is not on its way into the log. Takes its own reference. Errors: OC_EFULL, and
+ * OC_EVERSION below level 3. */
+int storage_keep_block(struct storage *s, struct entry *e);
 
 #endif

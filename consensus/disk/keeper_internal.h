@@ -5,6 +5,7 @@
 #include "consensus/disk/disk_thread.h"
 #include "consensus/disk/keeper.h"
 #include "consensus/disk/kept_index.h"
+#include "consensus/disk/segment.h"
 
 enum { KEEPER_READS_MAX = 64, KEEPER_WRITES_MAX = 16 };
 

@@ -2,6 +2,7 @@
  * looks its file up again afterwards. */
 #include "consensus/disk/keeper_internal.h"
 #include "consensus/disk/kept_records.h"
+#include "consensus/disk/segment_scan.h"
 #include "shared/base/clock.h"
 #include "shared/base/err.h"
 #include "shared/base/fd.h"
@@ -183,7 +184,7 @@ static bool scan_piece(struct keeper *k, const struct kept_file file)
     pthread_mutex_unlock(&k->mutex);
     int fd = keeper_open_file(k, &file);
     if (fd >= 0) {
-        k->scan_at = kept_records_visit(fd, k->salt, k->scan_at, to, note_record, k);
+        k->scan_at = segment_scan(fd, k->salt, k->scan_at, to, note_record, k);
         close(fd);
     }
     pthread_mutex_lock(&k->mutex);

@@ -3,7 +3,7 @@
 #ifndef OC_CONSENSUS_DISK_KEPT_INDEX_H
 #define OC_CONSENSUS_DISK_KEPT_INDEX_H
 
-#include "consensus/disk/storage.h"
+#include "consensus/disk/keeper.h"
 
 /* Where a block is in its file. */
 struct kept_item {

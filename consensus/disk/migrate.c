@@ -1,6 +1,5 @@
 /* The steps from each earlier format of the storage to the next one (docs/formats.md). Never delete a step: an upgrade
  * may skip releases. Each step writes the identity last, so the next start repeats one that was interrupted. */
-#include "consensus/disk/keeper.h"
 #include "consensus/disk/storage_internal.h"
 #include "consensus/entries/level.h"
 #include "shared/base/err.h"
@@ -40,7 +39,7 @@ int storage_enter_level(struct storage *s, unsigned level)
         return rc;
     s->identity = raised;
     if (!kept_blocks)
-        keeper_turn_on(s->segments.keeper);
+        hooks_enable(&s->segments.retention);
     return 0;
 }
 

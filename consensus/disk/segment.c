@@ -1,6 +1,5 @@
 /* The log on disk: writing. */
 #include "consensus/disk/segment.h"
-#include "consensus/disk/keeper.h"
 #include "shared/base/crc32c.h"
 #include "shared/base/fd.h"
 
@@ -92,7 +91,7 @@ static int remove_segment(struct segments *s, unsigned i)
 {
     char name[NUMBERED_NAME_SIZE];
     disk_file_name(s->list[i].first, SEGMENT_SUFFIX, name);
-    keeper_note_cut(s->keeper, s->list[i].first, 0);
+    hooks_note_truncation(&s->retention, s->list[i].first, 0);
     unlist_segment(s, i);
     return disk_file_remove(s->dir_fd, name);
 }
@@ -238,7 +237,7 @@ static int rotate(struct segments *s, uint64_t index, uint64_t need)
     if (need > size)
         size = need;
     int rc = s->spare_fd < 0 ? make_spare(s, size) : 0;
-    while (keeper_make_room(s->keeper, rc))
+    while (hooks_free_space(&s->retention, rc))
         rc = make_spare(s, size);
     disk_file_name(index, SEGMENT_SUFFIX, name);
     if (rc == 0 && (renameat(s->dir_fd, SEGMENT_SPARE_FILE, s->dir_fd, name) != 0 || fsync(s->dir_fd) != 0))
@@ -293,7 +292,7 @@ static int write_batch(struct segments *s, const struct segment *g, struct entry
         filled += bytes;
     }
     int rc = disk_file_write_at(s->fd, data, filled, g->end);
-    while (keeper_make_room(s->keeper, rc)) /* not every file system allocates in advance */
+    while (hooks_free_space(&s->retention, rc)) /* not every file system allocates in advance */
         rc = disk_file_write_at(s->fd, data, filled, g->end);
     return rc < 0 ? rc : (int)count;
 }
@@ -319,7 +318,7 @@ int segments_append_batch(struct segments *s, uint64_t index, struct entry *cons
         rc = segment_add_record(g, entry_term(entries[i]), crcs[i], segment_record_bytes(entry_len(entries[i])));
         if (rc != 0)
             return rc;
-        keeper_note_entry(s->keeper, g->first, offset, index, entries[i]);
+        hooks_note_append(&s->retention, g->first, offset, index, entries[i]);
         s->chain = crcs[i];
         s->next = index + 1;
     }
@@ -362,7 +361,7 @@ int segments_truncate_now(struct segments *s, uint64_t from_index)
     if (keep < g->count) {
         g->end = g->records[keep].offset;
         g->count = keep;
-        keeper_note_cut(s->keeper, g->first, g->end);
+        hooks_note_truncation(&s->retention, g->first, g->end);
     }
     s->chain = g->count > 0 ? g->records[g->count - 1].header_crc : 0;
     return segments_clear_end(s);
@@ -399,7 +398,7 @@ static int keep_all(struct segments *s)
     if (rc == 0 && open_last(s) == 0 && ftruncate(s->fd, (off_t)last->end) == 0)
         last->size = last->end;
     while (rc == 0 && s->count > 0) {
-        if (keeper_take_file(s->keeper, s->list[0].first, s->list[0].size))
+        if (hooks_retain_segment(&s->retention, s->list[0].first, s->list[0].size))
             unlist_segment(s, 0);
         else
             rc = remove_segment(s, 0);
@@ -416,7 +415,7 @@ int segments_drop_all(struct segments *s)
     /* Remove a segment without records too: the next entry has another index. */
     if (s->next == s->list[0].first)
         return segments_truncate_now(s, s->next);
-    return keeper_is_on(s->keeper) ? keep_all(s) : segments_truncate(s, s->list[0].first);
+    return hooks_is_enabled(&s->retention) ? keep_all(s) : segments_truncate(s, s->list[0].first);
 }
 
 /* Removes the oldest segment from the log now. Unless it is kept, segments_prepare frees its space later. */
@@ -424,7 +423,7 @@ static int retire_oldest(struct segments *s)
 {
     char name[NUMBERED_NAME_SIZE];
     uint64_t size = s->list[0].size;
-    if (keeper_take_file(s->keeper, s->list[0].first, size)) {
+    if (hooks_retain_segment(&s->retention, s->list[0].first, size)) {
         unlist_segment(s, 0);
         return fsync(s->dir_fd) != 0 ? -errno : 0;
     }

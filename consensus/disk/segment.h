@@ -5,6 +5,7 @@
 #define OC_CONSENSUS_DISK_SEGMENT_H
 
 #include "consensus/disk/disk_file.h"
+#include "consensus/disk/retention_hooks.h"
 #include "consensus/entries/entry.h"
 
 #include <stdbool.h>
@@ -20,8 +21,6 @@
 /* Limits of a batch, which is a run of records that share one write. A single record may be larger. */
 #define SEGMENT_BATCH_ENTRIES_MAX 64
 #define SEGMENT_BATCH_MAX_BYTES ((uint64_t)8 << 20)
-
-struct keeper;
 
 struct segment_record {
     uint64_t offset;
@@ -49,11 +48,11 @@ struct segments {
     uint64_t spare_ready; /* the spare segment was written with zeros up to here */
     int old_fd;           /* a removed segment whose space is freed in pieces; -1: none */
     uint64_t old_size;
-    uint64_t next;         /* index of the next append */
-    uint32_t chain;        /* header checksum of the last record; 0: none before */
-    struct keeper *keeper; /* hears of every change, and takes the files that the log lets go; may be NULL */
-    uint64_t skip_below;   /* segments_load need not read the entries below this one; 0: it reads all */
-    uint8_t *batch;        /* SEGMENT_BATCH_MAX_BYTES in which a batch is assembled; NULL: not allocated yet */
+    uint64_t next;                    /* index of the next append */
+    uint32_t chain;                   /* header checksum of the last record; 0: none before */
+    struct retention_hooks retention; /* Notified of log changes; takes over compacted segments. */
+    uint64_t skip_below;              /* segments_load need not read the entries below this one; 0: it reads all */
+    uint8_t *batch; /* SEGMENT_BATCH_MAX_BYTES in which a batch is assembled; NULL: not allocated yet */
 };
 
 void segments_init(struct segments *s, int dir_fd, uint64_t salt, uint64_t segment_bytes);

@@ -1,8 +1,8 @@
 /* The log on disk: reading it back. If the machine stopped during the last write, any part of that batch may be
  * missing. A bad record in an earlier batch is damage, and guessing would lose acknowledged entries. */
-#include "consensus/disk/kept_records.h"
 #include "consensus/disk/segment.h"
 #include "consensus/disk/segment_reader.h"
+#include "consensus/disk/segment_scan.h"
 #include "shared/base/crc32c.h"
 #include "shared/base/err.h"
 
@@ -172,7 +172,7 @@ static int skip_records(struct loader *l, struct segment *g, const struct segmen
     uint64_t index = 0;
     if (l->s->skip_below <= g->first || l->truncate_from != 0)
         return 0;
-    uint64_t offset = kept_records_seek(r->fd, l->s->salt, r->size, l->s->skip_below, &index);
+    uint64_t offset = segment_seek(r->fd, l->s->salt, r->size, l->s->skip_below, &index);
     if (index <= g->first || index - g->first > offset / DISK_BLOCK)
         return 0;
     while (g->count < index - g->first)

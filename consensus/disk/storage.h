@@ -24,6 +24,7 @@
 #define STORAGE_LOCK_FILE "lock"
 
 struct storage;
+struct retention_hooks;
 
 /* Whether only a later release understands this entry or part of a snapshot. If so, ret_text names the version. */
 typedef bool (*storage_too_new_fn)(struct entry *e, char ret_text[TEXT_SIZE]);
@@ -31,12 +32,17 @@ typedef bool (*storage_too_new_fn)(struct entry *e, char ret_text[TEXT_SIZE]);
 /* Whether a COMMAND entry that begins with these bytes holds a block, and which. Any thread may call it. */
 typedef bool (*storage_peek_fn)(const uint8_t *start, size_t len, struct block_id *ret_block);
 
+/* Starts payload retention on the recovered log, and fills in its callbacks. Retention wakes the event loop by writing
+ * to the eventfd wake_fd. Returns 0 or -errno. */
+typedef int (*storage_retention_fn)(const struct storage *s, int wake_fd, struct retention_hooks *ret_hooks);
+
 struct storage_options {
-    const char *dir;               /* created with its parents if missing */
-    const char *name;              /* another server's directory is refused; NULL: any, but it must exist */
-    uint64_t segment_bytes;        /* 0: 64 MiB. At least 64 KiB. A larger entry gets its own segment */
-    storage_too_new_fn is_too_new; /* NULL: recovery does not look into entries */
-    storage_peek_fn peek;          /* NULL: no blocks are kept, and the functions for them must not be called */
+    const char *dir;                      /* created with its parents if missing */
+    const char *name;                     /* another server's directory is refused; NULL: any, but it must exist */
+    uint64_t segment_bytes;               /* 0: 64 MiB. At least 64 KiB. A larger entry gets its own segment */
+    storage_too_new_fn is_too_new;        /* NULL: recovery does not look into entries */
+    storage_retention_fn start_retention; /* Called by storage_start. With NULL, no payloads are retained. */
+    storage_peek_fn peek;                 /* Required if start_retention is set. */
 };
 
 struct storage_identity {
@@ -133,46 +139,5 @@ int storage_poll(struct storage *s, struct storage_event *ret_event);
 
 /* The disk space that is allocated for the log, the snapshots and the kept blocks. */
 uint64_t storage_disk_bytes(const struct storage *s);
-
-/* ---- kept blocks (keeper.h): those in the log, and from level 3 on those that it has let go ----
- * Call these after storage_start. None waits for the disk. storage_fd wakes the loop when they have news. */
-
-/* Which blocks to keep, by their numbers. Files go as a whole, so some more stay. */
-struct keep_rule {
-    uint64_t from, head;
-    uint64_t floor;     /* the blocks from this one on stay whatever the limit is, unless the disk is full */
-    uint64_t max_bytes; /* of the files that the log has let go */
-    struct quarantine quarantines[QUARANTINES_MAX]; /* these stay too, but are evicted first */
-};
-/* Nothing is deleted before the first call. */
-void storage_set_keep_rule(struct storage *s, const struct keep_rule *rule);
-
-struct kept_state {
-    uint64_t changes;          /* rises when blocks come or go */
-    uint64_t lost_number;      /* the highest block that has gone since the last call; 0: none */
-    uint64_t capped_number;    /* the highest that has gone for lack of room, since the start */
-    uint64_t damaged_total;    /* reads that have failed */
-    uint64_t block_bytes;      /* of all blocks on disk */
-    uint64_t file_bytes;       /* of the files that count for the limit */
-    uint64_t quarantine_bytes; /* of those among them that stay only for quarantined blocks */
-    uint64_t limit_bytes;      /* by the rule, or by the free space if that allows less */
-    uint64_t step_bytes;       /* how much goes at a time */
-    bool is_loading;           /* after a start: not all blocks are found yet */
-    bool is_writing;           /* storage_keep_block is at work */
-};
-struct kept_state storage_take_kept_state(struct storage *s);
-
-/* Damage shows when the block is read, or when the background verification reaches it. */
-bool storage_has_block(struct storage *s, const struct block_id *block);
-/* Begins to read a block. storage_take_block gets the answers in order. OC_EFULL: too many are asked for. */
-int storage_read_block(struct storage *s, const struct block_id *block);
-struct storage_block {
-    struct block_id block;
-    struct entry *entry; /* the receiver owns the reference; NULL: the block cannot be read */
-};
-bool storage_take_block(struct storage *s, struct storage_block *ret_block);
-/* Begins to store a block that is not on its way into the log. Takes its own reference. Errors: OC_EFULL, and
- * OC_EVERSION below level 3. */
-int storage_keep_block(struct storage *s, struct entry *e);
 
 #endif

@@ -20,6 +20,7 @@ struct storage {
     bool holds_log; /* recovery found entries or a snapshot */
     bool is_failed; /* the identity could not be written, and storage_poll has reported it */
     char *text;     /* where storage_report writes */
+    storage_retention_fn start_retention;
     storage_peek_fn peek;
     /* during recovery: */
     storage_too_new_fn is_too_new;

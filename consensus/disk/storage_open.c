@@ -165,6 +165,7 @@ int storage_open(const struct storage_options *options, struct storage **ret_sto
         return -ENOMEM;
     s->text = ret_text;
     s->is_too_new = options->is_too_new;
+    s->start_retention = options->start_retention;
     s->peek = options->peek;
     s->dir_fd = s->lock_fd = s->meta.fd = s->end.fd = -1;
     snprintf(s->dir, sizeof s->dir, "%s", options->dir);

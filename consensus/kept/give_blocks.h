@@ -2,7 +2,7 @@
 #ifndef OC_CONSENSUS_KEPT_GIVE_BLOCKS_H
 #define OC_CONSENSUS_KEPT_GIVE_BLOCKS_H
 
-#include "consensus/disk/storage.h"
+#include "consensus/disk/keeper.h"
 
 #define GIVE_WISHES_MAX 32
 

@@ -4,7 +4,7 @@
 #ifndef OC_CONSENSUS_KEPT_KEPT_BLOCKS_H
 #define OC_CONSENSUS_KEPT_KEPT_BLOCKS_H
 
-#include "consensus/disk/storage.h"
+#include "consensus/disk/keeper.h"
 
 struct node;
 

@@ -2,7 +2,6 @@
 
 #include "consensus/disk/disk_file.h"
 #include "consensus/disk/identity_file.h"
-#include "consensus/disk/kept_records.h"
 #include "consensus/offline/offline.h"
 #include "shared/base/err.h"
 #include "shared/base/fd.h"

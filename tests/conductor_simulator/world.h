@@ -10,6 +10,7 @@
  *   shared/base/clock.h, shared/shm/page.h                        stubs.c
  *   consensus/node.c, consensus/dispatch_messages.h               consensus.c
  *   consensus/disk/storage.h, consensus/disk/was_member_file.h    storage.c
+ *   consensus/disk/keeper.h                                       kept_blocks.c
  *   consensus/peers/peers.h                                       peers.c, peer_probe.c
  *   shared/outbound/outbound.h, healthd/main.c                                health.c
  */

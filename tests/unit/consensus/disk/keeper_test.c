@@ -36,8 +36,11 @@ int posix_fallocate(int fd, off_t offset, off_t len)
 
 static int open_with(struct fixture *f, uint64_t segment_bytes)
 {
-    const struct storage_options options = {
-        .dir = f->dir, .name = "a", .segment_bytes = segment_bytes, .peek = state_peek_block};
+    const struct storage_options options = {.dir = f->dir,
+                                            .name = "a",
+                                            .segment_bytes = segment_bytes,
+                                            .start_retention = keeper_start,
+                                            .peek = state_peek_block};
     fixture_close(f);
     assert_int_equal(storage_open(&options, &f->storage, f->text), 0);
     if (storage_is_pristine(f->storage))
