@@ -18,10 +18,10 @@ oc_add_unit_test(consensus_snapshot SOURCES raft/snapshot_test.c raft/driver_rig
 oc_add_unit_test(consensus_storage SOURCES disk/storage_test.c disk/storage_support.c LIBS oc_consensus_core)
 oc_add_unit_test(consensus_batch SOURCES disk/batch_test.c disk/storage_support.c LIBS oc_consensus_core)
 oc_add_unit_test(consensus_damage SOURCES disk/damage_test.c disk/storage_support.c LIBS oc_consensus_core)
-oc_add_unit_test(consensus_log_end SOURCES disk/log_end_test.c disk/storage_support.c LIBS oc_consensus_core)
+oc_add_unit_test(consensus_log_tail SOURCES disk/log_end_test.c disk/storage_support.c LIBS oc_consensus_core)
 oc_add_unit_test(consensus_power_cut SOURCES disk/power_cut_test.c disk/power_cut.c disk/storage_support.c
                  LIBS oc_consensus_core)
-oc_add_unit_test(consensus_keeper SOURCES disk/keeper_test.c disk/storage_support.c head/make_record.c
+oc_add_unit_test(consensus_retention SOURCES disk/keeper_test.c disk/storage_support.c head/make_record.c
                  LIBS oc_consensus_core)
 oc_add_unit_test(consensus_segment_reader SOURCES disk/segment_reader_test.c LIBS oc_consensus_core)
 
