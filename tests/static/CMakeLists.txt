@@ -23,6 +23,8 @@ add_test(NAME static.packaging COMMAND python3 ${here}/packaging.py ${CMAKE_SOUR
 add_test(NAME static.version COMMAND python3 ${here}/version.py)
 add_test(NAME static.chart COMMAND python3 ${here}/chart.py)
 set_tests_properties(static.chart PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 900)
+add_test(NAME static.workflows COMMAND sh ${here}/workflows.sh)
+set_tests_properties(static.workflows PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 900)
 # That each change on purpose can still be made; to make them takes minutes (CONTRIBUTING.md).
 add_test(NAME static.mutants COMMAND ${CMAKE_SOURCE_DIR}/tests/mutants/run --check)
 set_tests_properties(static.clang_tidy static.cppcheck PROPERTIES TIMEOUT 3600 COST 300)

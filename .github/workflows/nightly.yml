@@ -1,0 +1,65 @@
+# Runs the campaigns that take too long for each change. tests/README.md describes them.
+name: Nightly
+
+on:
+  schedule:
+    - cron: "17 2 * * *"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  campaign:
+    name: ${{ matrix.campaign }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 300
+    container:
+      image: debian:12
+      # Some tests create network and mount namespaces.
+      options: --privileged --init
+    strategy:
+      fail-fast: false
+      matrix:
+        campaign: [seeds, mutations, fuzzing]
+    steps:
+      - name: Install what the checkout needs
+        run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # The test of the public identifiers reads the history.
+      - name: Let git read a checkout that another user owns
+        run: git config --system --add safe.directory "$GITHUB_WORKSPACE"
+      - run: packaging/install-deps --tests
+
+      - name: Simulate seeds that no earlier night has used
+        if: matrix.campaign == 'seeds'
+        run: |
+          first_seed=$((GITHUB_RUN_NUMBER * 1000000))
+          cmake -B build/sim -G Ninja -DCMAKE_BUILD_TYPE=Release -DCMAKE_INTERPROCEDURAL_OPTIMIZATION=ON
+          ninja -C build/sim simulators
+          status=0
+          build/sim/tests/raft_sim --seeds 50000 --from "$first_seed" || status=1
+          build/sim/tests/conductor_sim --seeds 100000 --from "$first_seed" --jobs "$(nproc)" --keep-going || status=1
+          exit "$status"
+
+      - name: Check that a test detects each mutation
+        if: matrix.campaign == 'mutations'
+        run: tests/mutants/run
+
+      - name: Restore the corpus of earlier nights
+        if: matrix.campaign == 'fuzzing'
+        uses: actions/cache@v4
+        with:
+          path: build/fuzz/corpus
+          key: fuzz-corpus-${{ github.run_id }}
+          restore-keys: fuzz-corpus-
+      - name: Fuzz each target for ten minutes
+        if: matrix.campaign == 'fuzzing'
+        run: tests/fuzz/run 10
+      - name: Keep the inputs that failed
+        if: failure() && matrix.campaign == 'fuzzing'
+        uses: actions/upload-artifact@v4
+        with:
+          name: fuzz-findings
+          path: build/fuzz/found
